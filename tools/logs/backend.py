@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from itertools import starmap
 from typing import Protocol, runtime_checkable
 
 from pydantic import JsonValue
@@ -53,6 +54,26 @@ class LogQuery:
     """The scan budget that all searches for one question share."""
     confirm_match: Callable[[LogLine], bool] | None = field(default=None, compare=False)
     """A last test, which a line must pass before it is returned or counted."""
+    line_filter: LineFilter | None = field(default=None, compare=False)
+    """Redacts the lines and then matches the asker's criteria. `text` and `regex` only hold what the store may see."""
+    has_fixed_text: bool = False
+    """Whether a fixed check took `text` from the name of an existing object, so that it is nobody's guess."""
+
+    @property
+    def criteria(self) -> LogQuery:
+        """The query with the asker's `text` and `regex`, whether or not the store may see them."""
+        return self.line_filter.criteria if self.line_filter else self
+
+    @property
+    def has_content_filter(self) -> bool:
+        """Whether lines that a store returns may be dropped here because of what they say."""
+        return bool(self.text or self.regex or (self.line_filter and self.line_filter.has_criteria))
+
+    @property
+    def hides_criteria(self) -> bool:
+        """Whether the store must not compare anything of the asker's with a part of a line."""
+        line_filter = self.line_filter
+        return line_filter is not None and line_filter.has_criteria and not line_filter.store_gets_criteria
 
 
 @dataclass(frozen=True)
@@ -60,8 +81,8 @@ class LogLine:
     """One log record and its location: line `line_no` (1-based) of `path`, which is relative to the store.
 
     A store without files puts its name in both `source` and `path`. It also supplies `native_id` and `tags`,
-    the stream labels. `line_no` is then derived from those, so the same line has the same number in every
-    search.
+    the stream labels. `line_no` is then derived from its id, never from its text, so the same line has
+    the same number in every search. Lines with one id are counted up within a page.
     """
 
     at: datetime | None
@@ -84,9 +105,7 @@ class LogLine:
         """The message followed by the fields as `name=value` pairs."""
         if not self.fields:
             return self.message
-        return " ".join(
-            [self.message, *(format_logfmt_pair(name, value) for name, value in self.fields.items())]
-        )
+        return " ".join([self.message, *starmap(format_logfmt_pair, self.fields.items())])
 
     @property
     def message_with_reason(self) -> str:
@@ -98,6 +117,23 @@ class LogLine:
             .partition("\n")[0]
         )
         return self.message if first_reason in self.message else f"{self.message}: {first_reason}"
+
+
+class LineFilter(Protocol):
+    """Decides on redacted lines which of them match."""
+
+    criteria: LogQuery
+    has_criteria: bool
+    store_gets_criteria: bool
+    prefilter_regex: str
+    """A pattern that the raw bytes of every matching line have in some letter case, or ''."""
+    mask_markers: Callable[[str], str]
+
+    def may_match(self, raw_line: LogLine) -> bool:
+        """Return False if the line cannot match, without redacting it."""
+
+    def select_lines(self, raw_lines: Sequence[LogLine], indexes: Sequence[int]) -> dict[int, LogLine]:
+        """Return the redacted lines at those `indexes` that match. `raw_lines` are in the order of their source."""
 
 
 @dataclass(frozen=True)
@@ -153,6 +189,8 @@ class LogBackend(Protocol):
 
 def format_logfmt_pair(name: str, value: JsonValue) -> str:
     """Format a field as a logfmt `name=value` pair."""
-    text = stringify_json_value(value)
-    is_plain = not isinstance(value, str) or (text and " " not in text and text.isprintable())
-    return f"{name}={text if is_plain else json.dumps(text, ensure_ascii=False)}"
+    if not isinstance(value, str):
+        return f"{name}={stringify_json_value(value)}"
+    if value and " " not in value and value.isprintable():
+        return f"{name}={value}"
+    return f"{name}={json.dumps(value, ensure_ascii=False)}"

@@ -135,6 +135,8 @@ def _compile_json_record_prefilter(query: LogQuery) -> BytePattern | None:
 
     It is the search text, a level marker, or the service or workload name.
     """
+    if query.line_filter and query.line_filter.prefilter_regex:
+        return compile_re2_pattern(query.line_filter.prefilter_regex, ignore_case=True, utf8=True)
     if literal := find_longest_unescaped_substring(query.text):
         if query.searches_fields:
             return compile_re2_pattern(re.escape(literal), ignore_case=True)

@@ -20,7 +20,6 @@ from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
 from interlock.tools.logs.patterns.origins import count_lines_by_origin
 from interlock.tools.logs.patterns.search import MAX_ANALYSED_LINES, MAX_MESSAGE_LENGTH
 from interlock.tools.logs.provenance import build_counts_result
-from interlock.tools.logs.visible_matches import search_visible_text
 from interlock.tools.tool import Context, Result
 
 CountBy = Literal["", "time", "pod", "node"]
@@ -41,7 +40,7 @@ def build_log_count_report(
     At most the newest `MAX_ANALYSED_LINES` lines are counted.
     """
     query = replace(query, limit=MAX_ANALYSED_LINES, max_message_length=MAX_MESSAGE_LENGTH)
-    page = search_visible_text(store, query, context)
+    page = store.search(query)
     end = query.end or context.clock.now()
     is_truncated = page.has_more or page.total > len(page.lines)
     if count_by == "time":

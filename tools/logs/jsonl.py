@@ -15,6 +15,7 @@ import io
 import os
 import stat
 from collections.abc import Iterator
+from copy import copy
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import cache, partial
@@ -32,9 +33,12 @@ from interlock.tools.logs.access import TOOL, search_and_collect_namespaces
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.blocks import MAX_LINE_BYTES, LogBlocks, build_block_index, iter_candidate_lines
 from interlock.tools.logs.levels import is_level_at_least
+from interlock.tools.logs.line_queue import BATCH_LINES, CONTEXT_LINES, LineQueue
 from interlock.tools.logs.lines import parse_json_log_line, parse_log_line
-from interlock.tools.logs.match import MaySee, can_show_line, match_line_against_query
+from interlock.tools.logs.match import MatchOutcome, MaySee, can_show_line, match_line_against_query
+from interlock.tools.logs.redacted_search import search_local_lines
 from interlock.tools.logs.traces import StackTrace
+from interlock.tools.read_redaction import ReadRedaction
 
 MAX_SEARCH_BYTES = 2_000_000_000
 LARGE_FILE_BYTES = 4_000_000
@@ -45,6 +49,8 @@ Smaller files are parsed completely, which takes less than a second.
 LOG_FILE_SUFFIXES = frozenset({".jsonl", ".ndjson", ".log"})
 _MAX_FIELD_LENGTH, _MAX_FIELDS = 100, 20
 _HeapEntry = tuple[float, tuple[str, int], LogLine]
+_Candidate = tuple[datetime | None, MatchOutcome, bool]
+"""A line's time, whether it states its namespace, and whether the asker may see that."""
 
 
 class JsonLinesLogs:
@@ -61,6 +67,7 @@ class JsonLinesLogs:
         self.log_source = str(folder)
         self._folder = folder
         self._may_see = may_see
+        self._redaction: ReadRedaction | None = None
         self._block_indexes: dict[tuple[str, int, int], LogBlocks | None] = {}
 
     def seen_by(self, policy: Policy, principal: Principal) -> JsonLinesLogs:
@@ -74,8 +81,16 @@ class JsonLinesLogs:
 
         return JsonLinesLogs(self._folder, cache(can_read_namespace))
 
+    def apply_redaction(self, redaction: ReadRedaction) -> JsonLinesLogs:
+        view = copy(self)
+        view._redaction = redaction
+        return view
+
     def search(self, query: LogQuery) -> LogPage:
         """Return the newest matching lines, ordered from oldest to newest."""
+        return search_local_lines(self._search_folder, query, self._redaction)
+
+    def _search_folder(self, query: LogQuery) -> LogPage:
         page, namespaces = search_and_collect_namespaces(
             partial(self._scan_folder, query), query, self._may_see
         )
@@ -141,14 +156,23 @@ class JsonLinesLogs:
         limit = collector.query.limit
 
         def has_enough_lines() -> bool:
+            collector.settle_queued_lines(is_end=True)
             collector.has_more = collector.has_more or collector.total - total_before >= limit
             return collector.total - total_before >= limit
 
         for line_number, raw_line in iter_candidate_lines(
             file, block_index, collector.query, None if collector.query.needs_total else has_enough_lines
         ):
-            if raw_line.strip():
-                collector.add_line(_parse_raw_log_line(raw_line, path.name, line_number, collector))
+            if not raw_line.strip():
+                continue
+            invalid_count = collector.invalid_utf8_count
+            line = _parse_raw_log_line(raw_line, path.name, line_number, collector)
+            is_damaged = line is None or collector.invalid_utf8_count > invalid_count
+            if is_damaged and not _matches_when_redacted(raw_line, collector.query):
+                collector.invalid_utf8_count = invalid_count  # else the count tells that the raw line matched
+                continue
+            collector.add_line(line)
+        collector.settle_queued_lines(is_end=True)
         collector.scanned = scanned_before + block_index.line_count
 
 
@@ -178,13 +202,18 @@ class LineCollector:
     # A line without a time gets the time of the previous line, as the rows of a stack trace do.
     previous_time: datetime | None = None
     private_key_frame: PrivateKeyTracker = field(default_factory=PrivateKeyTracker)
+    _queue: LineQueue[_Candidate] | None = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._queue = LineQueue(self.query.line_filter) if self.query.line_filter else None
 
     def start_new_file(self) -> None:
         """Reset the state for a new file, so that its first line does not continue the previous file."""
         self._flush_pending_trace()
+        self.settle_queued_lines(is_end=True)
         self.previous_time, self.private_key_frame = None, PrivateKeyTracker()
 
-    def add_line(self, line: LogLine | None) -> None:
+    def add_line(self, line: LogLine | None, *, passed_prefilter: bool = False) -> None:
         """Count a line, and store it if it matches the query.
 
         None stands for a line that could not be parsed.
@@ -202,18 +231,43 @@ class LineCollector:
         if self.query.level and is_level_at_least(line.level, self.query.level):
             self.trace, self._trace_at = StackTrace(line), timestamp
         else:
-            self._collect_line_if_matching(line, timestamp)
+            self._collect_line_if_matching(line, timestamp, passed_prefilter=passed_prefilter)
+
+    def add_neighbour(self, line: LogLine) -> None:
+        """Add a line that cannot match, but that can mark a later one as secret."""
+        if self._queue is not None:
+            self._queue.add_line(line, None)
+
+    def settle_queued_lines(self, *, is_end: bool = False) -> None:
+        """Count the lines that wait for their redaction."""
+        if self._queue is not None:
+            for line, candidate in self._queue.take_matches(is_end=is_end):
+                self._count_match(line, *candidate)
 
     def _flush_pending_trace(self) -> None:
         if self.trace:
             trace, self.trace = self.trace, None
             self._collect_line_if_matching(trace.merged_line, self._trace_at)
 
-    def _collect_line_if_matching(self, line: LogLine, timestamp: datetime | None) -> None:
+    def _collect_line_if_matching(
+        self, line: LogLine, timestamp: datetime | None, *, passed_prefilter: bool = False
+    ) -> None:
         match_outcome = match_line_against_query(line, self.query)
-        if match_outcome == "no":
+        line_filter = self.query.line_filter
+        if self._queue is None or line_filter is None:
+            if match_outcome != "no":
+                self._count_match(line, timestamp, match_outcome, can_show_line(line, self.may_see))
             return
-        if not can_show_line(line, self.may_see):
+        is_candidate = match_outcome != "no" and (passed_prefilter or line_filter.may_match(line))
+        candidate = (timestamp, match_outcome, can_show_line(line, self.may_see)) if is_candidate else None
+        self._queue.add_line(line, candidate)
+        if len(self._queue) >= BATCH_LINES + 2 * CONTEXT_LINES:
+            self.settle_queued_lines()
+
+    def _count_match(
+        self, line: LogLine, timestamp: datetime | None, match_outcome: MatchOutcome, can_show: bool
+    ) -> None:
+        if not can_show:
             self.withheld_count += 1
             return
         if not self._is_in_time_window(timestamp):
@@ -231,6 +285,7 @@ class LineCollector:
     def build_page(self) -> LogPage:
         """Build the result page from the collected lines and counts."""
         self._flush_pending_trace()
+        self.settle_queued_lines(is_end=True)
         return LogPage(
             lines=tuple(line for _, _, line in sorted(self.newest_lines)),
             total=self.total,
@@ -258,6 +313,13 @@ class LineCollector:
         if self.query.max_message_length and (
             line.fields or len(line.message) > self.query.max_message_length
         ):
+            line_filter = self.query.line_filter
+            if (
+                line_filter
+                and not line_filter.has_criteria
+                and len(line.text) > self.query.max_message_length
+            ):
+                line = line_filter.select_lines([line], [0])[0]  # the cut could split a secret
             fields = {
                 name: value for name, value in line.fields.items() if len(str(value)) <= _MAX_FIELD_LENGTH
             }
@@ -271,6 +333,13 @@ class LineCollector:
         heap_entry = (timestamp.timestamp() if timestamp else float("-inf"), (line.path, line.line_no), line)
         push = heapq.heappush if len(self.newest_lines) < self.query.limit else heapq.heappushpop
         push(self.newest_lines, heap_entry)
+
+
+def _matches_when_redacted(raw_line: bytes, query: LogQuery) -> bool:
+    if query.line_filter is None:
+        return True
+    line = parse_log_line(raw_line.decode(errors="replace")).to_log_line("", 0)
+    return bool(query.line_filter.select_lines([line], [0]))
 
 
 def open_regular_file(path: Path) -> io.BufferedReader:

@@ -10,10 +10,15 @@ Grammar: https://grafana.com/docs/loki/latest/query/
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import json
+import re
+from collections.abc import Callable, Sequence
+from functools import partial
 
 from interlock.core.errors import BadInput
-from interlock.core.text.linear_regex import compile_linear
+from interlock.core.text.linear_regex import Pattern, compile_linear, compile_user_pattern
+from interlock.tools.logs.backend import LogLine
+from interlock.tools.logs.match import list_tag_values
 
 _TOKEN_PATTERN = compile_linear(
     r'^\s*("(?:[^"\\\n]|\\.)*"|`[^`]*`|[A-Za-z_][\w.:]*|\d[\w.]*|\|=|\|~|\|>|!=|!~|!>|=~|==|>=|<=|[|=<>(){},])'
@@ -35,15 +40,66 @@ def restrict_logql_query(
     `allow_parsers` permits stages that extract fields from lines. Such fields could be mistaken for stream
     labels. Raises BadInput for anything other than a single log query that filters.
     """
-    if len(query) > MAX_QUERY_LENGTH:
-        raise BadInput(f"the query is longer than {MAX_QUERY_LENGTH} characters")
     return _LogQLParser(query).parse_selector_and_stages(required_matchers, allow_parsers=allow_parsers)
+
+
+def split_logql_query(query: str) -> tuple[list[tuple[str, str]], list[Callable[[LogLine], bool]]] | None:
+    """Split a query into exact labels for the store, and tests for redacted lines.
+
+    Return None if it has more than a selector and line filters. Raises BadInput as `restrict_logql_query` does.
+    """
+    if not query:
+        return None
+    parser = _LogQLParser(query)
+    parser.parse_selector_and_stages((), allow_parsers=True)
+    if parser.has_other_stages:
+        return None
+    labels: list[tuple[str, str]] = []
+    conditions: list[Callable[[LogLine], bool]] = []
+    for name, operator, literal in parser.matchers:
+        value = _unquote_string(literal)
+        if operator == "=" and value:
+            labels.append((name, value))
+        else:
+            regex = value if "~" in operator else re.escape(value)
+            conditions.append(
+                partial(_matches_label, name, operator, compile_user_pattern(f"^(?s:{regex})$"))
+            )
+    for operator, literals in parser.line_filters:
+        values = map(_unquote_string, literals)
+        regexes = values if "~" in operator else map(re.escape, values)
+        pattern = compile_user_pattern("|".join(f"(?:{regex})" for regex in regexes))
+        conditions.append(partial(_matches_line_filter, operator, pattern))
+    return labels, conditions
+
+
+def _matches_label(name: str, operator: str, pattern: Pattern, line: LogLine) -> bool:
+    value = next(iter(list_tag_values(line, (name,))), "")
+    return bool(pattern.search(value)) != operator.startswith("!")
+
+
+def _matches_line_filter(operator: str, pattern: Pattern, line: LogLine) -> bool:
+    return bool(pattern.search(line.text)) != operator.startswith("!")
+
+
+def _unquote_string(literal: str) -> str:
+    if literal.startswith("`"):
+        return literal[1:-1]
+    try:
+        return str(json.loads(literal, strict=False))
+    except ValueError:
+        raise BadInput(f"cannot read the string {literal[:40]}", hint="write it between backticks") from None
 
 
 class _LogQLParser:
     """Parses the tokens of a LogQL query from left to right."""
 
     def __init__(self, query: str) -> None:
+        if len(query) > MAX_QUERY_LENGTH:
+            raise BadInput(f"the query is longer than {MAX_QUERY_LENGTH} characters")
+        self.matchers: list[tuple[str, str, str]] = []
+        self.line_filters: list[tuple[str, list[str]]] = []
+        self.has_other_stages = False
         self._tokens: list[str] = []
         remainder = query.strip()
         while remainder:
@@ -57,7 +113,8 @@ class _LogQLParser:
     def parse_selector_and_stages(
         self, required_matchers: Sequence[str], *, allow_parsers: bool
     ) -> tuple[str, str]:
-        matchers = self._parse_stream_selector()
+        self._parse_stream_selector()
+        matchers = map("".join, self.matchers)
         stages_start = self._position
         while self._next_token:
             self._parse_pipeline_stage(allow_parsers=allow_parsers)
@@ -75,28 +132,29 @@ class _LogQLParser:
         self._position += 1
         return token
 
-    def _parse_stream_selector(self) -> list[str]:
+    def _parse_stream_selector(self) -> None:
         self._consume_token("a selector", allowed_tokens=frozenset("{"))
-        matchers = []
         while self._next_token != "}":  # noqa: S105 - not a credential
             name = self._parse_label_name()
             operator = self._consume_token(
                 "=, !=, =~ or !~", allowed_tokens=frozenset({"=", "!=", "=~", "!~"})
             )
-            matchers.append(f"{name}{operator}{self._parse_string_literal()}")
+            self.matchers.append((name, operator, self._parse_string_literal()))
             if self._next_token != "}":  # noqa: S105 - not a credential
                 self._consume_token("a comma", allowed_tokens=frozenset(","))
         self._consume_token("}", allowed_tokens=frozenset("}"))
-        return matchers
 
     def _parse_pipeline_stage(self, *, allow_parsers: bool) -> None:
         if self._next_token in _LINE_FILTERS:
-            self._position += 1
-            self._parse_string_literal()
+            operator = self._consume_token("a filter")
+            literals = [self._parse_string_literal()]
             while self._next_token == "or":  # noqa: S105 - not a credential
                 self._position += 1
-                self._parse_string_literal()
+                literals.append(self._parse_string_literal())
+            self.line_filters.append((operator, literals))
+            self.has_other_stages |= operator.endswith(">")
             return
+        self.has_other_stages = True
         self._consume_token("a filter", allowed_tokens=frozenset("|"))
         if self._next_token not in _PARSER_STAGES:
             self._parse_label_filter()

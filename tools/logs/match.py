@@ -6,10 +6,11 @@ A line that does not state its namespace is treated differently from a line that
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import starmap
 from typing import Literal
 
 from interlock.core.text.linear_regex import compile_user_pattern
-from interlock.tools.logs.backend import LogLine, LogQuery
+from interlock.tools.logs.backend import LogLine, LogQuery, format_logfmt_pair
 from interlock.tools.logs.fields import stringify_json_value
 from interlock.tools.logs.json_search import matches_json_line
 from interlock.tools.logs.levels import is_level_at_least
@@ -92,13 +93,27 @@ def _matches_text_and_regex(line: LogLine, query: LogQuery) -> bool:
 
     `$` also matches at the end of the message.
     """
-    text = line.text if query.searches_fields else line.message
-    if query.text and query.text.casefold() not in text.casefold():
-        fields = line.fields if query.searches_fields else {}
-        if not matches_json_line(query.text, line.message, fields):
-            return False
-    pattern = compile_user_pattern(query.regex) if query.regex else None
-    return pattern is None or bool(pattern.search(line.message) or (line.fields and pattern.search(text)))
+    if query.text and not _contains_text(line, query):
+        return False
+    if not query.regex:
+        return True
+    pattern = compile_user_pattern(query.regex)
+    return bool(
+        pattern.search(line.message) or (line.fields and query.searches_fields and pattern.search(line.text))
+    )
+
+
+def _contains_text(line: LogLine, query: LogQuery) -> bool:
+    """Only a text with `=` can span several fields. Others could not be found in a file's bytes that way."""
+    search_text = query.text.casefold()
+    if search_text in line.message.casefold():
+        return True
+    fields = line.fields if query.searches_fields else {}
+    if fields:
+        parts = [line.text] if "=" in search_text else starmap(format_logfmt_pair, fields.items())
+        if any(search_text in part.casefold() for part in parts):
+            return True
+    return matches_json_line(query.text, line.message, fields)
 
 
 def _has_label(line: LogLine, key: str, value: str) -> bool:

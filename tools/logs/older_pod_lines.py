@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
+from interlock.core.redaction.markers import has_secret_marker
 from interlock.tools.kubernetes.podlogs import parse_log_lines
 
 
@@ -23,7 +24,14 @@ def select_lines_before_tail(raw_log: str, raw_tail: str, window_end: datetime |
     rows = raw_log.split("\n")[:-1]
     last_time = None
     for index, (row, line) in enumerate(zip(rows, parse_log_lines(raw_log), strict=False)):
-        if row == first_tail_row or (line.at and window_end and line.at > window_end):
+        if _is_same_row(row, first_tail_row) or (line.at and window_end and line.at > window_end):
             return OlderLines("\n".join([*rows[:index], ""]))
         last_time = line.at or last_time
     return OlderLines("\n".join([*rows, ""]), unread_from=last_time)
+
+
+def _is_same_row(row: str, other_row: str) -> bool:
+    """Two reads can redact a row differently, because they have other lines around it."""
+    if has_secret_marker(row) or has_secret_marker(other_row):
+        return row.partition(" ")[0] == other_row.partition(" ")[0]
+    return row == other_row

@@ -46,14 +46,14 @@ def iter_pages_backwards(
     """
     start_ns, end_ns = to_epoch_nanoseconds(start), to_epoch_nanoseconds(end) + 1
     page_size, max_page_size = page_sizes
-    returned_counts: Counter[tuple[int, int]] = Counter()
+    returned_counts: Counter[tuple[int, LogLine]] = Counter()
     while end_ns > start_ns:
         page = read_page(start_ns, end_ns, page_size)
         pending_duplicates = returned_counts.copy()
         new_lines = [
             line
             for timestamp_ns, line in page.lines
-            if not _consume_duplicate(pending_duplicates, (timestamp_ns, line.line_no))
+            if not pending_duplicates or not _consume_duplicate(pending_duplicates, (timestamp_ns, line))
         ]
         yield new_lines
         if not page.is_full:
@@ -72,7 +72,7 @@ def iter_pages_backwards(
             end_ns, returned_counts = oldest_ns, Counter()
             continue
         boundary_counts = Counter(
-            (timestamp_ns, line.line_no) for timestamp_ns, line in page.lines if timestamp_ns == oldest_ns
+            (timestamp_ns, line) for timestamp_ns, line in page.lines if timestamp_ns == oldest_ns
         )
         returned_counts = returned_counts | boundary_counts if end_ns == oldest_ns + 1 else boundary_counts
         end_ns = oldest_ns + 1
@@ -102,7 +102,9 @@ def nanoseconds_to_datetime(timestamp_ns: int) -> datetime:
     return _EPOCH + timedelta(seconds=timestamp_ns // 10**9, microseconds=timestamp_ns % 10**9 // 1000)
 
 
-def _consume_duplicate(pending_duplicates: Counter[tuple[int, int]], line_key: tuple[int, int]) -> bool:
+def _consume_duplicate(
+    pending_duplicates: Counter[tuple[int, LogLine]], line_key: tuple[int, LogLine]
+) -> bool:
     """Return whether the line was already returned, and decrement its count if so.
 
     Each earlier return counts only once, because a store may hold the same line twice.

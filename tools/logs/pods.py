@@ -15,7 +15,7 @@ from itertools import product
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
-from interlock.core.clusters.reader import ClusterReads, UnreadableLog
+from interlock.core.clusters.reader import ClusterReads, UnreadableLog, is_log_cut
 from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
 from interlock.core.formats.json_view import JsonView
@@ -36,7 +36,9 @@ from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.lines import ParsedLine, parse_log_line
 from interlock.tools.logs.match import match_line_against_query
 from interlock.tools.logs.older_pod_lines import select_lines_before_tail
+from interlock.tools.logs.redacted_search import search_local_lines
 from interlock.tools.logs.traces import is_mostly_without_levels, merge_stack_traces
+from interlock.tools.read_redaction import ReadRedaction
 
 _MAX_PODS = 40
 _MAX_LISTED_NAMES = 12
@@ -92,6 +94,7 @@ class PodLogStore:
     tail_lines: int = _TAIL_LINES
     max_older_bytes: int = 0
     """How much a search may read, of all logs together, between the start of its window and their tails."""
+    redaction: ReadRedaction | None = None
     _cut_runs: dict[str, tuple[_ContainerRun, datetime]] = field(default_factory=dict)
     """The runs of the last search whose older lines were not read, with the time of the oldest line read."""
     _cut_history_times: list[datetime] = field(default_factory=list)
@@ -104,6 +107,9 @@ class PodLogStore:
         The workload or service may also be the name of a pod. Raises NotFound if no workload or pod has the
         name. The hint says where a Deployment with that name exists.
         """
+        return search_local_lines(self._search_pods, query, self.redaction)
+
+    def _search_pods(self, query: LogQuery) -> LogPage:
         name = query.workload or query.service
         retained_logs, has_older_logs = list_retained_logs(self.cluster, query.namespace, name, query.start)
         try:
@@ -157,7 +163,7 @@ class PodLogStore:
             line for log in logs for line in (merge_stack_traces(log, query.level) if query.level else log)
         ]
         content_query = replace(query, workload="", service="", namespace="")
-        matching_lines = [line for line in lines if _matches_log_query(line, content_query)]
+        matching_lines = _select_matching_lines(lines, content_query)
         lines_in_window = [line for line in matching_lines if _is_in_time_window(line, query)]
         if not any(_is_in_time_window(line, query) for line in lines):
             # The window may lie before all pods that still exist. Then nothing of it was read.
@@ -280,7 +286,7 @@ class PodLogStore:
                 run.pod.namespace, run.pod.name, run.container,
                 previous=run.previous, tail=tail_lines, since_seconds=since_seconds, limit_bytes=MAX_LOG_BYTES,
             )  # fmt: skip
-            if tail_lines <= 1 or len(raw_log.encode(errors="replace")) < MAX_LOG_BYTES:
+            if tail_lines <= 1 or not is_log_cut(raw_log, MAX_LOG_BYTES):
                 return raw_log, tail_lines
             tail_lines = max(1, min(raw_log.count("\n"), tail_lines) * 3 // 4)
 
@@ -356,20 +362,15 @@ def _describe_retained_logs(logs: Sequence[RetainedLog]) -> Iterator[str]:
         yield f"the lines of ended containers of {pod_names} are from Interlock's history, which stores only the last lines of each"
 
 
-def _matches_log_query(line: LogLine, query: LogQuery) -> bool:
-    """Return whether a line matches the query.
-
-    A field of a JSON line also matches as `key=value`, because counts and log stores show it in that form.
-    """
-    if match_line_against_query(line, query) == "yes":
-        return True
-    if "=" not in query.text + query.regex or not line.message.startswith("{"):
-        return False
-    parsed_line = parse_log_line(line.message)
-    return (
-        match_line_against_query(replace(line, message=parsed_line.message, fields=parsed_line.fields), query)
-        == "yes"
-    )
+def _select_matching_lines(lines: Sequence[LogLine], query: LogQuery) -> list[LogLine]:
+    matching_indexes = [
+        index for index, line in enumerate(lines) if match_line_against_query(line, query) == "yes"
+    ]
+    line_filter = query.line_filter
+    if line_filter is None or not line_filter.has_criteria:
+        return [lines[index] for index in matching_indexes]
+    candidate_indexes = [index for index in matching_indexes if line_filter.may_match(lines[index])]
+    return list(line_filter.select_lines(lines, candidate_indexes).values())
 
 
 def _describe_unread_pods(pods: Sequence[KubeObject], retained_logs: Sequence[RetainedLog]) -> Iterator[str]:

@@ -15,7 +15,7 @@ from interlock.tools.logs.json_search import list_json_names
 from interlock.tools.logs.match import list_line_namespaces
 from interlock.tools.logs.message import escape_line_breaks
 from interlock.tools.logs.pods import PodLogStore
-from interlock.tools.tool import SECRETS_NOT_SEARCHED_NOTE, Result
+from interlock.tools.tool import HIDDEN_TEXT_NOTE, Result
 
 INCOMPLETE_PREFIX = "incomplete: "
 _MAX_LISTED_STORES, _MAX_GAP_REASONS = 8, 3
@@ -110,7 +110,7 @@ def describe_empty_result(page: LogPage, query_description: str, query: LogQuery
         return f"no log was read: {query_description}"
     if gap_reasons := list_incomplete_search_reasons(page, query):
         return f"{format_incomplete_notice(gap_reasons)}. No line matches in the rest: {query_description}"
-    note = f"; {SECRETS_NOT_SEARCHED_NOTE}" if query.text or query.regex else ""
+    note = f"; {HIDDEN_TEXT_NOTE}" if query.text or query.regex else ""
     if list_json_names(query.text):
         note += "; a JSON line can be stored in another form, so also search for the value alone"
     return f"0 log lines found: {query_description} ({describe_search_coverage(page)}){note}"

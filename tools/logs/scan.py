@@ -28,6 +28,7 @@ from interlock.tools.logs.blocks import (
 from interlock.tools.logs.formats import is_partial_line, rejoin_split_lines
 from interlock.tools.logs.jsonl import LineCollector
 from interlock.tools.logs.levels import build_level_prefilter_regex
+from interlock.tools.logs.line_queue import CONTEXT_LINES, needs_neighbours
 from interlock.tools.logs.traces import is_mostly_without_levels
 
 MAX_TIME_DISORDER = timedelta(minutes=5)
@@ -36,9 +37,6 @@ _EDGE_BYTES = BLOCK_BYTES // 16
 """Number of bytes at each end of a block that are searched for a line with a time."""
 _MAX_UNDATED_ROWS = 200
 """Maximum number of consecutive lines without a time, such as the rows of a stack trace."""
-_ANCHOR_PATTERN = re.compile(r"[$^]|\\[AzB]")
-_JSON_SAFE_REGEX_PATTERN = re.compile(r"(?:[\w ,:;=()@#|?*+{}-]|\\[wdb.()?*+|-])+")
-"""Matches a regex that finds only characters that no JSON writer escapes."""
 LineParser = Callable[[int, bytes | None], LogLine | None]
 """A function that parses a line, given its number and bytes.
 
@@ -64,7 +62,11 @@ class FileScan:
         self._path = path
         query = collector.query
         self._prefilter = _compile_line_prefilter(query, path)
-        criteria = query.text, query.regex, query.level, query.service, query.workload, query.namespace
+        self._has_text_prefilter = not query.level and bool(
+            query.line_filter and query.line_filter.prefilter_regex
+        )
+        self._last_parsed_number = self._last_needed_number = 0
+        criteria = query.has_content_filter, query.level, query.service, query.workload, query.namespace
         self._matches_all_lines = not any(criteria) and not query.labels and collector.may_see is None
         self._previous_block_tail = b""
 
@@ -75,6 +77,7 @@ class FileScan:
         """
         pending_blocks: deque[_Block] = deque()
         pending_line_count = 0
+        self._last_parsed_number = lines_before
         for block in _iter_file_blocks(file, lines_before):
             if block.lines_before == lines_before:
                 self._sample_first_block(block)
@@ -112,6 +115,8 @@ class FileScan:
         elif not may_be_shown and self._is_block_in_time_window(block):
             self._collector.scanned += block.line_count
             self._collector.total += block.line_count
+        elif _may_have_overlong_line(block):  # such a line is counted, whatever it holds
+            self._collect_block_lines(block, None)
         else:
             self._collect_block_lines(block, self._prefilter)
         self._previous_block_tail = block.content[-_EDGE_BYTES:]
@@ -119,21 +124,47 @@ class FileScan:
     def _collect_block_lines(self, block: _Block, prefilter: BytePattern | None) -> None:
         collector, parsed_count = self._collector, 0
         for line_number, line_offset, raw_line in iter_matching_block_lines(
-            block.content, block.lines_before, prefilter, lambda: collector.trace is not None
+            block.content, block.lines_before, prefilter, self._needs_next_line
         ):
             if not raw_line.strip():
                 continue
+            skipped_count = line_number - self._last_parsed_number - 1
+            self._last_parsed_number = line_number
             line = self._parse_line(line_number, raw_line if len(raw_line) < MAX_LINE_BYTES else None)
-            if line and line.at is None and collector.trace is None and (prefilter or not parsed_count):
+            if line and needs_neighbours(line) and self._is_redacted_if_shown(raw_line):
+                self._add_preceding_rows(block, line_offset, line_number, min(skipped_count, CONTEXT_LINES))
+                self._last_needed_number = line_number + CONTEXT_LINES
+            if line and line.at is None and collector.trace is None and (skipped_count or not parsed_count):
                 collector.previous_time = (
                     self._find_preceding_timestamp(
                         block.content[max(0, line_offset - _EDGE_BYTES) : line_offset]
                     )
                     or collector.previous_time
                 )
-            collector.add_line(line)
+            collector.add_line(line, passed_prefilter=bool(prefilter) and self._has_text_prefilter)
             parsed_count += 1
         collector.scanned += (block.line_count - parsed_count) if prefilter else 0
+
+    def _needs_next_line(self) -> bool:
+        return self._collector.trace is not None or self._last_parsed_number < self._last_needed_number
+
+    def _is_redacted_if_shown(self, raw_line: bytes) -> bool:
+        """Return whether the line is a candidate of the line filter, and not only the neighbour of one."""
+        if self._collector.query.line_filter is None or self._collector.trace:
+            return False
+        return self._prefilter is None or self._prefilter.search(raw_line) is not None
+
+    def _add_preceding_rows(self, block: _Block, offset: int, line_number: int, count: int) -> None:
+        """Give the collector the rows before a line that were skipped."""
+        if not count:
+            return
+        preceding_bytes = block.content[max(0, offset - _EDGE_BYTES) : offset]
+        if offset < _EDGE_BYTES:
+            preceding_bytes = self._previous_block_tail + preceding_bytes
+        rows = preceding_bytes.rsplit(b"\n", count + 1)[:-1][-count:]
+        for row_number, row in enumerate(rows, line_number - len(rows)):
+            if row.strip() and (line := self._parse_line(row_number, row)):
+                self._collector.add_neighbour(line)
 
     def _find_preceding_timestamp(self, preceding_bytes: bytes) -> datetime | None:
         """Return the time of the nearest preceding line that has one."""
@@ -168,6 +199,12 @@ class FileScan:
         )
 
 
+def _may_have_overlong_line(block: _Block) -> bool:
+    step = MAX_LINE_BYTES // 2
+    offsets = range(0, len(block.content) - step + 1, step)
+    return any(block.content.find(b"\n", offset, offset + step) < 0 for offset in offsets)
+
+
 def _iter_file_blocks(file: BufferedReader, lines_before: int) -> Iterator[_Block]:
     """Yield the rest of a file in blocks of whole lines.
 
@@ -194,16 +231,11 @@ def _compile_line_prefilter(query: LogQuery, path: str) -> BytePattern | None:
     if query.level:  # checked first, because the text may be in the stack trace below the line
         level_regex = build_level_prefilter_regex(query.level)
         return compile_re2_pattern(rf"(?m){level_regex}|\x1b", ignore_case=True) if level_regex else None
+    if query.line_filter and query.line_filter.prefilter_regex:
+        return compile_re2_pattern(query.line_filter.prefilter_regex, ignore_case=True, utf8=True)
     if literal := find_longest_unescaped_substring(query.text):
         # Terminal colour codes may appear inside a word.
         return compile_re2_pattern(rf"{re.escape(literal)}|\x1b", ignore_case=True)
-    if query.regex and query.regex.isascii() and not _ANCHOR_PATTERN.search(query.regex.replace("[^", "[")):
-        # A JSON line with a backslash may contain the text in escaped form.
-        backslash_alternative = "" if _JSON_SAFE_REGEX_PATTERN.fullmatch(query.regex) else r"|\\"
-        json_alternative = r'|\{\s?"' if "=" in query.regex else ""
-        return compile_re2_pattern(
-            rf"(?:{query.regex}){backslash_alternative}{json_alternative}|\x1b", utf8=True
-        )
     literal = find_longest_unescaped_substring(query.service or query.workload)
     if literal and literal.casefold() not in path.casefold():
         return compile_re2_pattern(rf"{re.escape(literal)}|\x1b", ignore_case=True)

@@ -33,7 +33,6 @@ from interlock.tools.logs.provenance import (
 from interlock.tools.logs.settings import PODS_SOURCE
 from interlock.tools.logs.sources import LogSources
 from interlock.tools.logs.traces import truncate_stack_trace
-from interlock.tools.logs.visible_matches import search_visible_text
 from interlock.tools.tool import MAX_LOOKBACK_MINUTES, Args, Context, Result, Tool
 
 _MAX_OLDER_POD_BYTES = 4_000_000
@@ -130,7 +129,7 @@ class LogSearch(Tool[LogSearchArgs]):
         page = (
             search_logs_excluding_pattern(store, query, args.exclude, context)
             if args.exclude
-            else search_visible_text(store, query, context)
+            else store.search(query)
         )
         return Result(
             kind="log",
@@ -248,7 +247,7 @@ def _create_pod_log_store(args: LogSearchArgs, context: Context) -> PodLogStore:
     if not (args.workload or args.service or args.namespace):
         hint = "name a workload or a namespace, and the logs that the cluster still holds are searched"
         raise NotServed("no log store is configured", hint=hint)
-    store = PodLogStore(context.get_cluster_reader(), now=context.clock.now())
+    store = PodLogStore(context.get_cluster_reader(), now=context.clock.now(), redaction=context.redaction)
     if args.start or args.end or args.until_minutes or args.text or args.regex:
         store.max_older_bytes = _MAX_OLDER_POD_BYTES
     return store

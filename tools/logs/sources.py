@@ -34,8 +34,10 @@ from interlock.tools.named_sources import NamedSources
 
 if TYPE_CHECKING:
     from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
+    from interlock.tools.logs.match import MaySee
     from interlock.tools.logs.sample import StoreSample
     from interlock.tools.logs.store import LogStore
+    from interlock.tools.read_redaction import ReadRedaction
 
 MAX_CONCURRENT_SEARCHES = 8
 _SAMPLE_CACHE_SECONDS = 300.0
@@ -69,6 +71,7 @@ class LogSources(NamedSources[LogSourceSettings]):
         self._outages = {name: OutageTracker(name, min_failure_seconds=0) for name in self.configured}
         self._samples: dict[str, tuple[float, StoreSample]] = {}
         self._budget: ScanBudget | None = None
+        self._redaction: ReadRedaction | None = None
 
     def get_readers(self, name: str) -> Collection[str]:
         return self.configured[name].readers
@@ -91,6 +94,11 @@ class LogSources(NamedSources[LogSourceSettings]):
         view._budget = ScanBudget()
         return view
 
+    def apply_redaction(self, redaction: ReadRedaction) -> Self:
+        view = copy(self)
+        view._redaction = redaction
+        return view
+
     def filter_by_namespaces(self, namespaces: Collection[str]) -> Self:
         """Return a view without the stores whose `labels` limit them to another namespace."""
         view = copy(self)
@@ -106,6 +114,14 @@ class LogSources(NamedSources[LogSourceSettings]):
         store or any store. Raises BadInput if a native query names no store and there are several. If every
         store fails, the first store's error is raised.
         """
+        from interlock.tools.logs.redacted_search import needs_redacted_lines, redact_log_page
+
+        page = self._search_stores(query)
+        if self._redaction and needs_redacted_lines(query, self._redaction):
+            return redact_log_page(page, query, self._redaction)
+        return page
+
+    def _search_stores(self, query: LogQuery) -> LogPage:
         names = self._resolve_stores_to_search(query)
         if self._budget:
             query = replace(query, budget=replace(self._budget, shortens_window=query.budget.shortens_window))
@@ -217,7 +233,9 @@ class LogSources(NamedSources[LogSourceSettings]):
             raise BadInput(f"{name} takes no query of its own", hint="ask by text, regex, level and workload")
         with track_read("logs", name):
             page, namespaces = self._outages[name].read_unless_down(
-                lambda: search_and_collect_namespaces(partial(store.search, query), query, may_see)
+                lambda: search_and_collect_namespaces(
+                    partial(self._search_store, name, query), query, may_see
+                )
             )
         report_source_reads(SourceRead(LOG_SOURCE_PREFIX + name, namespace) for namespace in namespaces)
         if store.capabilities.holds_machine_logs and not page.lines and _names_only_source(query, name):
@@ -234,6 +252,24 @@ class LogSources(NamedSources[LogSourceSettings]):
         from interlock.tools.logs.store import add_notes_to_page
 
         return add_notes_to_page(page, self._explain_empty_result(name, query))
+
+    def _search_store(self, name: str, query: LogQuery, may_see: MaySee | None) -> LogPage:
+        from interlock.tools.logs import redacted_search
+
+        store = self.get_or_open_store(name)
+        search = partial(store.search, may_see=may_see)
+        redaction = self._redaction
+        if redaction is None or not redacted_search.needs_redacted_lines(query, redaction):
+            return search(query)
+        capabilities = store.capabilities
+        source_label = LOG_SOURCE_PREFIX + name
+        if not capabilities.is_local and redaction.can_search_unredacted(source_label):
+            return redacted_search.search_with_store_filter(
+                search, query, redaction, supports_regex=capabilities.supports_regex
+            )
+        return redacted_search.search_with_local_filter(
+            search, query, redaction, source_label, capabilities.query_language
+        )
 
     def _explain_empty_result(self, name: str, query: LogQuery) -> list[str]:
         """Return notes on the queried fields that a sample of the store lacks.

@@ -8,10 +8,11 @@ and stops at the limit.
 from __future__ import annotations
 
 import hashlib
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from typing import Protocol, runtime_checkable
+from typing import NamedTuple, Protocol, runtime_checkable
 
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
@@ -25,6 +26,7 @@ from interlock.tools.logs.fields import (
 )
 from interlock.tools.logs.json_search import matches_json_field
 from interlock.tools.logs.levels import normalise_level_name
+from interlock.tools.logs.line_queue import BATCH_LINES, LineQueue
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import MaySee, can_show_line, match_line_against_query
 from interlock.tools.logs.names import read_concept_value
@@ -32,6 +34,8 @@ from interlock.tools.logs.traces import merge_stack_traces_newest_first
 
 MAX_SCANNED_LINES = 20_000
 """Maximum number of lines that one search scans when the store cannot apply the requested filters."""
+MAX_UNFILTERED_LINES = 100_000
+"""The same, when the store may not see the search text."""
 _LINE_NUMBER_MODULUS = 10**9
 _BASE64_LINE_PATTERN = compile_linear(r"^\s*[A-Za-z0-9+/]{48,}={0,2}\s*$")
 """Matches a body line of a private key that was logged line by line.
@@ -59,6 +63,15 @@ class Capabilities:
     """
     holds_machine_logs: bool = False
     """Whether the store holds the logs of a machine. Such lines do not need a namespace or pod."""
+    is_local: bool = False
+    """Whether this process reads every line itself, so that no other program sees a search text."""
+
+
+class _Candidate(NamedTuple):
+    """What is known of a line before it is redacted. `scanned_count` is the number of lines read up to it."""
+
+    scanned_count: int
+    can_show: bool
 
 
 class LogStore(Protocol):
@@ -205,28 +218,67 @@ def collect_newest_matches(
                 scanned_count += 1
                 yield line
             if scanned_count >= max_scanned:
-                oldest_suffix = f", back to {page[-1].at:%Y-%m-%dT%H:%M:%SZ}" if page and page[-1].at else ""
                 notes.append(
-                    f"only the newest {scanned_count} lines of {source} were looked through{oldest_suffix}"
+                    _describe_scan_limit(source, query, scanned_count, page[-1].at if page else None)
                 )
                 return
 
-    for line in (
-        merge_stack_traces_newest_first(iter_lines_up_to_scan_limit(), query.level)
-        if query.level
-        else iter_lines_up_to_scan_limit()
-    ):
-        if match_line_against_query(line, remaining_query) != "yes" or not extra_filter(line):
-            continue
-        if not can_show_line(line, may_see):
+    def iter_candidates() -> Iterator[tuple[LogLine, _Candidate | None]]:
+        scanned_lines = iter_lines_up_to_scan_limit()
+        for line in (
+            merge_stack_traces_newest_first(scanned_lines, query.level) if query.level else scanned_lines
+        ):
+            is_match = match_line_against_query(line, remaining_query) == "yes" and extra_filter(line)
+            yield line, _Candidate(scanned_count, can_show_line(line, may_see)) if is_match else None
+
+    for line, candidate in _iter_filtered_lines(iter_candidates(), query):
+        if not candidate.can_show:
             withheld_count += 1
             continue
         lines.append(_drop_irrelevant_fields(line, query))
         if len(lines) >= query.limit:
-            return _build_log_page(source, lines, scanned_count, withheld_count, has_more=True)
+            return _build_log_page(source, lines, candidate.scanned_count, withheld_count, has_more=True)
     return _build_log_page(
         source, lines, scanned_count, withheld_count, has_more=bool(notes), notes=tuple(notes)
     )
+
+
+def choose_scan_limit(query: LogQuery) -> int:
+    """Return the most lines to read from a store that pages, and that charges nothing for it."""
+    return MAX_UNFILTERED_LINES if query.hides_criteria and query.needs_total else MAX_SCANNED_LINES
+
+
+def choose_page_size(query: LogQuery, full_page_size: int) -> int:
+    """Return a small page if the first lines will probably do."""
+    return full_page_size if query.hides_criteria else min(max(query.limit, 100), full_page_size)
+
+
+def _describe_scan_limit(source: str, query: LogQuery, count: int, oldest_time: datetime | None) -> str:
+    note = f"only the newest {count} lines of {source} were looked through"
+    if oldest_time:
+        note += f", back to {oldest_time:%Y-%m-%dT%H:%M:%SZ}"
+    if query.hides_criteria:
+        note += (
+            ": set `end` to go on, or narrow by workload, level or label."
+            " The store searches by itself only for those under redaction.unredacted_search"
+        )
+    return note
+
+
+def _iter_filtered_lines(
+    lines: Iterable[tuple[LogLine, _Candidate | None]], query: LogQuery
+) -> Iterator[tuple[LogLine, _Candidate]]:
+    """Yield the candidates that pass the query's line filter. It reads ahead by the limit, or by one batch."""
+    line_filter = query.line_filter
+    if line_filter is None:
+        yield from ((line, candidate) for line, candidate in lines if candidate)
+        return
+    queue: LineQueue[_Candidate] = LineQueue(line_filter, is_newest_first=True)
+    for position, (line, candidate) in enumerate(lines, 1):
+        queue.add_line(line, candidate if candidate and line_filter.may_match(line) else None)
+        if position == query.limit or position % BATCH_LINES == 0:
+            yield from queue.take_matches()
+    yield from queue.take_matches(is_end=True)
 
 
 def _drop_irrelevant_fields(line: LogLine, query: LogQuery) -> LogLine:
@@ -237,13 +289,17 @@ def _drop_irrelevant_fields(line: LogLine, query: LogQuery) -> LogLine:
     """
 
     def is_relevant_field(name: str) -> bool:
-        text = format_logfmt_pair(name, line.fields[name])
+        value = line.fields[name]
         if name in REASON_FIELDS:
-            return str(line.fields[name]) not in line.message
-        if matches_json_field(query.text, name, line.fields[name]):
+            return str(value) not in line.message
+        if query.line_filter and isinstance(value, str):
+            value = query.line_filter.mask_markers(value)
+        criteria = query.criteria
+        if matches_json_field(criteria.text, name, value):
             return True
-        has_text = query.text and query.text.casefold() in text.casefold()
-        return bool(has_text or (query.regex and compile_user_pattern(query.regex).search(text)))
+        text = format_logfmt_pair(name, value)
+        has_text = criteria.text and criteria.text.casefold() in text.casefold()
+        return bool(has_text or (criteria.regex and compile_user_pattern(criteria.regex).search(text)))
 
     if not line.fields:
         return line
@@ -270,7 +326,11 @@ def _build_log_page(
     # reversed first, because the sort preserves the order of lines with the same time.
     oldest_first = lines[::-1]
     return LogPage(
-        tuple(sorted(oldest_first, key=lambda line: line.at.timestamp() if line.at else 0)),
+        tuple(
+            _count_up_equal_numbers(
+                sorted(oldest_first, key=lambda line: line.at.timestamp() if line.at else 0)
+            )
+        ),
         len(lines),
         scanned_count,
         complete=not notes,
@@ -281,7 +341,16 @@ def _build_log_page(
     )
 
 
+def _count_up_equal_numbers(lines: Iterable[LogLine]) -> Iterator[LogLine]:
+    """Give each line a number of its own. Some stores identify a line only by its time."""
+    counts: Counter[int] = Counter()
+    for line in lines:
+        earlier_count = counts[line.line_no]
+        counts[line.line_no] += 1
+        yield replace(line, line_no=line.line_no + earlier_count) if earlier_count else line
+
+
 def _derive_stable_line_number(record: StoreRecord) -> int:
-    """Hash a record into a line number that is the same in every search."""
-    identity = repr((sorted(record.labels.items()), record.native_id, record.text)).encode(errors="replace")
+    """Hash the store's id alone. The text and the labels can hold a secret, which the hash would give away."""
+    identity = record.native_id.encode(errors="replace")
     return int.from_bytes(hashlib.sha256(identity).digest()[:8], "big") % _LINE_NUMBER_MODULUS

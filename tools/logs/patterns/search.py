@@ -11,7 +11,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from itertools import islice
 
 from pydantic import JsonValue
 
@@ -40,7 +39,6 @@ from interlock.tools.logs.provenance import (
     describe_search_limitations,
     is_plain_miss,
 )
-from interlock.tools.logs.visible_matches import search_visible_text
 from interlock.tools.tool import Context, Result
 
 MAX_ANALYSED_LINES = 10_000
@@ -67,11 +65,9 @@ def search_log_patterns(
     `query.limit` limits the number of patterns.
     """
     wide_query = replace(query, limit=MAX_ANALYSED_LINES, max_message_length=MAX_MESSAGE_LENGTH)
-    page = search_visible_text(store, wide_query, context)
-    baseline = _fetch_baseline_window(store, wide_query, page, context)
-    patterns = mine_log_patterns(
-        _redact_and_merge_events(page, context), _redact_and_merge_events(baseline.page, context)
-    )
+    page = store.search(wide_query)
+    baseline = _fetch_baseline_window(store, wide_query, page)
+    patterns = mine_log_patterns(_merge_events(page), _merge_events(baseline.page))
     rows = [*_build_pattern_rows(patterns, page, baseline, query)]
     # A new pattern may be rare, so patterns with a trend are the last to be omitted.
     selected_indexes = sorted(range(len(rows)), key=lambda index: (not rows[index]["trend"], index))[
@@ -116,9 +112,7 @@ def render_log_patterns(result_view: JsonView) -> str:
     )
 
 
-def _fetch_baseline_window(
-    store: LogBackend, query: LogQuery, current_page: LogPage, context: Context
-) -> _Baseline:
+def _fetch_baseline_window(store: LogBackend, query: LogQuery, current_page: LogPage) -> _Baseline:
     """Search the equally long period before the window, as the baseline to compare with.
 
     The result gives a reason instead of lines if the window has no start, the search fails or finds nothing,
@@ -129,7 +123,7 @@ def _fetch_baseline_window(
     start = query.start - (query.end - query.start)
     try:
         earlier_query = replace(query, start=start, end=query.start - timedelta(microseconds=1))
-        page = search_visible_text(store, earlier_query, context)
+        page = store.search(earlier_query)
     except InterlockError as error:
         return _Baseline(unavailable_reason=error.message)
     if new_notes := [note for note in dict.fromkeys(page.notes) if note not in current_page.notes]:
@@ -139,15 +133,9 @@ def _fetch_baseline_window(
     return _Baseline(page, start, "" if page.lines else "it has no such lines")
 
 
-def _redact_and_merge_events(page: LogPage, context: Context) -> Iterator[LogLine]:
-    """Redact the lines, merge the rows of each event into one line, and reduce each line to its message."""
-    messages = [line.message_with_reason.replace("\r\n", "\n") for line in page.lines]
-    rows = iter(str(context.redact_value("\n".join(messages))).split("\n"))
-    redacted_lines = (
-        replace(line, message="\n".join(islice(rows, text.count("\n") + 1)))
-        for line, text in zip(page.lines, messages, strict=True)
-    )
-    return merge_multiline_events(redacted_lines)
+def _merge_events(page: LogPage) -> Iterator[LogLine]:
+    """Merge the rows of each event into one line, and reduce each line to its message."""
+    return merge_multiline_events(replace(line, message=line.message_with_reason) for line in page.lines)
 
 
 def _build_pattern_rows(

@@ -112,14 +112,15 @@ class CloudLoggingStore:
         if query.native_query and may_see and not query.namespace:
             # The number of withheld lines would tell what the filter matches in a forbidden namespace.
             raise BadInput("your policy limits namespaces, so a query needs one", hint="name a namespace")
-        is_filtered_locally = query.text or query.regex or query.level or may_see
+        is_filtered_locally = query.has_content_filter or query.level or may_see
         page_size = _PAGE_SIZE if is_filtered_locally else min(_PAGE_SIZE, max(query.limit, 100))
         notes: list[str] = []
         pages = self._iter_line_pages(self._build_filter(query), page_size, notes)
         page = collect_newest_matches(self._name, pages, query, may_see)
         page = replace(page, has_more=page.has_more or bool(notes))
-        has_moved_field = any(map(_MOVED_FIELD_PATTERN.fullmatch, list_json_names(query.text)))
-        if has_moved_field or needs_original_json(query.text):
+        search_text = query.criteria.text
+        has_moved_field = any(map(_MOVED_FIELD_PATTERN.fullmatch, list_json_names(search_text)))
+        if has_moved_field or needs_original_json(search_text):
             notes.append(report_partial_read("logs", _LAYOUT_NOTE))
         return add_notes_to_page(page, notes)
 

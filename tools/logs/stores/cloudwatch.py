@@ -93,7 +93,7 @@ class CloudWatchStore:
         start = query.budget.reserve_for_search(
             self._name, estimated_gb, self._settings.most_gb, (start, end), refusal_template, notes
         )
-        needs_local_filtering = query.text or query.regex or query.level or may_see
+        needs_local_filtering = query.has_content_filter or query.level or may_see
         max_lines = min(_MAX_LINES, MAX_SCANNED_LINES) if needs_local_filtering else query.limit
         lines = [*self._run_insights_query(self._build_insights_query(query, max_lines), start, end)]
         max_scanned = max_lines if needs_local_filtering else MAX_SCANNED_LINES

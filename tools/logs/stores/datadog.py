@@ -68,6 +68,9 @@ class DatadogStore:
 
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest log lines that match the query."""
+        if query.hides_criteria and any(name.lower() == "message" for name, _ in query.labels):
+            # Datadog would look for the value among the words of the unredacted message.
+            raise BadInput("the message is no tag of Datadog", hint="search it by text or regex")
         notes: list[str] = []
         return add_notes_to_page(
             collect_newest_matches(
@@ -99,7 +102,7 @@ class DatadogStore:
         search_filter = self._build_search_filter(
             self._build_query_string(query), *resolve_query_window(query, _MAX_WINDOW)
         )
-        is_filtered_locally = query.text or query.regex or query.level
+        is_filtered_locally = query.has_content_filter or query.level
         page_size, cursor = _PAGE_SIZE if is_filtered_locally else min(_PAGE_SIZE, max(query.limit, 100)), ""
         while True:
             response = self._fetch_search_page(search_filter, page_size, cursor)

@@ -50,6 +50,8 @@ from interlock.tools.logs.store import (
     Capabilities,
     add_notes_to_page,
     build_store_record,
+    choose_page_size,
+    choose_scan_limit,
     collect_newest_matches,
     convert_record_to_log_line,
 )
@@ -124,7 +126,9 @@ class ElasticStore:
         analysed_concepts = {
             concept for concept, names in origin_fields.items() if any(map(mapping.is_analysed, names))
         }
-        filters = [mapping.build_field_value_filter(name, value) for name, value in labels]
+        # An analysed field also matches single words, which can be those of a secret.
+        local_labels = set(analysed_labels) - self._settings.labels.items() if query.hides_criteria else set()
+        filters = [mapping.build_field_value_filter(*label) for label in labels if label not in local_labels]
         filters += [
             mapping.build_first_present_field_filter(
                 origin_fields[concept], value, allow_prefix=concept == "pod"
@@ -157,6 +161,7 @@ class ElasticStore:
                 pages,
                 query,
                 may_see,
+                choose_scan_limit(query),
                 remaining_query=local_query,
                 extra_filter=lambda line: _matches_expected_origin(line, expected_origin),
             ),
@@ -167,7 +172,8 @@ class ElasticStore:
             for names in (*origin_fields.values(), dict(analysed_labels))
             for name in names
         )
-        if not is_exact or query.regex or query.text or query.level or may_see or not totals:
+        is_filtered_here = query.hides_criteria or query.criteria.text or query.criteria.regex or query.level
+        if not is_exact or is_filtered_here or may_see or not totals:
             return page
         is_total_exact = all(total.get_text("relation") == "eq" for total in totals)
         return replace(
@@ -327,7 +333,7 @@ class ElasticStore:
         }
         page_end: datetime | str | None = query.end
         already_read_ids: list[JsonValue] = []
-        page_size = min(_PAGE_SIZE, max(query.limit, 100))
+        page_size = choose_page_size(query, _PAGE_SIZE)
         while True:
             body = self._build_search_body(
                 [*filters, _build_time_range_filter(time_field, query.start, page_end)],

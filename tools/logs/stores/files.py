@@ -45,7 +45,7 @@ _ROTATED_NAME_PATTERN = compile_linear(r"^(.+?)(?:\.log|\.json|\.jsonl|\.txt)?(?
 class FileStore:
     """A log store that reads the files that match the configured path patterns."""
 
-    capabilities = Capabilities(supports_regex=True, holds_machine_logs=True)
+    capabilities = Capabilities(supports_regex=True, holds_machine_logs=True, is_local=True)
 
     def __init__(self, name: str, settings: LogSourceSettings) -> None:
         if not settings.paths:

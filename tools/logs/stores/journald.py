@@ -49,7 +49,7 @@ _LABEL_FIELDS = (
 class JournalStore:
     """A log store that reads one systemd journal."""
 
-    capabilities = Capabilities(holds_machine_logs=True)
+    capabilities = Capabilities(holds_machine_logs=True, is_local=True)
 
     def __init__(self, name: str, settings: LogSourceSettings) -> None:
         self._name = name
@@ -59,7 +59,7 @@ class JournalStore:
         """Return the newest log lines that match the query."""
         if query.namespace or not self._has_compatible_filters(query):
             return LogPage((), 0, 0, searched_stores=(self._name,))
-        is_filtered_locally = bool(query.text or query.regex or may_see)
+        is_filtered_locally = bool(query.has_content_filter or may_see)
         output, is_truncated = self._run_journalctl(
             self._build_journalctl_arguments(query, MAX_SCANNED_LINES if is_filtered_locally else query.limit)
         )
@@ -151,7 +151,7 @@ def _parse_journal_entry(entry: JsonView) -> StoreRecord:
         at=_parse_epoch_microseconds(entry.get_text("__REALTIME_TIMESTAMP")),
         text=_decode_entry_message(entry),
         labels={name: text for name in _LABEL_FIELDS if (text := entry.get_text(name))},
-        native_id=entry.get_text("__CURSOR"),
+        native_id=entry.get_text("__CURSOR").partition(";x=")[0],  # `x` is a plain hash of the entry
         service=entry.get_text("_SYSTEMD_UNIT").removesuffix(".service")
         or entry.get_text("SYSLOG_IDENTIFIER"),
         level=SYSLOG_LEVELS[int(priority)] if priority.isdecimal() and int(priority) < 8 else "",

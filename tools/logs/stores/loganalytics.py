@@ -72,7 +72,7 @@ class LogAnalyticsStore:
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest lines that match the query."""
         notes: list[str] = []
-        is_filtered_locally = query.text or query.regex or query.level or may_see
+        is_filtered_locally = query.has_content_filter or query.level or may_see
         page_size = _PAGE_SIZE if is_filtered_locally else min(_PAGE_SIZE, max(query.limit, 100))
         pages = iter_pages_backwards(
             partial(self._read_page, query),

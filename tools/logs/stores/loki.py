@@ -46,11 +46,14 @@ from interlock.tools.logs.store import (
     Capabilities,
     add_notes_to_page,
     build_store_record,
+    choose_page_size,
+    choose_scan_limit,
     collect_newest_matches,
     convert_record_to_log_line,
 )
 from interlock.tools.logs.stores.loki_envelopes import (
     has_envelopes,
+    list_envelope_field_regexes,
     list_envelope_search_terms,
     matches_namespace_and_workload,
 )
@@ -127,7 +130,7 @@ class LokiStore:
         start = query.budget.reserve_for_search(
             self._name, estimated_gb, self._settings.most_gb, (start, end), "would read {} for this", notes
         )
-        page_sizes = min(max(query.limit, 100), _PAGE_SIZE), _MAX_PAGE_SIZE
+        page_sizes = choose_page_size(query, _PAGE_SIZE), _MAX_PAGE_SIZE
         page_iterators = [
             iter_pages_backwards(
                 partial(
@@ -146,7 +149,12 @@ class LokiStore:
         line_filter = partial(matches_namespace_and_workload, query) if needs_envelope_search else bool
         return add_notes_to_page(
             collect_newest_matches(
-                self._name, merge_page_streams(page_iterators), query, may_see, extra_filter=line_filter
+                self._name,
+                merge_page_streams(page_iterators),
+                query,
+                may_see,
+                choose_scan_limit(query),
+                extra_filter=line_filter,
             ),
             notes,
         )
@@ -249,6 +257,9 @@ class LokiStore:
             ]
         scope = self._build_query_scope(replace(query, namespace="", workload=""), matchers, may_see)
         text_filters = "".join(f" |= {quote_go_string(part)}" for part in list_envelope_search_terms(query))
+        text_filters += "".join(
+            f" |~ {quote_go_string(regex)}" for regex in list_envelope_field_regexes(query)
+        )
         metadata_filters = "".join(
             f' | {name}=""' for name in list_label_name_variants(missing_concept) if "." not in name
         )

@@ -6,12 +6,13 @@ lines by their text. A program's own fields can match that text too, so each lin
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 
 from interlock.tools.logs.backend import LogLine, LogQuery
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import list_tag_values
-from interlock.tools.logs.names import read_concept_value
+from interlock.tools.logs.names import list_label_name_variants, read_concept_value
 
 
 def has_envelopes(lines: Iterable[tuple[Mapping[str, str], str]]) -> bool:
@@ -30,6 +31,16 @@ def list_envelope_search_terms(query: LogQuery) -> list[str]:
     return [
         *filter(None, (query.namespace and f'"{query.namespace}"', query.workload and f'"{query.workload}'))
     ]
+
+
+def list_envelope_field_regexes(query: LogQuery) -> list[str]:
+    """List the same conditions with the envelope's keys. Without them, a name could test the start of a secret."""
+    regexes = []
+    for concept, name in (("namespace", query.namespace), ("pod", query.workload)):
+        keys = sorted({label.rpartition(".")[2] for label in list_label_name_variants(concept)})
+        if name:
+            regexes.append(rf'[".](?:{"|".join(keys)})"\s*:\s*"{re.escape(name)}["-]')
+    return regexes
 
 
 def matches_namespace_and_workload(query: LogQuery, line: LogLine) -> bool:

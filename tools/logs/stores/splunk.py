@@ -70,7 +70,7 @@ class SplunkStore:
 
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest log lines that match the query."""
-        is_filtered_locally = query.text or query.regex or query.level or may_see
+        is_filtered_locally = query.has_content_filter or query.level or may_see
         notes: list[str] = []
         lines = self._fetch_log_lines(
             self._build_spl_search(query, MAX_SCANNED_LINES if is_filtered_locally else query.limit),

@@ -46,6 +46,8 @@ from interlock.tools.logs.store import (
     Capabilities,
     add_notes_to_page,
     build_store_record,
+    choose_page_size,
+    choose_scan_limit,
     collect_newest_matches,
     convert_record_to_log_line,
 )
@@ -86,14 +88,15 @@ class VictoriaStore:
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest log lines that match the query."""
         notes: list[str] = []
-        page_sizes = min(max(query.limit, 100), _PAGE_SIZE), MAX_SCANNED_LINES
+        page_sizes = choose_page_size(query, _PAGE_SIZE), MAX_SCANNED_LINES
         pages = iter_pages_backwards(
             partial(self._fetch_line_page, self._build_logsql_filter(query)),
             *resolve_query_window(query, _MAX_WINDOW),
             page_sizes,
             notes,
         )
-        return add_notes_to_page(collect_newest_matches(self._name, pages, query, may_see), notes)
+        page = collect_newest_matches(self._name, pages, query, may_see, choose_scan_limit(query))
+        return add_notes_to_page(page, notes)
 
     def check(self) -> str:
         """Return a status text with the number of fields that VictoriaLogs has."""
@@ -256,11 +259,11 @@ class VictoriaStore:
         text, timestamp = fields.pop("_msg", ""), fields.pop("_time", "")
         if text.startswith(_MISSING_MESSAGE_PREFIX):
             text = read_concept_value("message", fields, configured_names) or text
-        entry_id = f"{fields.pop('_stream_id', '')}@{timestamp}"
+        fields.pop("_stream_id", "")  # a plain hash of labels, which can hold a secret
         return convert_record_to_log_line(
             self._name,
             build_store_record(
-                parse_time(timestamp) if timestamp else None, text, fields, entry_id, configured_names
+                parse_time(timestamp) if timestamp else None, text, fields, timestamp, configured_names
             ),
         )
 
