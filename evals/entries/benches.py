@@ -29,6 +29,12 @@ BENCHES = (
     ),
     Entry(
         "bench",
+        "bench-log-search",
+        "The CPU of text and regex searches in a million log lines, beside another installation",
+        "evals.bench.log_search",
+    ),
+    Entry(
+        "bench",
         "bench-repository-size",
         "A one-line draft and review at 500 and 5,000 files, beside an earlier release",
         "evals.bench.repository_size",

@@ -231,8 +231,8 @@ def test_a_newly_configured_credential_is_not_found_in_cached_text(installation)
 @pytest.mark.parametrize(
     ("typed_value", "tool", "argument", "expected_places"),
     [
-        (SECOND.title(), "log_search", "text", ["app.log:1", "app.log:2", "app.log:3"]),
-        (SECOND, "log_search", "regex", ["app.log:1", "app.log:2", "app.log:3"]),
+        (SECOND.title(), "log_search", "text", ["app.log:1", "app.log:3"]),
+        (SECOND, "log_search", "regex", ["app.log:1", "app.log:3"]),
         (IBAN, "log_search", "regex", ["app.log:4", "app.log:5"]),
         (SPACED_IBAN, "log_search", "text", ["app.log:4", "app.log:5"]),
         (SECOND.title(), "iac_grep", "pattern", ["r.yaml:3"]),
@@ -279,9 +279,7 @@ def test_a_search_says_what_it_cannot_look_for(installation):
     for text in (installation.redact_text(SECOND), "<card:visa-1111>", CARD, f"password={PASSWORD}"):
         with pytest.raises(BadInput, match="cannot be searched"):
             installation.call_tool("log_search", text=text)
-    assert "in 1 line, the address is a part of a longer one" in installation.call_tool(
-        "log_search", text=SECOND
-    )
+    assert "only as a whole" in installation.call_tool("log_search", text="acme-pay.com")
     assert "only as a whole" in installation.call_tool("iac_grep", pattern="acme-pay.com")
     assert "only as a whole" in installation.call_tool("iac_history", query="acme-pay.com")
     assert "r.yaml:2" in installation.call_tool("iac_grep", pattern=re.escape(FIRST), regex=True)
@@ -430,21 +428,21 @@ def test_a_change_of_people_is_not_reported_as_a_change_of_secrets(installation)
 
 
 @pytest.mark.parametrize(
-    ("connection_string", "visible_parts"),
+    ("connection_string", "shown_part"),
     [
-        (f"postgresql+psycopg://ledger_app:{PASSWORD}@db:5432/x?sslmode=require", ["postgresql+psycopg://", "ledger_app", "sslmode=require"]),
-        (f"jdbc:mysql://db/x?user=ledger_app&password=a1b%26{PASSWORD}&useSSL=true", ["jdbc:mysql", "user=ledger_app", "useSSL"]),
-        (f"Server=db;User ID=ledger_app;Password={PASSWORD};Encrypt=True", ["ledger_app", "Encrypt=True"]),
-        (f"postgres://ledger_app:a1b@c/{PASSWORD}@db/x", ["ledger_app"]),
-        (f"postgres://ledger_app:Qw82nfLs04hG@db/x?token={PASSWORD}", ["token="]),
+        (f"postgresql+psycopg://ledger_app:{PASSWORD}@db:5432/x?sslmode=require", "db:5432/x"),
+        (f"jdbc:mysql://db/x?user=ledger_app&password=a1b%26{PASSWORD}&useSSL=true", "db/x"),
+        (f"Server=db;User ID=ledger_app;Password={PASSWORD};Encrypt=True", "db"),
+        (f"postgres://ledger_app:Qw82nfLs04hG@db/x?token={PASSWORD}", "db/x"),
     ],
 )  # fmt: skip
-def test_a_connection_string_is_found_by_all_but_its_secrets(installation, connection_string, visible_parts):
+def test_a_connection_string_is_found_only_by_what_its_marker_shows(
+    installation, connection_string, shown_part
+):
     installation.write_log(f"cannot open {connection_string}")
-    for text in visible_parts:
-        result = installation.call_tool("log_search", text=text)
-        assert "cannot open <secret:connection-string" in result
-    assert "0 log lines" in installation.call_tool("log_search", text=PASSWORD[:8])
+    assert "cannot open <secret:connection-string" in installation.call_tool("log_search", text=shown_part)
+    for hidden_part in ("ledger_app", PASSWORD[:8]):
+        assert "0 log lines" in installation.call_tool("log_search", text=hidden_part)
 
 
 @pytest.mark.parametrize("options", [{}, {"count_by": "time"}, {"patterns": True}], ids=json.dumps)

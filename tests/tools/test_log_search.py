@@ -205,7 +205,7 @@ def test_nothing_found_says_what_was_asked(folder: Path, calls: MakeCalls) -> No
     evidence = calls(store(folder)).call_tool("log_search", {"text": "oops", "since_minutes": None})
     assert (
         evidence.text
-        == "0 log lines found: text=oops of all time (read 0 lines); secrets and card numbers are not searched"
+        == "0 log lines found: text=oops of all time (read 0 lines); secrets and card numbers are not searched, and an e-mail address or IBAN is found only as a whole"
     )
 
 

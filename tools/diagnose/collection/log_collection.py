@@ -236,6 +236,7 @@ def _build_unmetered_store_queries(context: DiagnosisContext) -> Iterator[LogQue
     start, end = context.now - context.window, context.now
     refs = (*sorted(context.target_workloads), *sorted(context.dependencies))
     services = [ref.name for ref in refs[:_MAX_SERVICES]]
+    object_names = {*services, *(ref.name for ref in context.targets)}
     if context.scope.alert and (service := context.scope.alert.tags.get("service")):
         services.append(service)
     for namespace in context.namespaces[:_MAX_NAMESPACES]:
@@ -256,11 +257,23 @@ def _build_unmetered_store_queries(context: DiagnosisContext) -> Iterator[LogQue
             service=name, level="error", start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False
         )
         yield LogQuery(workload=name, start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False)
-        yield LogQuery(text=name, start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False)
+        yield LogQuery(
+            text=name,
+            has_fixed_text=name in object_names,
+            start=start,
+            end=end,
+            limit=_MAX_LINES_PER_SEARCH,
+            needs_total=False,
+        )
     for ref in sorted(context.targets)[:_MAX_SERVICES]:
         if ref.kind in ("Pod", "Node"):
             yield LogQuery(
-                text=ref.name, start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False
+                text=ref.name,
+                has_fixed_text=True,
+                start=start,
+                end=end,
+                limit=_MAX_LINES_PER_SEARCH,
+                needs_total=False,
             )
     if not context.scope.namespaces or not context.targets:
         yield LogQuery(level="warn", start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False)
