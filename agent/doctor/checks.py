@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
 from interlock.agent.doctor.forges import check_forge_health
 from interlock.agent.doctor.starting_policy import check_night_rule, check_starting_policy
+from interlock.agent.doctor.unredacted_search import check_unredacted_search
 from interlock.agent.health import Health
 from interlock.agent.llm.access import EXAMPLE_MODEL_NAME
 from interlock.agent.llm.models import validate_model_configuration
@@ -61,6 +63,7 @@ def run_health_checks(
         "model": partial(_check_all_models, runtime, send_probe=ask_models, is_demo=is_demo),
         "identity provider": partial(_check_identity_provider, runtime),
         **policy_governed_checks,
+        "redaction": partial(_check_redaction, runtime),
         "alerts": partial(_check_alert_handling, runtime),
         "embedder": partial(_check_embedding_model, runtime),
         "sandbox": partial(_iter_sandbox_findings, runtime),
@@ -93,6 +96,13 @@ def _run_health_check(name: str, check: HealthCheck) -> Iterator[Health]:
         yield from check()
     except InterlockError as error:
         yield Health(name, "fail", error.message, error.hint or "")
+
+
+def _check_redaction(runtime: SourceServices) -> Iterator[Health]:
+    if runtime.replay:
+        return
+    with suppress(InterlockError):  # the settings check reports this error
+        yield from check_unredacted_search(runtime.settings)
 
 
 def _check_settings(runtime: SourceServices, *, is_demo: bool) -> Iterator[Health]:

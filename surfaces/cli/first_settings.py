@@ -11,6 +11,7 @@ from pathlib import Path
 import yaml
 
 from interlock.agent.llm.access import EXAMPLE_MODEL_NAME
+from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
 from interlock.core.settings import OWN_FOLDER_KEY
 from interlock.surfaces.cli.discovery.search import DiscoveredSources
 from interlock.surfaces.cli.discovery.sections import render_source_sections
@@ -19,6 +20,9 @@ from interlock.surfaces.cli.local_discovery import FoundCluster
 _FILE_HEADER = """\
 # Interlock's settings, written by `interlock init`. `interlock doctor` tries them; docs/reference/settings.md lists every key.
 # Keep secrets out of this file: any value may be {from_env: NAME} or {from_file: PATH}."""
+_REDACTION_SECTION = f"""\
+# Nobody's filter reaches a store's unredacted data. To allow it: {{"logs:NAME": [GROUP]}} (docs/concepts/redaction.md).
+{WITHHOLDING_LINE}"""
 _TEAM_SETTINGS_EXAMPLE = """\
 # For a team (docs/operate/sign-in.md, docs/operate/policy.md): sign-in, and who may do what by groups of the identity provider.
 # serve: {host: 0.0.0.0, public_url: "https://interlock.corp.example"}
@@ -60,12 +64,15 @@ def render_initial_settings(choices: InitChoices) -> str:
     )
     path_setting = f"{OWN_FOLDER_KEY}: true" if choices.folders else ""
     source_sections = "\n".join(render_source_sections(choices.sources, os.environ))
-    return (
-        "\n\n".join(
-            filter(None, [_FILE_HEADER, path_setting, *sections, source_sections, _TEAM_SETTINGS_EXAMPLE])
-        )
-        + "\n"
-    )
+    blocks = [
+        _FILE_HEADER,
+        path_setting,
+        *sections,
+        source_sections,
+        _REDACTION_SECTION,
+        _TEAM_SETTINGS_EXAMPLE,
+    ]
+    return "\n\n".join(filter(None, blocks)) + "\n"
 
 
 def _render_clusters_section(choices: InitChoices) -> Iterator[str]:

@@ -18,6 +18,7 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
 from interlock.core.settings import OWN_FOLDER_KEY, Settings
 from interlock.core.settings.load import read_settings_file
 from interlock.tools.terraform.settings import locate_default_mirror
@@ -56,6 +57,9 @@ def render_settings_with_terraform(
     elif is_in_current_folder:
         existing_settings[OWN_FOLDER_KEY] = True
         other_sections = f"{OWN_FOLDER_KEY}: true\n\n"
+    if not existing_file:
+        existing_settings["redaction"] = {"unredacted_search": {}}
+        other_sections += f"{WITHHOLDING_LINE}\n\n"
     if "terraform" in existing_settings and not force:
         raise BadInput(
             f"{existing_file} has a section `terraform`", hint="replace it with --force; the old file is kept"

@@ -166,7 +166,9 @@ def render_team_values(
     if any(host in team.issuer for host in ENTRA_ISSUER_HOSTS):
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
     values["settings"] = settings
-    if old_values is not None:
+    if old_values is None:  # an existing team keeps its queries, and the doctor states the risk
+        settings["redaction"] = {"unredacted_search": {}}
+    else:
         values = _merge_with_old_values(values, old_values)
     header = "# Written by `interlock init --team`. deploy/chart/values.yaml lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
