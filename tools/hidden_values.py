@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from functools import partial
 from textwrap import wrap
 from urllib.parse import quote, unquote
@@ -26,9 +26,9 @@ from interlock.core.redaction.marker_numbers import (
     normalize_personal_value,
 )
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
+from interlock.core.redaction.rules.payment import find_card_numbers
 from interlock.core.text.untrusted import Untrusted
-from interlock.core.text.wording import format_count
-from interlock.tools.tool import ArgumentUse, Context
+from interlock.tools.argument_uses import ArgumentUse
 
 HIDDEN_SIGN = "\ufffc"
 _EXACT_SEARCH_USES = ("text", "regex", "filter", "redacted")
@@ -105,42 +105,16 @@ class HiddenValues:
             {spelling.lower(): spelling for spelling in (text, plain_text, other_text, json_text)}.values()
         )
 
-    def describe_longer_values(self, search_text: str, lines: Sequence[str]) -> tuple[str, ...]:
-        """Warn of the lines that have a searched address only inside a longer one, as joann@ has ann@."""
-        marked_text = self.conceal_text(self.mark_personal_values(search_text))
-        markers = PERSONAL_MARKER_PATTERN.findall(marked_text)
-        if not markers:
-            return ()
-        redacted_lines = self.conceal_value(self.redactor.clean_value([*lines])[0])
-        assert isinstance(redacted_lines, list)
-        count = sum(
-            any(marker in self.conceal_text(line) and marker not in str(redacted_line) for marker in markers)
-            for line, redacted_line in zip(lines, redacted_lines, strict=True)
-        )
-        warning = f"in {format_count(count, 'line')}, the address is a part of a longer one, which may be another person's"
-        return (warning,) if count else ()
-
-    def build_line_filter(self, search_text: str) -> Callable[[str], bool]:
-        """Return a test for unredacted lines that have the text outside their secrets, in any letter case."""
-        spellings = [spelling.casefold() for spelling in self.list_source_spellings(search_text)]
-        hide_secrets = self.redactor.copy_for_matching().clean_text
-
-        def has_spelling(line: str) -> bool:
-            return any(spelling in line.casefold() for spelling in spellings)
-
-        return lambda line: has_spelling(line) and has_spelling(hide_secrets(line))
-
     def build_marker_mask(self, *search_texts: str) -> Callable[[str], str]:
         """Return a function that prepares redacted text for a search by these texts or regular expressions.
 
-        An address that the asker typed takes its marker's place. Any other marker becomes `HIDDEN_SIGN`, so that
+        An address in them takes its marker's place, in their spelling. Any other marker becomes `HIDDEN_SIGN`, so that
         its own letters and digits match nothing. What it shows of a card or of a connection string stays.
         """
-        known_values = {
-            marker: normalize_personal_value(value)
-            for search_text in search_texts
-            for marker, value in self.redactor.iter_personal_values(_unescape_address_signs(search_text))
-        }
+        known_values: dict[str, str] = {}
+        for search_text in filter(None, search_texts):
+            for marker, value in self.redactor.iter_personal_values(_unescape_address_signs(search_text)):
+                known_values.setdefault(marker, value)
 
         def mask_marker(marker: re.Match[str]) -> str:
             if marker[0] in known_values:
@@ -152,12 +126,6 @@ class HiddenValues:
             return f"{HIDDEN_SIGN}{shown_target}{HIDDEN_SIGN}" if shown_target else HIDDEN_SIGN
 
         return lambda text: MARKER_TEXT_PATTERN.sub(mask_marker, text) if "<" in text else text
-
-    def normalize_search_text(self, text: str) -> str:
-        """Spell the addresses and IBANs in a search text as `build_marker_mask` does."""
-        for _, value in self.redactor.iter_personal_values(text):
-            text = text.replace(value, normalize_personal_value(value))
-        return text
 
     def expand_regex(self, pattern: str) -> str:
         """Return a regular expression that matches all spellings of `pattern`."""
@@ -190,7 +158,8 @@ class HiddenValues:
     def _resolve_text(self, text: str, use: ArgumentUse) -> str:
         if use == "words":
             return self.mark_personal_values(text)
-        if use in _EXACT_SEARCH_USES and self._has_secret(text):
+        is_card_name = use == "value" and self._has_card_number(text)
+        if is_card_name or (use in _EXACT_SEARCH_USES and self._has_secret(text)):
             raise BadInput("a secret or a card number cannot be searched for", hint=_SECRET_HINT)
         if use in ("query", "filter"):
             text = _REGEX_OPERAND_PATTERN.sub(
@@ -201,6 +170,9 @@ class HiddenValues:
         for marker in MARKER_TEXT_PATTERN.findall(text):
             self._require_searchable_marker(marker, use)
         return text
+
+    def _has_card_number(self, text: str) -> bool:
+        return any(find_card_numbers(text.encode(errors="replace")))
 
     def _has_secret(self, text: str) -> bool:
         """Return whether a text has a whole secret. A pattern such as `password=\\S+` names none."""
@@ -249,10 +221,6 @@ class HiddenValues:
         elif not marker.removeprefix("<").startswith(PERSONAL_KINDS):
             hint = _SECRET_HINT
         raise BadInput(f"{marker} stands for a hidden value, which cannot be searched for here", hint=hint)
-
-
-def get_hidden_values(context: Context) -> HiddenValues:
-    return context.redaction.hidden_values
 
 
 def omit_visible_host(value: str, marker: re.Match[str]) -> str:

@@ -314,12 +314,14 @@ class ToolRunner:
         provenance = self._redact_provenance(tool_context.reads.build_provenance())
         result = replace(result, limits=limits, locators=locators)
         result = _add_gaps_to_result(result, gap_log)
-        if tool.systems == ("kubernetes",) and not tool.runs_fixed_checks:
-            # The reader has numbered the cluster's secrets. A further one may be a guess that the result repeats.
-            redactor = redactor.copy_for_origin("typed")
         try:
             return self._build_and_store_evidence(
-                tool, redacted_args, result, is_audited, provenance, redactor=_build_last_redactor(redaction, resolved_args)
+                tool,
+                redacted_args,
+                result,
+                is_audited,
+                provenance,
+                redactor=_build_last_redactor(redaction, resolved_args),
             )
         except NotServed as error:  # the redacted data does not fit the tool's model
             self.write_audit_event("tool.failed", tool, {"error": error.message})

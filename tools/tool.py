@@ -23,23 +23,10 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy
 from interlock.core.strict_model import LazyModel
 from interlock.core.text.truncation import DEFAULT_MAX_RESULT_BYTES
+from interlock.tools.argument_uses import ArgumentUse
 from interlock.tools.read_redaction import ReadRedaction
 
 Cost = Literal["cheap", "moderate", "expensive"]
-ArgumentUse = Literal[
-    "value", "query", "text", "regex", "filter", "redacted", "words", "outside", "unchanged"
-]
-"""What a tool does with an argument, which decides how `hidden_values` treats the markers in it.
-
-- `value` goes to the source, with the values that the asker typed. Any other marker is refused.
-- `query` is a value in a language that can put the caller's own text into the result.
-- `text`, `regex` and `filter` are values that search text with masked markers; a `filter` is also a query. They
-  refuse secrets.
-- `redacted` searches redacted text exactly, so it can use every marker of an address or an IBAN.
-- `words` rank redacted text. Addresses and IBANs become their markers.
-- `outside` goes to a system or a lookup that takes no hidden value.
-- `unchanged` looks nothing up, or the tool treats its markers itself.
-"""
 _FIXED_CHECK_USES = ("value", "unchanged")
 BackendT = TypeVar("BackendT")
 
@@ -51,8 +38,9 @@ class Args(LazyModel):
 
 
 ArgsT = TypeVar("ArgsT", bound=Args)
-SECRETS_NOT_SEARCHED_NOTE = "secrets and card numbers are not searched"
-HIDDEN_TEXT_NOTE = f"{SECRETS_NOT_SEARCHED_NOTE}, and an e-mail address or IBAN is found only as a whole"
+HIDDEN_TEXT_NOTE = (
+    "secrets and card numbers are not searched, and an e-mail address or IBAN is found only as a whole"
+)
 MAX_LOOKBACK_MINUTES = 60 * 24 * 36_500
 """The longest time window, 100 years. A limit is needed because a date cannot be earlier than year 1."""
 

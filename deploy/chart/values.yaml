@@ -98,7 +98,7 @@ planner:                        # a pod that makes Terraform plans, and holds no
   # NAME: {repository: a name in knowledge.git, path: envs/staging}, and the other keys of docs/guides/terraform-plans.md.
   # path and root (by default the whole repository) start at the top of the repository. state is a file of the planner's pod.
   # environment is written to ConfigMaps. For a secret, use secretVariables: {db_password: {secret: terraform, secretKey: db-password}}.
-  # Plans ignore the readers, include and exclude of the repository. If it has any, accept that with sharesAllFiles: true.
+  # Plans ignore the repository's include, and the health page can quote any file. With readers, include or exclude, accept that with sharesAllFiles: true.
   workspaces: {}
   binary: tofu                  # terraform needs an image built with --build-arg PROGRAMS=terraform
   providers: {}                 # HOST/NAMESPACE/TYPE/VERSION: the SHA-256 of the zip, or a list of them. Each pod downloads them at its start.

@@ -143,10 +143,9 @@ class IacGrep(TypedTool[IacGrepArgs, GrepReport]):
 
 def _compile_pattern(args: IacGrepArgs, context: Context) -> LinePattern:
     from interlock.index.code.line_search import LinePattern
-    from interlock.tools.hidden_values import get_hidden_values
 
     pattern = LinePattern(args.pattern, is_regex=args.regex, ignore_case=args.ignore_case)
-    spellings = get_hidden_values(context).list_spellings(args.pattern, is_regex=args.regex)
+    spellings = context.redaction.hidden_values.list_spellings(args.pattern, is_regex=args.regex)
     if len(spellings) == 1:
         return pattern
     regexes = spellings if args.regex else map(re.escape, spellings)

@@ -181,9 +181,7 @@ def _search_all_spellings(
     library: KnowledgeBase, locations: list[GitLocation], args: IacHistoryArgs, context: Context
 ) -> tuple[list[tuple[GitLocation, CommitDiff]], list[str]]:
     """Search for an address both as its marker and as itself, and return the commits, newest first."""
-    from interlock.tools.hidden_values import get_hidden_values
-
-    list_spellings = get_hidden_values(context).list_spellings
+    list_spellings = context.redaction.hidden_values.list_spellings
     entries: dict[tuple[int, str], tuple[GitLocation, CommitDiff]] = {}
     all_limits: list[str] = []
     for query, message in product(list_spellings(args.query), list_spellings(args.message)):

@@ -7,7 +7,6 @@ from pydantic import Field, JsonValue
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.model import QueryLocator
-from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.kubernetes.eventlines import KubeEvent, list_events, render_events
 from interlock.tools.kubernetes.list import describe_incomplete_listing
 from interlock.tools.kubernetes.names import find_missing_namespace_error, find_object
@@ -45,7 +44,7 @@ class KubernetesEvents(Tool[EventsArgs]):
         cluster = context.get_cluster_reader(args.cluster)
         kind = _resolve_lowercase_kind(cluster, args.kind)
         listing, events = list_events(cluster, args.namespace or None, name=args.name, with_expired=True)
-        redacted_name = get_hidden_values(context).mark_personal_values(args.name)
+        redacted_name = context.redaction.hidden_values.mark_personal_values(args.name)
         matching_events = [
             event for event in events if _matches_event_filters(event, args, kind, redacted_name)
         ]

@@ -21,7 +21,6 @@ from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.linear_regex import LinearRegex, compile_user_pattern
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
-from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.kubernetes.list import describe_incomplete_listing
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
 from interlock.tools.kubernetes.marker_search import describe_unsearched_values, remove_unsought_numbers
@@ -67,7 +66,7 @@ class KubernetesFields(Tool[FieldsArgs]):
 
     def run(self, args: FieldsArgs, context: Context) -> Result:
         """List the objects of the requested kinds and return the matching lines of each object."""
-        hidden_values = get_hidden_values(context)
+        hidden_values = context.redaction.hidden_values
         include, exclude = (
             compile_user_pattern(hidden_values.expand_regex(pattern), ignore_case=True) if pattern else None
             for pattern in (args.regex, args.exclude)

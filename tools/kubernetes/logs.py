@@ -11,7 +11,6 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.wording import format_name_list
-from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.kubernetes.names import find_object
 from interlock.tools.kubernetes.podlogs import (
     LogExcerpt,
@@ -180,7 +179,7 @@ def _resolve_container_name(cluster: ClusterReads, args: LogsArgs) -> str:
 
 def _build_pod_log_query(args: LogsArgs, container: str, context: Context) -> PodLogQuery:
     since = timedelta(minutes=args.since_minutes) if args.since_minutes else None
-    mask_markers = get_hidden_values(context).build_marker_mask(args.contains)
+    mask_markers = context.redaction.hidden_values.build_marker_mask(args.contains)
     search_text = args.contains.casefold()
     return PodLogQuery(
         args.namespace,

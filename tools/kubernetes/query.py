@@ -14,7 +14,6 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.strict_model import StrictModel
-from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.kubernetes.attributes import Attributes
 from interlock.tools.kubernetes.marker_search import remove_unsought_numbers
 from interlock.tools.kubernetes.names import find_missing_namespace_error
@@ -161,7 +160,7 @@ def _mark_condition_value(condition: Condition, context: Context) -> Condition:
     """Give a typed address or IBAN its marker, which the redacted attributes have in its place."""
     if not isinstance(condition.value, str):
         return condition
-    marked_value = get_hidden_values(context).mark_personal_values(condition.value)
+    marked_value = context.redaction.hidden_values.mark_personal_values(condition.value)
     return condition.model_copy(update={"value": marked_value})
 
 

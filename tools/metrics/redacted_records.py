@@ -89,7 +89,7 @@ def search_records(
     """Return the redacted records that contain all texts in any case, and the limits of an empty result."""
     hidden_values = redaction.hidden_values
     mask_markers = hidden_values.build_marker_mask(*search_texts)
-    terms = [hidden_values.normalize_search_text(text).casefold() for text in search_texts]
+    terms = [text.casefold() for text in search_texts]
     record_texts = list(map(format_record, records))
     matching_records = []
     for record, text in zip(records, record_texts, strict=True):

@@ -38,10 +38,8 @@ def match_names(query: str, names: Iterable[str]) -> list[str]:
     if not query:
         return unique_names
     name_pairs = list(zip(unique_names, mask_names(query, unique_names), strict=True))
-    redaction = NAME_REDACTION.get()
-    query_text = redaction.hidden_values.normalize_search_text(query) if redaction else query
-    exact_matches = [name for name, visible in name_pairs if visible.casefold() == query_text.casefold()]
-    query_stems = build_name_stem_set(query_text)
+    exact_matches = [name for name, visible in name_pairs if visible.casefold() == query.casefold()]
+    query_stems = build_name_stem_set(query)
     if exact_matches or not query_stems:
         return exact_matches
     return [name for name, visible in name_pairs if query_stems <= build_name_stem_set(visible)]

@@ -50,7 +50,7 @@ class PlatformRuns(PlatformTool[RunsArgs]):
     name = "platform_runs"
     title = "Runs of CI, DAGs and training jobs"
     description = "The newest runs of CI pipelines, DAGs, training jobs, workflows and feature materializations. With a name also the step, error and log of its last failure."
-    argument_uses = (("branch", "text"),)
+    argument_uses = (("branch", "text"), ("id", "unchanged"))  # a long id can pass for a card number
     args = RunsArgs
 
     def run(self, args: RunsArgs, context: Context) -> Result:

@@ -144,6 +144,7 @@ def build_server_result(
     if pods.error:
         limits.append(f"client addresses were not resolved to workloads: {pods.error}")
     for digest in digests:
+        digest.workloads.sort(key=context.redaction.redactor.copy_for_origin("typed").clean_text)
         digest.services = [
             service
             for server in servers

@@ -144,7 +144,7 @@ def _filter_review(review: Review, query: str, context: Context) -> Review:
     """
     hidden_values = context.redaction.hidden_values
     mask_markers = hidden_values.build_marker_mask(query)
-    normalized_query = hidden_values.normalize_search_text(query).lower().strip()
+    normalized_query = query.lower().strip()
 
     def normalize_address(address: str) -> str:
         return mask_markers(address).lower()

@@ -105,7 +105,7 @@ class TerragruntUnits(Tool[TerragruntUnitsArgs]):
 def _select_units(units: Sequence[Unit], about: str, context: Context) -> list[Unit]:
     hidden_values = context.redaction.hidden_values
     mask_markers = hidden_values.build_marker_mask(about)
-    search_text = hidden_values.normalize_search_text(about).lower()
+    search_text = about.lower()
     redact_text = context.redaction.redactor.clean_text
     return [unit for unit in units if search_text in mask_markers(redact_text(unit.path)).lower()]
 

@@ -55,6 +55,7 @@ class TraceDigest(TypedTool[TraceArgs, TraceDigestReport]):
     systems = (TraceSources.section,)
     cost = "moderate"
     runs_fixed_checks = True
+    argument_uses = (("trace_id", "unchanged"),)  # a decimal id can pass for a card number
     args = TraceArgs
     data = TraceDigestReport
 

@@ -132,7 +132,7 @@ def list_promql_queries(guess):
         f"declines * on({label}) group_left {forged_series}",
         f"count(sum by ({label}) (declines) or {forged_series})",
         forged_series,
-        f"topk(1, count by ({label}) (declines))",
+        f"topk(9, count by ({label}) (declines))",  # which series wins a tie is a limit that the manual states
         "declines + on(pod) declines",
     ]
 

@@ -25,7 +25,6 @@ from interlock.tools.drafts.report import DraftConversation, DraftReport
 from interlock.tools.drafts.review.call import check_units
 from interlock.tools.drafts.review.queries import add_query_checks
 from interlock.tools.edits.draft_rules import list_draft_refusals
-from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
 from interlock.tools.terraform.terraform_plan import TerraformPlan, build_workspace_permission_check
@@ -49,7 +48,7 @@ def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftRepor
             commit_message=read_reverted_message(repository, args.revert),
         )
         environments = conversation.select_named_environments(environments)
-    addresses = TypedAddresses(get_hidden_values(context), "" if conversation else args.new_text)
+    addresses = TypedAddresses(context.redaction.hidden_values, "" if conversation else args.new_text)
     try:
         draft, changes = _build_draft(args, repository, addresses)
     except ValidationError as error:
@@ -60,7 +59,7 @@ def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftRepor
         for file, change in zip(draft.files, changes, strict=True)
     )
     comparison = _compare_changes(repository, changes)
-    redact_typed_text = get_hidden_values(context).redactor.clean_text
+    redact_typed_text = context.redaction.hidden_values.redactor.clean_text
     report = DraftReport(
         title=" ".join(redact_typed_text(args.title).split()),
         repository=repository.name,

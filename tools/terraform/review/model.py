@@ -8,6 +8,7 @@ from __future__ import annotations
 import hashlib
 from typing import Literal
 
+from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.core.strict_model import StrictModel
 from interlock.tools.terraform.plan.changes import Action
 
@@ -131,7 +132,7 @@ class Review(StrictModel):
 
     def hash_shown_content(self) -> Review:
         """Return a redacted review for people who lack its plan. They could test guesses against the plan's digest."""
-        content = self.model_dump_json(exclude={"digest"})
+        content = remove_marker_numbers(self.model_dump_json(exclude={"digest", "created"}))
         return self.model_copy(update={"digest": hashlib.sha256(content.encode()).hexdigest()})
 
     @property
