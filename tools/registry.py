@@ -360,7 +360,9 @@ class ToolRunner:
 
         has_query = not {"query", "filter", "outside"}.isdisjoint(uses.values())
         can_repeat_guess = has_query or has_secret_marker(str(redacted_args))
-        return self._dependencies.redactor.copy_for_origin("typed" if can_repeat_guess else "live")
+        return self._dependencies.redactor.copy_for_origin(
+            "typed" if can_repeat_guess else "live"
+        ).copy_for_call()
 
     def _resolve_markers(self, tool: Tool[Any], args: Args, uses: Mapping[str, ArgumentUse]) -> Args:
         given_args = args.model_dump(mode="json", exclude_unset=True)
@@ -604,7 +606,7 @@ def _build_last_redactor(redaction: ReadRedaction, args: Args) -> Redactor:
 
     The readers have numbered the secrets of their records, so a secret that is found only now gets no number.
     """
-    redactor = redaction.redactor.copy_for_typed_text(args.model_dump_json())
+    redactor = redaction.redactor.copy_for_result(args.model_dump_json())
     return redactor if redaction.serves_fixed_checks else redactor.copy_for_origin("typed")
 
 

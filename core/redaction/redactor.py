@@ -16,6 +16,7 @@ identifies it.
 from __future__ import annotations
 
 import hashlib
+import os
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
@@ -66,6 +67,8 @@ Pii = Literal["email", "iban"]
 _MAX_PASSES = 6
 _MAX_COPY_VALUES = 500
 _PERSONAL_DATA_KINDS = ("card", "iban", "email")
+_MAX_SEEN_SPELLINGS = 4_000
+_PROCESS_KEY = os.urandom(32)
 _MATCH_BYTES = 200
 MAX_COUNTED_TEXT_BYTES = 50_000
 _TEXT_SEPARATOR = "\n\x00\n"
@@ -77,7 +80,7 @@ _SHARED_MARKERS: ContextVar[KeyedMarkers | CountedMarkers | None] = ContextVar("
 class Redactor:
     """Redacts secrets from text and JSON values.
 
-    It is thread-safe, and stores no secrets except the process's own. With the installation's `marker_key`,
+    It is thread-safe, and stores no secrets except the process's own and, in a copy, those of one call. With the installation's `marker_key`,
     it treats text as typed; see `copy_for_origin`. Without a key, it counts the values that it meets.
     """
 
@@ -95,6 +98,8 @@ class Redactor:
         self._own_secrets_pattern = own_credentials.build_secrets_pattern(own_secrets)
         self._hides_whole_connection_strings = True
         self._typed_bytes = b""
+        self._seen_spellings: set[bytes] | None = None
+        self._earlier_spellings: Collection[bytes] = ()
         self._select_personal_kinds(pii)
 
     def _select_personal_kinds(self, pii: Collection[Pii]) -> None:
@@ -109,11 +114,28 @@ class Redactor:
             redactor._markers = KeyedMarkers(self._marker_key, origin)
         return redactor
 
-    def copy_for_typed_text(self, typed_text: str) -> Redactor:
-        """Return a redactor that takes no part of this text for the copy of a secret, which would confirm it."""
+    def copy_for_call(self) -> Redactor:
+        """Return a redactor for one tool call. It notes the secrets that it finds, for `copy_for_result`."""
+        redactor = copy(self)
+        redactor._seen_spellings = set()
+        return redactor
+
+    def copy_for_result(self, typed_text: str) -> Redactor:
+        """Return a redactor that also hides the copies of the secrets which the call's readers have found.
+
+        No part of `typed_text` counts as a copy, because that would confirm a guess.
+        """
         redactor = copy(self)
         redactor._typed_bytes = typed_text.encode(errors="replace").lower()
+        redactor._earlier_spellings = tuple(self._seen_spellings or ())
         return redactor
+
+    def compute_keyed_digest(self, text: str) -> str:
+        """Return a digest against which nobody without the installation's key can test a guess."""
+        key = self._marker_key or _PROCESS_KEY
+        return hashlib.blake2b(
+            text.encode(errors="replace"), key=key, digest_size=32, person=b"digest"
+        ).hexdigest()
 
     def share_markers(self) -> AbstractContextManager[None]:
         """Give this redactor's markers to those that are created without a key, such as that of a Terraform plan."""
@@ -266,6 +288,9 @@ class Redactor:
         if not self._hides_whole_connection_strings:
             matches = narrow_connection_strings(raw, matches)
         spellings = _list_secret_spellings(raw, {*copy_values, *structural_values}, matches)
+        if self._seen_spellings is not None and len(self._seen_spellings) < _MAX_SEEN_SPELLINGS:
+            self._seen_spellings.update(spellings)
+        spellings += [spelling for spelling in self._earlier_spellings if spelling in raw]
         known_secret_patterns.append(build_literals_pattern(spellings))
         spellings = [spelling for spelling in spellings if spelling.lower() not in self._typed_bytes]
         matches += _find_secret_copies(raw, _select_repeated_spellings(raw, spellings, matches))

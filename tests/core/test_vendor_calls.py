@@ -14,7 +14,7 @@ from interlock.core.vendor_calls import OPT_OUT_VARIABLES
 from interlock.index.store.chroma import open_local_client
 
 OPT_OUT_LINES = {f"{name}={value}" for name, value in OPT_OUT_VARIABLES.items()}
-SECTIONS_WITHOUT_CONNECTIONS = {"mcp", "policy", "rendering", "team"}
+SECTIONS_WITHOUT_CONNECTIONS = {"mcp", "policy", "redaction", "rendering", "team"}
 
 
 @pytest.mark.parametrize("package", ["interlock", "evals"])

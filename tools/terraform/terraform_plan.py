@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import io
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -83,7 +82,7 @@ class TerraformPlan(Tool[TerraformPlanArgs]):
         if address_names := context.get_backend(AddressNames):
             # The result is still redacted before it becomes evidence.
             address_names.collect_names("\n".join(iter_scalar_strings(plan_review.model_dump(mode="json"))))
-        provenance = _summarize_plan_inputs(workspace, hidden_inputs, report)
+        provenance = _summarize_plan_inputs(workspace, hidden_inputs, report, context)
         valid_until = context.clock.now() + timedelta(minutes=workspaces.settings.valid_minutes)
         provenance["valid_until"] = format_time(valid_until)
         if not workspace.job.refresh:
@@ -251,18 +250,21 @@ def _filter_and_redact_warnings(warnings: Sequence[str], document: PlanDocument)
 
 
 def _summarize_plan_inputs(
-    workspace: Workspace, hidden_inputs: HiddenInputs, report: _PlanReport
+    workspace: Workspace, hidden_inputs: HiddenInputs, report: _PlanReport, context: Context
 ) -> dict[str, JsonValue]:
-    """The digest covers only the names of the files, because their content can be a secret."""
+    """The digest is keyed, because the content of a file can be a secret."""
     inputs = workspace.job.inputs
     names = sorted(inputs.manifest.keys() - hidden_inputs.names)
+    file_digests = [(name, inputs.manifest[name]) for name in names]
     silent_files = inputs.list_auto_loaded_files(workspace.job.folder)
     missing_state_reason = workspace.missing_state_reason
     if missing_state_reason and hidden_inputs.has_code:
         missing_state_reason = "it was not found"
     return {
         "files": len(names),
-        "inputs_digest": hashlib.sha256("\n".join(names).encode()).hexdigest(),
+        "inputs_digest": context.redaction.redactor.compute_keyed_digest(
+            repr([file_digests, sorted(inputs.links.items())])
+        ),
         "silent_files": [name for name in silent_files if name not in hidden_inputs.names],
         "state": workspace.state,
         "no_state": missing_state_reason,

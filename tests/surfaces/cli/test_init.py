@@ -66,6 +66,7 @@ def test_without_a_terminal_it_takes_the_current_cluster_the_folders_and_no_host
         "clusters": {"default": "prod", "named": {"prod": {"context": ARN}}, "exec_plugins": []},
         "paths_relative_to_file": True,
         "knowledge": {"folders": ["docs/runbooks", "infra/prod"]},
+        "redaction": {"unredacted_search": {}},
     }
     assert "ANTHROPIC_API_KEY" in done.out and not any(secret in text + done.out for secret in (KEY, TOKEN))
 
@@ -88,7 +89,7 @@ def test_on_a_terminal_the_answers_decide(
     written = yaml.safe_load((machine / "interlock.yaml").read_text())
     named = {name: each["context"] for name, each in written["clusters"]["named"].items()}
     assert named == {"prod": ARN, "prod-2": "gke_shop_europe-west1_prod", "no-x-y": ODD}
-    assert written["clusters"]["exec_plugins"] == ["own-login"] and list(written) == ["clusters"]
+    assert written["clusters"]["exec_plugins"] == ["own-login"] and list(written) == ["clusters", "redaction"]
 
 
 @pytest.mark.usefixtures("machine")
@@ -115,7 +116,7 @@ def test_the_commented_examples_are_valid_settings(interlock: Interlock, tmp_pat
     interlock("init")
     lines = (tmp_path / "interlock.yaml").read_text().splitlines()
     (tmp_path / "all.yaml").write_text(
-        "\n".join(line[2:] for line in lines if line and not line[2].isupper())
+        "\n".join(line.removeprefix("# ") for line in lines if line and not line[2].isupper())
     )
     settings = load_settings(tmp_path / "all.yaml", environment={"OIDC_SECRET": "s"})
     settings.validate_all_sections()

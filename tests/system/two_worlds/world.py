@@ -20,6 +20,8 @@ from tests.system.two_worlds.stage import NAMESPACE, SOURCE_TOKEN, Stage
 
 UNCOMPARED_FIELDS = ("id", "handle", "taken_at", "provenance")
 """Random ids, the clock, and the record of reads, which no asker sees."""
+KEYED_FIELDS = ("inputs_digest",)
+"""Like the numbers of markers, these are digests under the installation's key."""
 VARYING_PATTERNS = {
     "<time>": re.compile(r"(?:\d{4}-\d\d-\d\d[T ])?(?<![\d:.])\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?![\d:])"),
     "<age>": re.compile(r"\b(?:\d+m)?\d+(?:\.\d+)?(?:s|m| s| seconds?| min| minutes?)\b"),
@@ -61,7 +63,8 @@ class World:
 
     def normalize_value(self, value):
         if isinstance(value, dict):
-            return {self.normalize_text(key): self.normalize_value(entry) for key, entry in value.items()}
+            entries = {key: entry for key, entry in value.items() if key not in KEYED_FIELDS}
+            return {self.normalize_text(key): self.normalize_value(entry) for key, entry in entries.items()}
         if isinstance(value, list):
             return [self.normalize_value(entry) for entry in value]
         return self.normalize_text(value) if isinstance(value, str) else value

@@ -8,6 +8,7 @@ import uuid
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import partial
 from typing import Any, Protocol
 
 from tests.fakes.elastic_server import Elastic
@@ -158,3 +159,11 @@ def sent(url: str, body: str, kind: str, headers: Mapping[str, str] | None = Non
 
 def _iso(at: datetime, digits: int) -> str:
     return at.isoformat(timespec="milliseconds" if digits == 3 else "microseconds").replace("+00:00", "Z")
+
+
+STAND_INS: dict[str, Callable[[Serve], Shelf]] = {
+    "elasticsearch": partial(ElasticShelf, "elasticsearch"),
+    "opensearch": partial(ElasticShelf, "opensearch"),
+    "victorialogs": VictoriaShelf,
+    "loki": LokiShelf,
+}

@@ -21,8 +21,7 @@ from interlock.tools.logs.stores.files import FileStore
 from interlock.tools.read_redaction import ReadRedaction
 from tests.fakes.http_service import Request
 from tests.tools.logs.conftest import minutes_ago
-from tests.tools.logs.shelves import Written
-from tests.tools.logs.test_store_contract import STAND_INS
+from tests.tools.logs.shelves import STAND_INS, Written
 
 NO_RIGHT = {"unredacted_search": {}}
 WORLDS = (("Xk3v" + "Pq9LmZ27", "4111111111111111"), ("Rb8w" + "Tn4JcD65", "4012888888801111"))

@@ -12,7 +12,6 @@ import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from datetime import timedelta
-from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
@@ -28,7 +27,16 @@ from interlock.tools.logs.sources import LogSources
 from tests.support.preloaded.program import find_preloaded_program
 from tests.tools.logs import real_servers
 from tests.tools.logs.conftest import Open, minutes_ago, nanoseconds
-from tests.tools.logs.shelves import ElasticShelf, LokiShelf, Serve, Shelf, VictoriaShelf, Written, sent
+from tests.tools.logs.shelves import (
+    STAND_INS,
+    ElasticShelf,
+    LokiShelf,
+    Serve,
+    Shelf,
+    VictoriaShelf,
+    Written,
+    sent,
+)
 
 STARTED, REFUSED, TRACE, SLOW = (
     "INFO started",
@@ -37,12 +45,6 @@ STARTED, REFUSED, TRACE, SLOW = (
     "WARN slow",
 )
 WEB = {"namespace": "web", "pod": "web-api-0", "service": "web", "team": "pay web"}
-STAND_INS: dict[str, Callable[[Serve], Shelf]] = {
-    "elasticsearch": partial(ElasticShelf, "elasticsearch"),
-    "opensearch": partial(ElasticShelf, "opensearch"),
-    "victorialogs": VictoriaShelf,
-    "loki": LokiShelf,
-}
 REAL: dict[str, tuple[Callable[[], Any], Callable[[str], Shelf]]] = {
     "real-opensearch": (real_servers.opensearch, lambda url: ElasticShelf("opensearch", url=url)),
     "real-victorialogs": (real_servers.victoria_logs, lambda url: VictoriaShelf(url=url)),

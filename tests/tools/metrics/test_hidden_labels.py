@@ -5,33 +5,18 @@ from __future__ import annotations
 import random
 import re
 from contextlib import ExitStack
-from dataclasses import dataclass
 from datetime import timedelta
 
 import pytest
 
-from interlock.core.errors import InterlockError, PolicyDenied, Unreachable
-from interlock.core.redaction.marker_numbers import remove_marker_numbers
+from interlock.core.errors import PolicyDenied, Unreachable
 from tests.fakes.http_service import Reply, served
 from tests.tools.metrics.conftest import needed
+from tests.tools.metrics.hidden_worlds import ADDRESS, WORLDS, read_outcome
 from tests.tools.metrics.history import NOW, serving
 
 pytestmark = pytest.mark.system
-ADDRESS = "ann.lee@corp.example"
 OLD_TIME = int((NOW - timedelta(days=7)).timestamp())
-
-
-@dataclass(frozen=True)
-class World:
-    card: str
-    passwords: tuple[str, str]
-    address: str
-
-
-WORLDS = (
-    World("4111111111111111", ("Ak3vPq9LmZ27", "Zt5hWc2NbY84"), "bo.berg@corp.example"),
-    World("4012888888801111", ("Rb8wTn4JcD65", "Gm6sKd3FxQ19"), "zoe.zorn@other.example"),
-)
 
 
 def build_series(world):
@@ -58,14 +43,6 @@ def world_urls(tmp_path_factory):
             stack.enter_context(serving(tmp_path_factory.mktemp("world"), measured=build_series(world)))
             for world in WORLDS
         ]
-
-
-def read_outcome(runner, tool="metrics_query", **arguments):
-    try:
-        evidence = runner.call_tool(tool, arguments)
-    except InterlockError as error:
-        return f"{type(error).__name__}: {error.format_with_hint()}"
-    return remove_marker_numbers(repr((evidence.text, evidence.data, evidence.limits)))
 
 
 def generate_query(generator):

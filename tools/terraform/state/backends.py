@@ -71,13 +71,17 @@ class State:
     def describe_metadata(self) -> dict[str, JsonValue]:
         """Return the state's serial, lineage, source and write time, or {} if the state is empty.
 
-        The serial and lineage matter because a plan made from a different state is stale.
+        The serial and lineage matter because a plan made from a different state is stale. `sha256` covers only
+        those two, because the content has secrets.
         """
         if not self.content:
             return {}
+        serial = self.root.get_int("serial")
+        lineage = self.root.get_text("lineage")
         return {
-            "serial": self.root.get_int("serial"),
-            "lineage": self.root.get_text("lineage"),
+            "serial": serial,
+            "lineage": lineage,
+            "sha256": hashlib.sha256(f"{lineage}:{serial}".encode()).hexdigest(),
             "source": self.source,
             "written": format_time(self.written) if self.written else "",
         }
