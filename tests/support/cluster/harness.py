@@ -247,9 +247,9 @@ class KubeCluster:
             "daemonEndpoints": {"kubeletEndpoint": {"Port": self.ports["kubelet"]}},
         }
 
-    def add_namespace(self, prefix: str = "test") -> str:
+    def add_namespace(self, prefix: str = "test", *, suffix: str = "") -> str:
         """A new namespace with a name of its own, so that tests do not meet."""
-        name = f"{prefix}-{uuid.uuid4().hex[:8]}"
+        name = f"{prefix}-{suffix or uuid.uuid4().hex[:8]}"
         self.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
         self.wait_for(lambda: self._has_account(name, "default"), f"service account of {name}")
         return name

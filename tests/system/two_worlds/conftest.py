@@ -97,6 +97,7 @@ def real_cluster_worlds(kube_cluster, tmp_path_factory, cleanup):
         partial(plant_real_cluster, kube_cluster),
         planted_code.plant_knowledge,
     ]
-    namespaces = [kube_cluster.add_namespace(NAMESPACE) for _ in BOTH_SECRETS]
+    # A guess could match a random suffix in one world alone.
+    namespaces = [kube_cluster.add_namespace(NAMESPACE, suffix=suffix) for suffix in ("qqqqqqqq", "yyyyyyyy")]
     stages = build_stages(tmp_path_factory, cleanup, namespaces)
     return pair_worlds(open_world(stage, planters) for stage in stages)
