@@ -39,6 +39,9 @@ _AUTH_SCHEME_FIRST_BYTES = frozenset(bytes([byte]) for byte in b"bBtTaAdDnNsSgG"
 _CHANGE_ARROW_PATTERN = rb"\\?[\"']?[ \t]+(?:->|=>|\xe2\x86\x92|to)[ \t]+"
 _ANCHOR_OR_TAG_PATTERN = re.compile(rb"(?<=: )(?:&[A-Za-z_-]{1,60} |!unsafe ){1,2}(?=[^\s#])")
 _FALLBACK_PATTERN = re.compile(rb"""(?:\$\{[\w.]+(?::[-=]?|-)|[\w.]+\([^()\n]*, ?["'])([^\s"'{}<>]+)["'}]""")
+_PROGRAM_PATTERN = re.compile(r"[a-z./][a-z0-9_./-]{1,60}")
+_SHELL_ARGUMENT_PATTERN = re.compile(r"--?[A-Za-z][\w-]*(?:=.*)?|\\?\||>>?|<|[\w.~-]*(?:/[\w.-]+)+")
+_ARGUMENT_VALUE_PATTERN = re.compile(rb"""(?:--[\w-]{1,60}=)?["']?([^\s"']+)""")
 _NAME_CHARS = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-")
 
 
@@ -86,12 +89,30 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
     value_text = decode_byte_span(raw, span.start, span.end)
     if name.lower().endswith("cookie") and "=" in value_text:
         return  # the cookie rule handles this, and keeps cookie names and attributes readable
+    if raw[span.start - 1 : span.start] == b"`" and span.quoted and _is_command_line(value_text):
+        yield from _find_secret_arguments(raw, span, name)
+        return
     if not should_redact_value(name, value_text, quoted=span.quoted or span.block, prose=not is_setting):
         yield from _find_fallback_secrets(raw, span.start, name)
         return
     span = extend_truncated_value(raw, span)
     yield SecretMatch(span.start, span.end, infer_secret_kind(name), RANK_CONTEXT)
     yield from _find_secret_after_change_arrow(raw, span, name)
+
+
+def _is_command_line(text: str) -> bool:
+    """Return whether a program's name is followed by an option, a path, a pipe or a redirection."""
+    program, *arguments = text.split(" ")
+    if not _PROGRAM_PATTERN.fullmatch(program) or guards.is_secret_looking(program):
+        return False
+    return any(map(_SHELL_ARGUMENT_PATTERN.fullmatch, arguments))
+
+
+def _find_secret_arguments(raw: bytes, command: ValueSpan, name: str) -> Iterator[SecretMatch]:
+    """A command after a secret's name says how to get the secret. An argument may still be one."""
+    for argument in _ARGUMENT_VALUE_PATTERN.finditer(raw, command.start, command.end):
+        if should_redact_value(name, decode_byte_span(raw, *argument.span(1)), prose=True):
+            yield SecretMatch(*argument.span(1), infer_secret_kind(name), RANK_CONTEXT)
 
 
 def _find_fallback_secrets(raw: bytes, start: int, name: str) -> Iterator[SecretMatch]:
@@ -214,13 +235,18 @@ def find_name_value_pair_secrets(raw: bytes) -> Iterator[SecretMatch]:
             if not span.quoted and not span.block and not span.truncated
             else span
         )
-        is_hcl_expression = raw.endswith(b" = ", 0, span.start)
+        is_hcl_expression = raw.endswith(b" = ", 0, span.start) or _opens_call(raw, span)
         if should_redact_value(
             name, decode_byte_span(raw, span.start, span.end), quoted=not is_hcl_expression
         ):
             span = extend_truncated_value(raw, span)
             redacted_until = span.end
             yield SecretMatch(span.start, span.end, infer_secret_kind(name), RANK_CONTEXT)
+
+
+def _opens_call(raw: bytes, span: ValueSpan) -> bool:
+    """Return whether an unquoted value ends where a string argument begins, as in `format("`."""
+    return not span.quoted and raw[span.end - 1 : span.end + 1] == b'("'
 
 
 RULES: tuple[Rule, ...] = (

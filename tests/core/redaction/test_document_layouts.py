@@ -62,3 +62,22 @@ def test_a_step_about_a_password_hides_no_host_ticket_or_command():
 def test_the_place_of_a_secret_stays():
     page = "|Secret|Password|\n|-|-|\n|wildcard-tls-2026|kv/prod/db2|\n\n**Secret:** `s3-backup-creds`\n"
     assert Redactor().clean_text(page) == page
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        'Export the private key: `gpg --export-secret-keys -a "User Name" > private.key`',
+        "Get the password: `kubectl get secret db -o yaml`",
+        "API token: `vault read secret/shop`",
+    ],
+)
+def test_a_command_after_the_name_of_a_secret_stays(line):
+    assert Redactor().clean_text(line) == line
+
+
+@pytest.mark.parametrize(
+    "value", ["echo Kq7horse9 | base64", "login --code=Kq7horse9", "correct horse battery", "horse9x -staple"]
+)
+def test_a_secret_in_backticks_is_hidden_also_inside_a_command(value):
+    assert "horse" not in Redactor().clean_text(f"The password: `{value}`")
