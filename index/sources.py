@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
 
+from interlock.core.redaction.syntax import restore_syntax
 from interlock.index import folder as folders
 from interlock.index import formats
 from interlock.index.chunks import Chunk, ContentKind, FileWarning, Outline, RedactText
@@ -122,7 +123,7 @@ def extract_redacted_lines(path: str, content: bytes, redact: RedactText) -> Red
     warnings = (FileWarning(path, extracted.note),) if extracted.note else ()
     is_prose = formats.select_kind_and_splitter(path)[0] == "runbook"
     redacted_text = redact_around_marks(extracted.text, redact) if is_prose else redact(extracted.text)
-    lines = redacted_text.split("\n")
+    lines = restore_syntax(path, extracted.text, redacted_text).split("\n")
     if len(lines) != extracted.text.count("\n") + 1:
         return FileWarning(path, "not read: redaction did not keep its lines")
     return RedactedLines(lines, warnings)

@@ -35,6 +35,7 @@ from interlock.tools.rendering.kubernetes.discovery import find_kubernetes_targe
 from interlock.tools.rendering.kubernetes.gitops import add_gitops_children
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.rendering.kubernetes.packed_charts import is_packed_chart, prepare_packed_files
 from interlock.tools.rendering.missing_inputs import select_missing_inputs
 from interlock.tools.rendering.terraform.roots import find_terraform_targets
 from interlock.tools.rendering.terraform.terragrunt import find_terragrunt_targets
@@ -65,7 +66,10 @@ class Evaluator:
         setup: EvaluationSetup = DEFAULT_SETUP,
     ) -> None:
         def prepare_file(path: str, content: bytes) -> bytes:
-            return prepare_redacted_file(path, redact(path, content) if redact else content)
+            redacted = redact(path, content) if redact else content
+            if is_packed_chart(path):
+                return prepare_packed_files(path, redacted, content)
+            return prepare_redacted_file(path, redacted, content)
 
         def is_left_out(path: str) -> bool:
             return is_hidden(path) or any(is_in_folder(path, missing.path) for missing in missing_paths)
@@ -95,6 +99,14 @@ class Evaluator:
         other._renderings = keep_valid_results(self._renderings)
         evaluations = keep_valid_results(self._evaluations)
         other._evaluations = {key: evaluations[key] for key in evaluations.keys() & other._renderings.keys()}
+        return other
+
+    def copy_for_judging(self) -> Evaluator:
+        """Return an evaluator that computes Terraform's sensitive values. Its results must not be shown."""
+        other = copy.copy(self)
+        other.setup = replace(self.setup, reveals_sensitive=True)
+        other._renderings = {}
+        other._evaluations = {}
         return other
 
     def add_submodules(

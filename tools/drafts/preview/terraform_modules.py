@@ -292,6 +292,7 @@ def _join_module(
         fetched_modules={**evaluation.fetched_modules, **module.fetched_modules},
         faults=(*evaluation.faults, *(replace(fault, folder="", path="", line=0) for fault in module.faults)),
         used_outputs=evaluation.used_outputs | module.used_outputs,
+        has_masked_values=evaluation.has_masked_values or module.has_masked_values,
         moves=(*evaluation.moves, *module.moves),
         origins={**evaluation.origins, **module.origins},
         chart_calls={**evaluation.chart_calls, **module.chart_calls},

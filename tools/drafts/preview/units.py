@@ -93,8 +93,8 @@ def compare_unit(
     followed_subjects: Collection[str] = (),
 ) -> UnitComparison:
     """`followed_subjects` are the objects of the unit for which other units show what they deploy."""
-    before = _evaluate_side(tree.base, pair.before)
-    after = _evaluate_side(tree.head, pair.after)
+    before = evaluate_side(tree.base, pair.before)
+    after = evaluate_side(tree.head, pair.after)
     if before.manifests and _lacks_chart(pair.after, after):
         after = _mark_missing_chart(after)
     if after.manifests and _lacks_chart(pair.before, before):
@@ -168,7 +168,7 @@ def iter_value_findings(units: Sequence[UnitComparison]) -> Iterator[ChangeFindi
                 yield value.finding
 
 
-def _evaluate_side(evaluator: Evaluator, target: Target | None) -> Evaluation:
+def evaluate_side(evaluator: Evaluator, target: Target | None) -> Evaluation:
     """What a Terraform root reads from a missing submodule is unknown, and the rest of it can be compared."""
     if target is None:
         return Evaluation()

@@ -15,6 +15,7 @@ from interlock.core.assessment.cluster import ClusterChange, name_object
 from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
 from interlock.core.assessment.objects import Check, assess_cluster_change, iter_findings
+from interlock.core.assessment.terraform import DESTROYING_RULES
 from interlock.core.clusters.own_objects import has_own_labels
 from interlock.core.formats.placeholders import is_known
 from interlock.core.text.wording import format_name_list
@@ -40,6 +41,7 @@ from interlock.tools.rendering.basis.unknowns import (
     build_placeholder,
     format_placeholders,
     restore_personal_markers,
+    restore_secret_markers,
 )
 from interlock.tools.rendering.kubernetes.objects import remove_name_hash
 
@@ -49,6 +51,8 @@ _JUDGED_FIELD_PATTERN = re.compile(
     r"|loadBalancerSourceRanges)(?:$|[.\[])|^spec\.type$"
 )
 """The fields whose values decide whether a change is a harm."""
+_RULES_OF_ANY_NAME = (*DESTROYING_RULES, "removed", "privileged", "public", "new-access", "weakened")
+"""These hold however a hidden name is spelled. A placeholder itself can break the others, such as `invalid`."""
 
 
 @dataclass(frozen=True)
@@ -109,7 +113,7 @@ def assess_units(
     findings += list_application_set_findings(units, findings)
     if is_review:  # a draft's approvers depend on these findings
         findings = drop_routine_definition_findings(findings, units)
-    findings = [finding.model_copy(update={"text": _restore_addresses(finding.text)}) for finding in findings]
+    findings = list(map(_restore_markers, findings))
     gaps = [*_iter_unknown_harms(findings), *(gap for unit in units for gap in _iter_unknown_fields(unit))]
     gaps += [gap for unit in units if not unit.error for gap in iter_placement_gaps(unit)]
     return AssessedUnits(
@@ -167,9 +171,13 @@ def _drop_unknown_hash(finding: ChangeFinding) -> ChangeFinding:
     )
 
 
-def _restore_addresses(text: str) -> str:
-    """Show a masked address as its marker, with or without a number, so that its finding is still said."""
-    return restore_personal_markers(text).replace(build_placeholder("redacted email"), "<email>")
+def _restore_markers(finding: ChangeFinding) -> ChangeFinding:
+    """Show a masked value as its marker, with or without a number, so that its finding is still said."""
+    text = restore_personal_markers(finding.text).replace(build_placeholder("redacted email"), "<email>")
+    if finding.rule not in _RULES_OF_ANY_NAME:
+        return finding.model_copy(update={"text": text})
+    subject = restore_secret_markers(finding.subject)
+    return finding.model_copy(update={"subject": subject, "text": restore_secret_markers(text)})
 
 
 def _is_finding_known(finding: ChangeFinding) -> bool:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from copy import copy
 from dataclasses import replace
 from functools import partial
 
@@ -26,12 +27,13 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.differences import get_block_address
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
-from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.preview.terraform_modules import ModuleComparison
+from interlock.tools.drafts.preview.units import UnitComparison, evaluate_side
 from interlock.tools.drafts.review.terraform_backends import iter_backend_findings
 from interlock.tools.drafts.review.terraform_identities import iter_identity_findings
 from interlock.tools.drafts.review.terraform_upgrades import iter_upgrade_findings
 from interlock.tools.rendering.basis.model import Evaluation
-from interlock.tools.rendering.basis.unknowns import restore_personal_markers
+from interlock.tools.rendering.basis.unknowns import restore_personal_markers, restore_secret_markers
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
@@ -53,6 +55,7 @@ def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
         return []
     findings = [*_iter_argument_findings(unit), *iter_identity_findings(unit), *iter_upgrade_findings(unit)]
     findings += iter_backend_findings(unit)
+    findings += _list_masked_findings(unit, findings)
     if not unit.terraform or not unit.terraform.verdict:
         return findings
     # The plan knows whether a data store is replaced, which the arguments only suggest.
@@ -82,6 +85,32 @@ def list_created_resources(evaluation: Evaluation) -> list[JsonValue]:
 def _identify_effect(finding: ChangeFinding) -> tuple[str, str, str]:
     rule = "destroyed" if finding.rule in DESTROYING_RULES else finding.rule
     return rule, finding.level, mask_instance_keys(finding.subject)
+
+
+def _list_masked_findings(unit: UnitComparison, findings: Sequence[ChangeFinding]) -> list[ChangeFinding]:
+    """Judge again with the sensitive values. These findings name only a rule and a resource."""
+    sides = (unit.before, unit.after)
+    if not unit.tree or not any(
+        isinstance(side, ModuleEvaluation) and side.has_masked_values for side in sides
+    ):
+        return []
+    tree = copy(unit.tree)
+    tree.base = tree.base.copy_for_judging()
+    tree.head = tree.head.copy_for_judging()
+    before = evaluate_side(tree.base, unit.pair.before)
+    after = evaluate_side(tree.head, unit.pair.after)
+    modules = ModuleComparison.from_evaluations(tree, before, after, unit.pair)
+    effects = set(map(_identify_effect, findings))
+    return [
+        build_resource_finding(
+            rule=finding.rule,
+            level=finding.level,
+            address=mask_instance_keys(finding.subject),
+            environment=finding.environment,
+        )
+        for finding in _iter_argument_findings(replace(unit, before=modules.before, after=modules.after))
+        if finding.is_harm and _identify_effect(finding) not in effects
+    ]
 
 
 def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
@@ -264,8 +293,8 @@ def _build_change(address: str, before: Arguments, after: Arguments) -> PlannedC
 
 
 def _build_plan_entry(address: str, before: Arguments, after: Arguments) -> JsonValue:
-    before = _restore_people(before)
-    after = _restore_people(after)
+    before = _restore_hidden_values(before)
+    after = _restore_hidden_values(after)
     action = "update" if before else "create"
     *_, resource_type, name = strip_instance_keys(address).split(".")
     change: JsonValue = {
@@ -283,10 +312,10 @@ def _build_plan_entry(address: str, before: Arguments, after: Arguments) -> Json
     }
 
 
-def _restore_people(arguments: Arguments) -> Arguments:
-    """Make addresses known values, so that the rules see who gains a role."""
+def _restore_hidden_values(arguments: Arguments) -> Arguments:
+    """Make hidden values known as markers, so that the rules see who gains a role, and the text around a secret."""
     return {
-        key: json.loads(restore_personal_markers(json.dumps(value, default=str)))
+        key: json.loads(restore_secret_markers(restore_personal_markers(json.dumps(value, default=str))))
         for key, value in arguments.items()
     }
 

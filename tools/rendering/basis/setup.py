@@ -8,7 +8,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 
 from interlock.core.context_variables import set_for_block
-from interlock.core.formats.file_tree import FileTree
+from interlock.core.formats.file_tree import Files, FileTree
 from interlock.tools.rendering.basis.unknowns import prepare_redacted_file
 from interlock.tools.rendering.settings import RenderingSettings
 from interlock.tools.upstream.packages import Package, PackageRequest, PackageUnavailable, Upstream
@@ -20,6 +20,8 @@ class EvaluationSetup:
 
     upstream: Upstream | None = None
     settings: RenderingSettings = field(default_factory=RenderingSettings)
+    reveals_sensitive: bool = False
+    """Whether Terraform's sensitive values are computed. Only fixed rules may read such a result."""
 
 
 DEFAULT_SETUP = EvaluationSetup()
@@ -39,6 +41,10 @@ def get_rendering_settings() -> RenderingSettings:
     return _SETUP.get().settings
 
 
+def can_reveal_sensitive() -> bool:
+    return _SETUP.get().reveals_sensitive
+
+
 def fetch_package(request: PackageRequest) -> Package:
     """Return a package, and record that the current evaluation depends on it. Raises PackageUnavailable."""
     upstream = _SETUP.get().upstream
@@ -46,8 +52,13 @@ def fetch_package(request: PackageRequest) -> Package:
         raise PackageUnavailable("it is outside the repository, and nothing is fetched here")
     package = upstream.fetch_package(request)
     if package.is_private:
-        package = replace(package, files=FileTree(package.files, prepare_redacted_file))
+        package = replace(package, files=_prepare_private_files(package.files))
     packages = _FETCHED_PACKAGES.get()
     if packages is not None and package not in packages:
         packages.append(package)
     return package
+
+
+def _prepare_private_files(files: Files) -> FileTree:
+    originals = files.unprepared_contents if isinstance(files, FileTree) else files
+    return FileTree(files, lambda path, redacted: prepare_redacted_file(path, redacted, originals[path]))

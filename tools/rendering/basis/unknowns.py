@@ -12,14 +12,17 @@ import re
 from pydantic import JsonValue
 
 from interlock.core.formats.placeholders import PLACEHOLDER_PATTERN, is_known
-from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.redaction.markers import MARKER_PATTERN
+from interlock.core.redaction.syntax import restore_syntax
 from interlock.tools.rendering.basis.text_results import reuse_result
 
 NAME_HASH_PATTERN = re.compile(r"-[245-9bcdfghkmt]{10}$")
 """What a Kustomize generator adds to a name."""
 _PERSONAL_PLACEHOLDER_PATTERN = re.compile(r"UNKNOWN__redacted_(email|iban)_([0-9]+)__")
-_HIDDEN_ARGUMENT_PATTERN = re.compile(rb"(?m)^([^=\n]+=[ \t]*)(.*?(UNKNOWN__\w+?__).*?)(,?)$")
+_SECRET_PLACEHOLDER_PATTERN = re.compile(
+    r"UNKNOWN__redacted_(?:secret(?:_[a-z][a-z0-9]{0,15}){1,5}|card_[a-z]{2,12}_[0-9]{4})"
+    r"(?:_([0-9]{1,12})(?:_[A-Za-z0-9]{1,140}){0,70})?__"
+)
 _WHOLE_PLACEHOLDER_PATTERN = re.compile(
     rb"(?m)(?:^|(?<=: ))([\"']?)UNKNOWN__\w{1,200}__\1(?=[,}]|[ \r]*(?:#|$))"
 )
@@ -49,23 +52,13 @@ def replace_hidden_text(content: bytes) -> bytes:
     return _MARKER_PATTERN.sub(build_replacement, content)
 
 
-def prepare_redacted_file(path: str, content: bytes) -> bytes:
-    """Replace hidden text. Where a marker took a bracket or a quote of HCL, the whole argument becomes unknown."""
-
-    def repair_argument(match: re.Match[bytes]) -> bytes:
-        name, expression, placeholder, comma = match.groups()
-        if parse_hcl_file(b"value = " + expression + b"\n", path):
-            return match[0]
-        return b'%s"%s"%s' % (name, placeholder, comma)
-
-    content = replace_hidden_text(content)
-    if (
-        path.endswith((".tf", ".tofu", ".tfvars", ".hcl"))
-        and has_placeholder(content)
-        and not parse_hcl_file(content, path)
-    ):
-        return _HIDDEN_ARGUMENT_PATTERN.sub(repair_argument, content)
-    return content
+def prepare_redacted_file(path: str, redacted: bytes, original: bytes | None = None) -> bytes:
+    """Replace hidden text. Pass the `original` unless the syntax of the redacted file has been restored."""
+    if original and original != redacted:
+        redacted_text = redacted.decode(errors="surrogateescape")
+        text = original.decode(errors="replace")
+        redacted = restore_syntax(path, text, redacted_text).encode(errors="surrogateescape")
+    return replace_hidden_text(redacted)
 
 
 def vary_placeholders(content: bytes) -> bytes:
@@ -105,6 +98,13 @@ def merge_runs(first: JsonValue, second: JsonValue) -> JsonValue:
 def restore_personal_markers(text: str) -> str:
     """Show the placeholder of an address or IBAN as its marker again, because it stands for one known value."""
     return _PERSONAL_PLACEHOLDER_PATTERN.sub(r"<\1#\2>", text)
+
+
+def restore_secret_markers(text: str) -> str:
+    """Show the placeholder of a secret or card as a marker, for a rule that needs only to tell values apart."""
+    return _SECRET_PLACEHOLDER_PATTERN.sub(
+        lambda match: f"<secret:value#{match[1]}>" if match[1] else "<secret:value>", text
+    )
 
 
 def format_placeholders(text: str) -> str:

@@ -11,6 +11,7 @@ from posixpath import basename, dirname
 
 from interlock.core.formats.archives import BoundedTarInfo
 from interlock.index.formats import find_file_refusal_reason
+from interlock.tools.rendering.basis.unknowns import prepare_redacted_file, replace_hidden_text
 
 _MAX_UNPACKED_BYTES = 20_000_000
 _MAX_MEMBERS = 5_000
@@ -28,7 +29,7 @@ def convert_archive_to_text(archive: bytes) -> bytes | None:
         members = _read_members(archive)
     except (tarfile.TarError, OSError, EOFError, zlib.error):
         return None
-    return b"".join(_SEPARATOR + name.encode() + b"\n" + content for name, content in members.items()) or None
+    return _join_members(members) or None
 
 
 def split_archive_text(text: bytes) -> dict[str, bytes]:
@@ -37,6 +38,22 @@ def split_archive_text(text: bytes) -> dict[str, bytes]:
         return {}
     parts = (part.partition(b"\n") for part in text.split(_SEPARATOR)[1:])
     return {name.decode(errors="replace"): content for name, _, content in parts}
+
+
+def prepare_packed_files(path: str, redacted: bytes, original: bytes) -> bytes:
+    """Prepare each file of a packed chart in its own language."""
+    members = split_archive_text(redacted)
+    if not members:
+        return prepare_redacted_file(path, redacted)
+    originals = split_archive_text(original)
+    prepared_members = {
+        name: prepare_redacted_file(name, members[name], originals.get(name)) for name in members
+    }
+    return replace_hidden_text(_join_members(prepared_members))
+
+
+def _join_members(members: dict[str, bytes]) -> bytes:
+    return b"".join(_SEPARATOR + name.encode() + b"\n" + content for name, content in members.items())
 
 
 def _read_members(archive: bytes) -> dict[str, bytes]:

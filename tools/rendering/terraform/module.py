@@ -17,6 +17,7 @@ from interlock.core.hcl.module_files import list_module_code_files
 from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting
+from interlock.tools.rendering.basis.setup import can_reveal_sensitive
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
 from interlock.tools.rendering.terraform.chart_calls import RELEASE_PREFIX, ChartCall, build_chart_call
 from interlock.tools.rendering.terraform.console import ConsoleResult, is_exact_value, run_console
@@ -86,6 +87,8 @@ class ModuleEvaluation(Evaluation):
     chart_calls: Mapping[str, ChartCall] = field(default_factory=dict)
     provider_scopes: Mapping[str, str] = field(default_factory=dict)
     used_outputs: frozenset[str] = frozenset()
+    has_masked_values: bool = False
+    """Whether a value that the code gives is unknown only because it is marked as sensitive."""
 
 
 @dataclass
@@ -107,6 +110,7 @@ class _Run:
     skipped_folders_by_reason: dict[str, list[str]] = field(default_factory=dict)
     results: dict[object, list[Setting]] = field(default_factory=dict)
     is_complete: bool = True
+    has_masked_values: bool = False
 
 
 def evaluate_root_module(
@@ -148,6 +152,7 @@ def evaluate_root_module(
         chart_calls={name: call for name, call in run.chart_calls.items() if f"{name}." in prefixes},
         provider_scopes=run.provider_scopes,
         used_outputs=frozenset(run.used_outputs),
+        has_masked_values=run.has_masked_values,
     )
 
 
@@ -170,6 +175,7 @@ class _ModuleInstance:
             root_folder = self._run.root_folder if self._run.runs_in_folder else None
             translation = Translation(self._run.files, self._code, self._inputs, outputs, root_folder)
             self._run.used_outputs.update(self._prefix + name for name in translation.used_outputs)
+            self._run.has_masked_values |= translation.has_masked_values
             result = run_console(translation.console_input)
             variables = translation.variable_references
             variable_values = {f"var.{name}": result.values[variables[name]] for name in variables}
@@ -335,7 +341,8 @@ class _ModuleInstance:
         values: dict[str, JsonValue],
         instance_origin: Origin,
     ) -> Iterator[Setting]:
-        if address.startswith("output.") and values.get("sensitive"):
+        if address.startswith("output.") and values.get("sensitive") and not can_reveal_sensitive():
+            self._run.has_masked_values |= bool(self._prefix) and is_known(values.get("value"))
             return
         inputs = []
         for name, value in values.items():

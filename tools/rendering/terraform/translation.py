@@ -17,6 +17,7 @@ from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.expressions import ConstantScope, Value, evaluate_expression, list_argument_nodes
 from interlock.core.hcl.parser import read_node_text
+from interlock.tools.rendering.basis.setup import can_reveal_sensitive
 from interlock.tools.rendering.terraform.chart_calls import RELEASE_PREFIX, ValuesTranslator
 from interlock.tools.rendering.terraform.console import (
     UNKNOWN_REFERENCE,
@@ -65,6 +66,7 @@ class Translation:
         self._module_outputs = module_outputs
         self._local_names: dict[str, str] = {}
         self._names_in_progress: set[str] = set()
+        self.has_masked_values = False
         self.console_input = ConsoleInput()
         self.used_outputs: set[str] = set()
         self.references: dict[tuple[str, str], str] = {}
@@ -165,7 +167,10 @@ class Translation:
         attributes = self._code.variables[name][1].attributes
         inputs = self._inputs[name]
         self.variable_references[name] = f"var.{name}"
-        if is_sensitive(self._code, name) or not inputs or not inputs[-1].expression:
+        has_value = bool(inputs and inputs[-1].expression)
+        is_masked = is_sensitive(self._code, name)
+        self.has_masked_values |= has_value and is_masked
+        if is_masked or not has_value:
             self.console_input.declarations[name] = ""
             return
         keys = [key for key in ("type", "default", "nullable") if key in attributes]
@@ -177,9 +182,12 @@ class Translation:
             self.variable_references[name] = self._define_local(_format_overlay(f"var.{name}", unknown_paths))
 
     def _replace_call(self, name: str, call: Node, bound_names: Collection[str]) -> str | None:
+        arguments = list_argument_nodes(call)
+        if name == "sensitive" and len(arguments) == 1:
+            self.has_masked_values = True
+            return f"({self._rewrite(arguments[0], bound_names)})" if can_reveal_sensitive() else None
         if not IMPURE_FUNCTION_PATTERN.fullmatch(name):
             return None
-        arguments = list_argument_nodes(call)
         if name not in ("file", "templatefile") or not arguments:
             return UNKNOWN_REFERENCE
         path = self._add_template(arguments[0], is_plain_text=name == "file")
@@ -219,7 +227,7 @@ class Translation:
 
 def is_sensitive(code: ModuleCode, variable: str) -> bool:
     attributes = code.variables[variable][1].attributes
-    return any(
+    return not can_reveal_sensitive() and any(
         read_literal(attributes[key].expression) for key in ("sensitive", "ephemeral") if key in attributes
     )
 
