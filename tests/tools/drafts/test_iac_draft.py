@@ -11,6 +11,8 @@ import pytest
 from interlock.core.drafts.model import Draft, DraftFile, Hunk, apply_draft
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.redaction import Redactor
+from interlock.tools.drafts.editing.files import ChangedFile
+from interlock.tools.drafts.editing.patch import format_file_patch
 from tests.support.git_files import commit_files, run_git
 from tests.tools.drafts.conftest import build_edit
 
@@ -20,23 +22,60 @@ SETTINGS = f"name: café\nsize: 1\npassword: {SECRET} # old\n\nport: 80\nlimit: 
 MARKER = re.findall("<secret.*>", Redactor().clean_text(SETTINGS))[0]
 
 
-@pytest.mark.parametrize(("start", "newline"), [("", "\n"), ("\ufeff", "\r\n")])
-def test_a_patch_keeps_untouched_bytes_and_holds_no_secret(open_drafts, repository, start, newline):
-    content = start + SETTINGS.replace("\n", newline)
-    draft_change = open_drafts({"app.yaml": content, "old.yaml": SETTINGS})
-    edit = build_edit(
-        "infra/app.yaml", f"1\npassword: {MARKER} # old", f"2\nzone: ü\npassword: {MARKER} # new"
-    )
+def test_a_patch_keeps_the_untouched_bytes_of_a_windows_file(open_drafts, repository):
+    content = "\ufeffname: café\r\nsize: 1\r\n"
+    draft_change = open_drafts({"app.yaml": content, "old.yaml": content})
+    edit = build_edit("infra/app.yaml", "1", "2\nzone: ü")
     report = draft_change(
         edits=[edit], delete=["old.yaml"], add=[{"path": "docs/new page.md", "text": "# New"}]
     )
-    assert SECRET not in report.model_dump_json()
     assert (repository / "app.yaml").read_bytes() == content.encode()
     run_git(repository, "apply", stdin=report.patch)
-    expected_content = content.replace("size: 1", f"size: 2{newline}zone: ü").replace("# old", "# new")
-    assert (repository / "app.yaml").read_bytes() == expected_content.encode()
+    assert (repository / "app.yaml").read_bytes() == content.replace("1", "2\r\nzone: ü").encode()
     assert (repository / "docs/new page.md").read_text() == "# New"
     assert not (repository / "old.yaml").exists()
+
+
+def test_a_patch_beside_secrets_applies_to_a_file_with_other_secrets(open_drafts, repository):
+    generator = random.Random(2)
+    lines = ["- a\n", "- b\n", "\n", f"- password: {SECRET}\n"]
+    files = {f"{number}.txt": "".join(generator.choices(lines, k=8)) + "- a" for number in range(40)}
+    edits = [
+        build_edit(path, "- a", generator.choice(["- c", "- a\n- c", "- c\n- a"]), every=True)
+        for path in files
+    ]
+    patch = open_drafts(files)(edits=edits).patch
+    other_files = {path: text.replace(SECRET, "other") for path, text in files.items()}
+    commit_files(repository, other_files)
+    run_git(repository, "apply", "--whitespace=nowarn", stdin=patch)
+    for edit in edits:
+        assert (repository / edit["path"]).read_text() == other_files[edit["path"]].replace(
+            "- a", edit["new"]
+        )
+
+
+def test_the_stored_patch_of_a_windows_file_with_a_secret_applies(repository):
+    content = SETTINGS.replace("\n", "\r\n").encode()
+    commit_files(repository, {"app.yaml": content})
+    start = content.index(b"1")
+    file = DraftFile.from_hunks("app.yaml", content, [Hunk(start=start, end=start + 1, text="2")])
+    new_content = content.replace(b"size: 1", b"size: 2")
+    redact = Redactor().clean_text
+    patch = format_file_patch(
+        file, ChangedFile.from_contents("app.yaml", content, new_content, redact), redact
+    )
+    assert "index " not in patch
+    run_git(repository, "apply", "--whitespace=nowarn", stdin=patch)
+    assert (repository / "app.yaml").read_bytes() == new_content
+
+
+def test_a_draft_that_changes_the_line_of_a_secret_has_no_patch(open_drafts):
+    draft_change = open_drafts({"app.yaml": SETTINGS})
+    for args in ({"delete": ["app.yaml"]}, {"edits": [build_edit("app.yaml", "# old", "# new")]}):
+        report = draft_change(**args)
+        assert report.preview.files
+        assert not report.patch
+        assert SECRET not in report.model_dump_json()
 
 
 def test_random_edits_give_the_same_text_as_a_plain_replacement(open_drafts, repository):

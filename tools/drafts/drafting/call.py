@@ -53,11 +53,7 @@ def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftRepor
         draft, changes = _build_draft(args, repository, addresses)
     except ValidationError as error:
         raise BadInput(error.errors()[0]["msg"].removeprefix("Value error, ")) from None
-    redact = repository.redact
-    patches = (
-        format_file_patch(file, change, redact, draft.base_commit)
-        for file, change in zip(draft.files, changes, strict=True)
-    )
+    patch, limits = _format_patch(draft, changes, repository)
     comparison = _compare_changes(repository, changes)
     redact_typed_text = context.redaction.hidden_values.redactor.clean_text
     report = DraftReport(
@@ -66,10 +62,9 @@ def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftRepor
         environments=tuple(map(redact_typed_text, environments)),
         preview=_preview_changes(repository, comparison, changes, environments, context),
         checks=add_query_checks(check_units(comparison.units, context), changes, comparison.units, context),
-        patch="".join(patches),
+        patch=patch,
         notes=_list_pull_request_refusals(repository, draft, changes, comparison),
     )
-    limits: tuple[str, ...] = ()
     if conversation:
         conversation.keep_draft(draft, report, origins)
     elif context.redact_value(report.patch) != report.patch:
@@ -84,6 +79,20 @@ def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftRepor
         limits=(*limits, *library.describe_old_copies([repository.named.source])),
         summary=format_count(len(changes), "file"),
     )
+
+
+def _format_patch(
+    draft: Draft, changes: Sequence[ChangedFile], repository: DraftRepository
+) -> tuple[str, tuple[str, ...]]:
+    """Return the whole patch, or a comment and a limit that say why there is none."""
+    patches = []
+    for file, change in zip(draft.files, changes, strict=True):
+        patch = format_file_patch(file, change, repository.redact, draft.base_commit)
+        if patch is None:
+            limit = f"there is no patch, because it would reveal hidden text of {file.path}; make the edits by hand"
+            return f"# {limit}\n", (limit,)
+        patches.append(patch)
+    return "".join(patches), ()
 
 
 def _build_draft(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from difflib import SequenceMatcher
 from itertools import accumulate, takewhile
 from typing import NamedTuple
@@ -50,15 +50,27 @@ def format_unified_diff(old_text: str, new_text: str, context: int = 3) -> str:
     """Return a unified diff from its first `@@` line."""
     old_lines = split_lines(old_text)
     new_lines = split_lines(new_text)
+    return format_hunks(old_lines, new_lines, list_line_changes(old_lines, new_lines), context)
+
+
+def format_hunks(
+    old_lines: list[str],
+    new_lines: list[str],
+    changes: Sequence[LineChange],
+    context: int,
+    hidden_indexes: Set[int] = frozenset(),
+) -> str:
+    """Write the changes as a unified diff. Its context ends at the old lines with `hidden_indexes`."""
     groups: list[list[LineChange]] = []
-    for change in list_line_changes(old_lines, new_lines):
-        if not groups or change.start - groups[-1][-1].end > 2 * context:
+    for change in changes:
+        gap = range(groups[-1][-1].end if groups else 0, change.start)
+        if not groups or len(gap) > 2 * context or not hidden_indexes.isdisjoint(gap):
             groups.append([])
         groups[-1].append(change)
     return "".join(
         line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n"
         for group in groups
-        for line in _iter_hunk_lines(old_lines, new_lines, group, context)
+        for line in _iter_hunk_lines(old_lines, new_lines, group, context, hidden_indexes)
     )
 
 
@@ -89,13 +101,23 @@ def transfer_change(path: str, old_text: str, new_text: str, current_text: str) 
 
 
 def _iter_hunk_lines(
-    old_lines: list[str], new_lines: list[str], changes: list[LineChange], context: int
+    old_lines: list[str],
+    new_lines: list[str],
+    changes: list[LineChange],
+    context: int,
+    hidden_indexes: Set[int],
 ) -> Iterator[str]:
-    lead = min(context, changes[0].start)
-    trail = min(context, len(old_lines) - changes[-1].end)
+    def count_open_lines(indexes: range) -> int:
+        return len(list(takewhile(lambda index: index not in hidden_indexes, indexes[:context])))
+
+    lead = count_open_lines(range(changes[0].start - 1, -1, -1))
+    trail = count_open_lines(range(changes[-1].end, len(old_lines)))
+    # Git applies a hunk without later context only at the end of a file. It counts an empty line without a line
+    # feed as context, and compares it with nothing (see `apply_one_fragment` in its apply.c).
+    padding = int(changes[-1].end in hidden_indexes)
     position = changes[0].start - lead
-    old_range = _format_range(position, changes[-1].end + trail)
-    new_range = _format_range(changes[0].new_start - lead, changes[-1].new_end + trail)
+    old_range = _format_range(position, changes[-1].end + trail + padding)
+    new_range = _format_range(changes[0].new_start - lead, changes[-1].new_end + trail + padding)
     yield f"@@ -{old_range} +{new_range} @@\n"
     for change in changes:
         yield from (f" {line}" for line in old_lines[position : change.start])
@@ -103,6 +125,7 @@ def _iter_hunk_lines(
         yield from (f"+{line}" for line in new_lines[change.new_start : change.new_end])
         position = change.end
     yield from (f" {line}" for line in old_lines[position : position + trail])
+    yield from [""] * padding
 
 
 def _format_range(start: int, end: int) -> str:

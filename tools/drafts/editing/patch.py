@@ -1,7 +1,8 @@
 """Writes a draft as a patch for `git apply` that holds no secret.
 
-A text patch repeats the old lines around an edit. Where those hold hidden text or carriage returns, the file
-gets a binary delta instead, which refers to old bytes only by offset (see `man gitformat-pack`).
+A text patch repeats the old lines around an edit. Where those hold addresses or carriage returns, the file
+gets a binary delta instead, which refers to old bytes only by offset (see `man gitformat-pack`). Git demands the
+file's hash for a delta, against which a guess can be tested. So a file with a secret gets only hunks of visible lines.
 """
 
 from __future__ import annotations
@@ -10,20 +11,32 @@ import hashlib
 import zlib
 from base64 import b85encode
 from collections.abc import Iterator
+from itertools import zip_longest
 from string import ascii_lowercase, ascii_uppercase
 
 from interlock.core.drafts.model import EXECUTABLE_MODE, PLAIN_MODE, DraftFile
+from interlock.core.redaction.markers import has_secret_marker
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.files import ChangedFile
-from interlock.tools.drafts.editing.lines import format_unified_diff
+from interlock.tools.drafts.editing.lines import (
+    format_hunks,
+    format_unified_diff,
+    list_line_changes,
+    split_lines,
+)
 
 _LINE_LENGTHS = ascii_uppercase + ascii_lowercase
 _MAX_INSERTED_BYTES = 0x7F
 _MAX_COPIED_BYTES = 0xFFFFFF
 
 
-def format_file_patch(file: DraftFile, change: ChangedFile, redact: RedactText, commit: str = "") -> str:
-    """Return one file's part of the patch. The length of `commit` tells which hash the repository uses."""
+def format_file_patch(
+    file: DraftFile, change: ChangedFile, redact: RedactText, commit: str = ""
+) -> str | None:
+    """Return one file's part of the patch, or None if it would reveal a hidden value.
+
+    The length of `commit` tells which hash the repository uses.
+    """
     header = f"diff --git a/{file.path} b/{file.path}\n{_format_mode_lines(file)}"
     if change.before == change.after:
         return header
@@ -36,9 +49,12 @@ def format_file_patch(file: DraftFile, change: ChangedFile, redact: RedactText, 
             and diff == format_unified_diff(before.decode(), after.decode(), context)
             and redact(diff) == diff
         ):
-            old_name = "/dev/null" if change.before is None else f"a/{file.path}"
-            new_name = "/dev/null" if change.after is None else f"b/{file.path}"
-            return f"{header}--- {old_name}\n+++ {new_name}\n{diff}"
+            return header + _format_file_names(file) + diff
+    if any(
+        has_secret_marker((text or b"").decode()) for text in (change.redacted_before, change.redacted_after)
+    ):
+        hunks = _format_visible_hunks(change, redact)
+        return None if hunks is None else header + _format_file_names(file) + hunks
     algorithm = "sha256" if len(commit) == 64 else "sha1"
     header += (
         f"index {_compute_blob_id(change.before, algorithm)}..{_compute_blob_id(change.after, algorithm)}\n"
@@ -46,6 +62,33 @@ def format_file_patch(file: DraftFile, change: ChangedFile, redact: RedactText, 
     if not before or not after:
         return header + _format_binary_hunk("literal", after)
     return header + _format_binary_hunk("delta", b"".join(_iter_delta(file, len(before), len(after))))
+
+
+def _format_visible_hunks(change: ChangedFile, redact: RedactText) -> str | None:
+    old_lines = split_lines((change.before or b"").decode())
+    new_lines = split_lines((change.after or b"").decode())
+    old_hidden_indexes = _find_hidden_indexes(old_lines, change.redacted_before)
+    new_hidden_indexes = _find_hidden_indexes(new_lines, change.redacted_after)
+    changes = list_line_changes(old_lines, new_lines)
+    for start, end, new_start, new_end in changes:
+        if old_hidden_indexes & {*range(start, end)} or new_hidden_indexes & {*range(new_start, new_end)}:
+            return None
+    hunks = format_hunks(old_lines, new_lines, changes, 3, old_hidden_indexes)
+    if redact(hunks) == hunks:
+        return hunks
+    return format_hunks(old_lines, new_lines, changes, 1, old_hidden_indexes)
+
+
+def _find_hidden_indexes(lines: list[str], redacted: bytes | None) -> set[int]:
+    redacted_lines = split_lines((redacted or b"").decode())
+    pairs = enumerate(zip_longest(lines, redacted_lines, fillvalue=""))
+    return {index for index, (line, redacted_line) in pairs if line.replace("\r\n", "\n") != redacted_line}
+
+
+def _format_file_names(file: DraftFile) -> str:
+    old_name = "/dev/null" if file.operation == "add" else f"a/{file.path}"
+    new_name = "/dev/null" if file.operation == "delete" else f"b/{file.path}"
+    return f"--- {old_name}\n+++ {new_name}\n"
 
 
 def _format_mode_lines(file: DraftFile) -> str:
