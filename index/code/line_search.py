@@ -14,6 +14,7 @@ class LinePattern:
 
         if "\n" in pattern:
             raise BadInput("a pattern matches within one line", hint="search for one line, with context")
+        self.is_regex = is_regex
         encoded_pattern = pattern.encode(errors="replace")
         self._literal = None if is_regex or ignore_case else encoded_pattern
         options = re2.Options()

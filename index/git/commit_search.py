@@ -1,7 +1,8 @@
 """Searches the history of a repository, and returns only redacted text.
 
 Threat: a search of the history confirms a part of a secret, or the content of an excluded file.
-Mechanism: Git only proposes commits. A commit counts when the redacted text of a visible file matches too.
+Mechanism: Git only proposes commits. A commit counts when the redacted text of a visible file matches too, in
+a line for which Git proposes it whatever the hidden values are.
 Guarantee: hits and counts depend on visible text only. The duration of a search is not hidden.
 """
 
@@ -63,6 +64,7 @@ class CommitSearch:
         self._is_visible = is_visible
         self._deadline = time.monotonic() + seconds
         self._versions = RedactedVersions(repository, redact)
+        self._value_changes: set[FileChange] = set()
         self.notes: list[str] = []
         self.hidden_count = 0
 
@@ -115,9 +117,17 @@ class CommitSearch:
                 )
 
     def describe_commit(
-        self, revision: Revision, text: str = "", max_lines: int = MAX_DIFF_LINES
+        self,
+        revision: Revision,
+        text: str = "",
+        max_lines: int = MAX_DIFF_LINES,
+        *,
+        is_proposed: bool = False,
     ) -> CommitDiff:
-        """Compare the visible files of a commit. With `text`, keep only the lines that concern it."""
+        """Compare the visible files of a commit. With `text`, keep only the lines that concern it.
+
+        `is_proposed` says that Git chose the files by their raw content.
+        """
         revision = self._redact_revision(revision)
         lines: list[Line] = []
         unread_paths: list[str] = []
@@ -126,6 +136,8 @@ class CommitSearch:
             if changed_lines is None:
                 unread_paths.append(change.path)
             elif selected_lines := self._select_lines(change, changed_lines, text):
+                if text and is_proposed and not self._has_visible_cause(change, selected_lines, text):
+                    continue
                 lines += selected_lines
                 matching_changes.append(change)
             if len(lines) >= max_lines and not text:
@@ -149,6 +161,12 @@ class CommitSearch:
             or is_value_line_of(text, versions[line.sign], line.number - 1)
         ]
 
+    def _has_visible_cause(self, change: FileChange, lines: list[Line], text: str) -> bool:
+        """Return whether Git would have proposed the file with any other hidden values."""
+        if change not in self._value_changes:
+            lines = [line for line in lines if text in _mask_markers(line.text, text)]
+        return bool(self._versions.select_unmoved_lines(change, lines))
+
     def _match_commit(self, revision: Revision, commit_filter: CommitFilter) -> CommitDiff | None:
         if commit_filter.deleted_only:
             revision = replace(
@@ -167,7 +185,7 @@ class CommitSearch:
                 return None
         if commit_filter.deleted_only and not commit_filter.text:
             return CommitDiff(self._redact_revision(revision), ())
-        commit = self.describe_commit(revision, commit_filter.text)
+        commit = self.describe_commit(revision, commit_filter.text, is_proposed=True)
         return commit if commit.revision.changes else None
 
     def _redact_revision(self, revision: Revision) -> Revision:
@@ -207,7 +225,9 @@ class CommitSearch:
         text_regex = PERSONAL_MARKER_PATTERN.sub(_PERSONAL_VALUE_REGEX, text_regex)
         candidates = self._search_changed_lines(shas, commit_filter.paths, text_regex)
         if commit_filter.value_files:
-            candidates += self._search_changed_lines(shas, commit_filter.value_files, _VALUE_LINE_REGEX)
+            value_commits = self._search_changed_lines(shas, commit_filter.value_files, _VALUE_LINE_REGEX)
+            self._value_changes.update(change for commit in value_commits for change in commit.changes)
+            candidates += value_commits
         merged: dict[str, Revision] = {}
         for revision in candidates:
             changes = {*merged.get(revision.sha, revision).changes, *revision.changes}

@@ -6,13 +6,15 @@ Mechanism: only visible files are read, and a hit needs a match in the redacted 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import date
 
+from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
 from interlock.index.chunks import RedactText
 from interlock.index.code.line_search import LinePattern
+from interlock.index.formats import select_file_reader
 from interlock.index.git import revisions
 from interlock.index.git.redacted_versions import RedactedVersions
 from interlock.index.git.repository import Repository
@@ -47,8 +49,30 @@ def iter_deleted_matches(
     versions = RedactedVersions(repository, redact)
     for path, (revision, blob) in deletions.items():
         # Redaction is slow, so the raw content proposes the files.
-        if pattern.find_offset(contents.get(blob, b"")) < 0:
+        if blob not in contents or pattern.find_offset(_extract_raw_text(path, contents[blob])) < 0:
             continue
-        text = "\n".join(versions.read_lines(path, blob) or [])
-        if numbers := pattern.find_line_numbers(MARKER_TEXT_PATTERN.sub("\0", text).encode()):
-            yield DeletedMatch(path, numbers[0], revision.sha, revision.parent, revision.when.date())
+        if number := _find_visible_match(versions.read_lines(path, blob) or [], pattern):
+            yield DeletedMatch(path, number, revision.sha, revision.parent, revision.when.date())
+
+
+def _extract_raw_text(path: str, content: bytes) -> bytes:
+    """Return the text that redaction gets, so that a line without markers is the same in both."""
+    extract_text, _ = select_file_reader(path)
+    text = strip_control_characters(extract_text(content).text or "").text
+    return text.removesuffix("\n").encode()
+
+
+def _find_visible_match(lines: Sequence[str], pattern: LinePattern) -> int:
+    """Return the first line that the raw content matches too, whatever its hidden values are, or 0.
+
+    A regular expression can match both a marker and a guess, so it counts only in lines without markers.
+    """
+    text = MARKER_TEXT_PATTERN.sub("\0", "\n".join(lines))
+    for number in pattern.find_line_numbers(text.encode()):
+        line = lines[number - 1]
+        visible_texts = MARKER_TEXT_PATTERN.split(line)
+        if visible_texts == [line]:
+            return number
+        if not pattern.is_regex and any(pattern.find_offset(part.encode()) >= 0 for part in visible_texts):
+            return number
+    return 0
