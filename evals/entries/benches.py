@@ -147,6 +147,12 @@ BENCHES = (
     ),
     Entry(
         "bench",
+        "bench-redacted-syntax",
+        "Files of public clones that parse before redaction and not after it",
+        "evals.repositories.syntax",
+    ),
+    Entry(
+        "bench",
         "bench-terraform",
         "A reviewed plan beside a raw one, at 10, 100 and 1,000 resources",
         "evals.bench.terraform",
