@@ -161,6 +161,8 @@ class HiddenValues:
         is_card_name = use == "value" and self._has_card_number(text)
         if is_card_name or (use in _EXACT_SEARCH_USES and self._has_secret(text)):
             raise BadInput("a secret or a card number cannot be searched for", hint=_SECRET_HINT)
+        if use == "regex":
+            text = self._widen_written_values(text)
         if use in ("query", "filter"):
             text = _REGEX_OPERAND_PATTERN.sub(
                 lambda operand: self._insert_typed_values(operand[0], is_regex=True), text
@@ -170,6 +172,14 @@ class HiddenValues:
         for marker in MARKER_TEXT_PATTERN.findall(text):
             self._require_searchable_marker(marker, use)
         return text
+
+    def _widen_written_values(self, pattern: str) -> str:
+        """Let each address or IBAN that a regular expression spells out match its other spellings too."""
+        for marker, value in self.redactor.iter_personal_values(_unescape_address_signs(pattern)):
+            written_value = "".join(rf"(?:\\?{re.escape(sign)}|\[{re.escape(sign)}\])" for sign in value)
+            value_regex = self._build_value_regex(marker, value)
+            pattern = re.sub(written_value, value_regex.replace("\\", "\\\\"), pattern)
+        return pattern
 
     def _has_card_number(self, text: str) -> bool:
         return any(find_card_numbers(text.encode(errors="replace")))

@@ -132,8 +132,13 @@ class LineFilter(Protocol):
     def may_match(self, raw_line: LogLine) -> bool:
         """Return False if the line cannot match, without redacting it."""
 
-    def select_lines(self, raw_lines: Sequence[LogLine], indexes: Sequence[int]) -> dict[int, LogLine]:
-        """Return the redacted lines at those `indexes` that match. `raw_lines` are in the order of their source."""
+    def select_lines(
+        self, raw_lines: Sequence[LogLine], indexes: Sequence[int], gap: int = ...
+    ) -> dict[int, LogLine]:
+        """Return the redacted lines at those `indexes` that match. `raw_lines` are in the order of their source.
+
+        `gap` is explained in `neighbours`.
+        """
 
 
 @dataclass(frozen=True)

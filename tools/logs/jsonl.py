@@ -33,7 +33,7 @@ from interlock.tools.logs.access import TOOL, search_and_collect_namespaces
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.blocks import MAX_LINE_BYTES, LogBlocks, build_block_index, iter_candidate_lines
 from interlock.tools.logs.levels import is_level_at_least
-from interlock.tools.logs.line_queue import BATCH_LINES, CONTEXT_LINES, LineQueue
+from interlock.tools.logs.line_queue import LineQueue
 from interlock.tools.logs.lines import parse_json_log_line, parse_log_line
 from interlock.tools.logs.match import MatchOutcome, MaySee, can_show_line, match_line_against_query
 from interlock.tools.logs.redacted_search import search_local_lines
@@ -261,7 +261,7 @@ class LineCollector:
         is_candidate = match_outcome != "no" and (passed_prefilter or line_filter.may_match(line))
         candidate = (timestamp, match_outcome, can_show_line(line, self.may_see)) if is_candidate else None
         self._queue.add_line(line, candidate)
-        if len(self._queue) >= BATCH_LINES + 2 * CONTEXT_LINES:
+        if self._queue.is_due:
             self.settle_queued_lines()
 
     def _count_match(

@@ -9,25 +9,25 @@ Guarantee: the matches are the same as from redacting every line.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import chain
 
 from interlock.core.redaction.control import HIDDEN_CHARS, strip_control_characters
 from interlock.core.redaction.guards import is_random_looking
+from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.regex_literals import find_required_words
 from interlock.tools.logs.backend import LogLine, LogQuery
 from interlock.tools.logs.blocks import find_longest_unescaped_substring
-from interlock.tools.logs.line_queue import CONTEXT_LINES, needs_neighbours
 from interlock.tools.logs.line_redaction import redact_line_runs, replace_line_text
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import match_line_against_query
+from interlock.tools.logs.neighbours import KEY_LINE_PATTERN, NARROW_GAP, iter_index_runs
 from interlock.tools.read_redaction import ReadRedaction
 
 KEY_LINE_WIDTHS = (64, 70)
 """The widths of PEM and of OpenSSH."""
-KEY_LINE_PATTERN = re.compile(r"(?=.*[G-Z])(?=.*[g-z])(?=.*[0-9+/=])[A-Za-z0-9+/]{6,70}={0,2}")
 _RESPELLED_SIGN_PATTERN = re.compile("[:,@]")
 """A marker can show these signs of an address where the line has others, or their escapes."""
 LineCondition = Callable[[LogLine], bool]
@@ -62,13 +62,16 @@ class RedactedLineFilter:
     def may_match(self, raw_line: LogLine) -> bool:
         if self._prefilter is None:
             return True
+        if PERSONAL_MARKER_PATTERN.search(raw_line.message):  # a cluster's reader has already redacted it
+            return True
         visible_text = strip_control_characters(raw_line.text).text
         return self._prefilter.search(visible_text.casefold()) is not None
 
-    def select_lines(self, raw_lines: Sequence[LogLine], indexes: Sequence[int]) -> dict[int, LogLine]:
-        index_runs = list(_iter_index_runs(raw_lines, indexes))
-        mask_line = _mask_key_line if self.has_criteria else lambda line: line
-        line_runs = [[mask_line(raw_lines[index]) for index in run] for run in index_runs]
+    def select_lines(
+        self, raw_lines: Sequence[LogLine], indexes: Sequence[int], gap: int = NARROW_GAP
+    ) -> dict[int, LogLine]:
+        index_runs = list(iter_index_runs(raw_lines, indexes, gap))
+        line_runs = [[self._mask_key_line(raw_lines[index]) for index in run] for run in index_runs]
         redacted_runs = redact_line_runs(line_runs, self._redactor)
         redacted_lines = dict(
             zip(chain.from_iterable(index_runs), chain.from_iterable(redacted_runs), strict=True)
@@ -79,11 +82,29 @@ class RedactedLineFilter:
             if self._matches_line(raw_lines[index], redacted_lines[index])
         }
 
+    def _mask_key_line(self, line: LogLine) -> LogLine:
+        """Hide what may be one line of a private key whose BEGIN line was not read."""
+        head, space, last_word = line.message.rpartition(" ")
+        if not (self.has_criteria and KEY_LINE_PATTERN.fullmatch(last_word)):
+            return line
+        stands_alone = not any(map(str.islower, head))  # only a level or a time comes before it
+        is_full_line = len(last_word) in KEY_LINE_WIDTHS and (stands_alone or is_random_looking(last_word))
+        # Without padding, a last line looks like many a name. Only a store's own filter drops its neighbours.
+        is_unpadded_end = self.store_gets_criteria and len(last_word) > 16 and is_random_looking(last_word)
+        is_last_line = (
+            stands_alone and len(last_word) % 4 == 0 and (last_word.endswith("=") or is_unpadded_end)
+        )
+        if not (is_full_line or is_last_line):
+            return line
+        return replace(line, message=f"{head}{space}<secret:base64>")
+
     def _matches_line(self, raw_line: LogLine, redacted_line: LogLine) -> bool:
         if not self.has_criteria:
             return True
         masked_line = self._mask_line(redacted_line)
-        if not self._matches_text(masked_line):
+        if match_line_against_query(masked_line, self.criteria) != "yes" and not self._matches_json_field(
+            redacted_line
+        ):
             return False
         # The labels have already selected the line. A store can match one that the parsed line lacks.
         for label_query in self._label_queries:
@@ -100,15 +121,13 @@ class RedactedLineFilter:
             return replace(line, tags=tuple(map(self.mask_markers, line.tags)))
         return line
 
-    def _matches_text(self, line: LogLine) -> bool:
+    def _matches_json_field(self, line: LogLine) -> bool:
         """A field of a JSON line also matches as `key=value`, because counts show it in that form."""
-        if match_line_against_query(line, self.criteria) == "yes":
-            return True
         if "=" not in self.criteria.text + self.criteria.regex or not line.message.startswith("{"):
             return False
         parsed_line = parse_log_line(line.message)
         line = replace(line, message=parsed_line.message, fields=parsed_line.fields)
-        return match_line_against_query(line, self.criteria) == "yes"
+        return match_line_against_query(self._mask_line(line), self.criteria) == "yes"
 
 
 def _build_prefilter_regex(query: LogQuery) -> str:
@@ -124,44 +143,3 @@ def _build_prefilter_regex(query: LogQuery) -> str:
 
 def _list_spelled_signs(literal: str) -> list[str]:
     return [re.escape(sign) for sign in literal if sign not in " -"]
-
-
-def _iter_index_runs(lines: Sequence[LogLine], indexes: Sequence[int]) -> Iterator[list[int]]:
-    """Yield each index alone, or in a run with the neighbours from its own log if the line needs them."""
-    runs_by_log: dict[tuple[str, str], list[int]] = {}
-    single_runs = []
-    for index in indexes:
-        if not needs_neighbours(lines[index]):
-            single_runs.append([index])
-            continue
-        log = _identify_log(lines[index])
-        run = runs_by_log.setdefault(log, [])
-        start = max(index - CONTEXT_LINES, run[-1] + 1 if run else 0)
-        if run and start > run[-1] + 1:
-            yield run
-            run = runs_by_log[log] = []
-        stop = min(index + CONTEXT_LINES + 1, len(lines))
-        run += [neighbour for neighbour in range(start, stop) if _identify_log(lines[neighbour]) == log]
-    yield from runs_by_log.values()
-    # Last, so that a line has the same redaction whether or not it is the neighbour of another.
-    yield from single_runs
-
-
-def _identify_log(line: LogLine) -> tuple[str, str]:
-    """In a file, only some rows name their host."""
-    return line.path, line.host if line.native_id else ""
-
-
-def _mask_key_line(line: LogLine) -> LogLine:
-    """Hide what may be one line of a private key. A filter drops the lines by which the redactor knows it."""
-    head, space, last_word = line.message.rpartition(" ")
-    if not KEY_LINE_PATTERN.fullmatch(last_word):
-        return line
-    stands_alone = not any(map(str.islower, head))  # only a level or a time comes before it
-    is_full_line = len(last_word) in KEY_LINE_WIDTHS and (stands_alone or is_random_looking(last_word))
-    is_last_line = (
-        stands_alone and len(last_word) % 4 == 0 and (last_word.endswith("=") or len(last_word) > 16)
-    )
-    if not (is_full_line or is_last_line):
-        return line
-    return replace(line, message=f"{head}{space}<secret:base64>")

@@ -5,68 +5,76 @@ from __future__ import annotations
 from typing import Generic, TypeVar
 
 from interlock.tools.logs.backend import LineFilter, LogLine
+from interlock.tools.logs.neighbours import NARROW_GAP, WIDE_GAP, can_be_row, count_neighbours
 
-CONTEXT_LINES = 40
-"""An indented line is redacted together with this many lines before and after it."""
-BATCH_LINES = 250
+_BATCH_LINES = 250
 """The redactor hides the copies of at most 500 secrets in one call."""
 NoteT = TypeVar("NoteT")
-
-
-def needs_neighbours(line: LogLine) -> bool:
-    """Return whether other lines may be what marks this one as secret, as in a YAML document."""
-    return line.message.startswith((" ", "\t"))
 
 
 class LineQueue(Generic[NoteT]):
     """The recent lines of one search, in the order of their source. Each candidate carries the caller's note."""
 
-    def __init__(self, line_filter: LineFilter, *, is_newest_first: bool = False) -> None:
+    def __init__(
+        self, line_filter: LineFilter, *, is_newest_first: bool = False, gap: int = NARROW_GAP
+    ) -> None:
+        self._gap = gap
+        self._added_count = 0
         self._line_filter = line_filter
         self._is_newest_first = is_newest_first
         self._lines: list[LogLine] = []
         self._notes: dict[int, NoteT] = {}
 
-    def __len__(self) -> int:
-        return len(self._lines)
+    @property
+    def is_due(self) -> bool:
+        """Whether enough lines are new. In a long document, that keeps the work linear."""
+        return self._added_count >= max(_BATCH_LINES, len(self._lines) // 2)
 
     def add_line(self, line: LogLine, note: NoteT | None) -> None:
         """Add the next line. Without a note, it is only a neighbour."""
         if note is not None:
             self._notes[len(self._lines)] = note
         self._lines.append(line)
+        self._added_count += 1
 
     def take_matches(self, *, is_end: bool = False) -> list[tuple[LogLine, NoteT]]:
         """Return the candidates that match, in order. One that waits for its neighbours stays, with all later ones."""
         line_count = len(self._lines)
-        waiting_indexes = (
-            index
-            for index in self._notes
-            if index + CONTEXT_LINES >= line_count and needs_neighbours(self._lines[index])
-        )
-        stop = line_count if is_end else next(waiting_indexes, line_count)
+        self._added_count = 0
+        stop = line_count if is_end else self._find_first_waiting_index()
         indexes = [index for index in self._notes if index < stop]
         lines_by_index = self._select_lines(indexes)
         matches = [
             (lines_by_index[index], self._notes[index]) for index in indexes if index in lines_by_index
         ]
-        dropped_count = line_count if is_end else max(0, stop - CONTEXT_LINES)
+        dropped_count = (
+            line_count if is_end else stop - count_neighbours(reversed(self._lines[:stop]), self._gap)
+        )
         del self._lines[:dropped_count]
         self._notes = {index - dropped_count: note for index, note in self._notes.items() if index >= stop}
         return matches
+
+    def _find_first_waiting_index(self) -> int:
+        """Find the first candidate whose document may go on after the last line."""
+        open_start = len(self._lines) - count_neighbours(reversed(self._lines), self._gap)
+        open_indexes = (index for index in self._notes if index >= open_start)
+        waiting_indexes = (
+            index for index in open_indexes if self._gap == WIDE_GAP or can_be_row(self._lines[index])
+        )
+        return next(waiting_indexes, len(self._lines))
 
     def _select_lines(self, indexes: list[int]) -> dict[int, LogLine]:
         unchecked_lines: dict[int, LogLine] = {}
         if not self._line_filter.has_criteria:  # these are redacted later, if they are among the newest
             unchecked_lines = {
-                index: self._lines[index] for index in indexes if not needs_neighbours(self._lines[index])
+                index: self._lines[index] for index in indexes if not can_be_row(self._lines[index])
             }
             indexes = [index for index in indexes if index not in unchecked_lines]
         if not indexes:
             return unchecked_lines
         if not self._is_newest_first:
-            return unchecked_lines | self._line_filter.select_lines(self._lines, indexes)
+            return unchecked_lines | self._line_filter.select_lines(self._lines, indexes, self._gap)
         last_index = len(self._lines) - 1
         reversed_indexes = [last_index - index for index in reversed(indexes)]
-        selected_lines = self._line_filter.select_lines(self._lines[::-1], reversed_indexes)
+        selected_lines = self._line_filter.select_lines(self._lines[::-1], reversed_indexes, self._gap)
         return unchecked_lines | {last_index - index: line for index, line in selected_lines.items()}

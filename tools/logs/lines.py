@@ -20,6 +20,7 @@ from pydantic import JsonValue
 
 from interlock.core.formats import large_json
 from interlock.core.redaction.control import strip_control_characters
+from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
 from interlock.core.text.progress_bars import remove_progress_bars
 from interlock.tools.logs.backend import LogLine
 from interlock.tools.logs.fields import flatten_record, is_application_field, stringify_json_value
@@ -70,6 +71,7 @@ _SYSLOG_HEADER_PATTERN = re.compile(
 _PRIORITY_PATTERN = re.compile(r"<(\d{1,3})>")
 _CEE_PREFIX = "@cee:"
 """The prefix that tells a syslog daemon that JSON follows."""
+_STRING_OR_MARKER_PATTERN = re.compile(rf'"(?:[^"\\]++|\\.)*+"?|{MARKER_TEXT_PATTERN.pattern}', re.DOTALL)
 _MAX_ENVELOPE_DEPTH = 3
 """Maximum number of nested envelopes that are unwrapped."""
 _MAX_CACHED_LINE_LENGTH = 8_000
@@ -201,8 +203,16 @@ def _parse_json_object(text: str) -> dict[str, JsonValue] | None:
     try:
         document = large_json.parse_large_json(text)
     except (ValueError, RecursionError):
-        return None
+        quoted_text = _quote_bare_markers(text) if "<" in text else text
+        return None if quoted_text == text else _parse_json_object(quoted_text)
     return document if isinstance(document, dict) else None
+
+
+def _quote_bare_markers(text: str) -> str:
+    """Make a line JSON again in which a marker has replaced a number."""
+    return _STRING_OR_MARKER_PATTERN.sub(
+        lambda token: f'"{token[0]}"' if token[0][0] == "<" else token[0], text
+    )
 
 
 def _parse_structured_record(

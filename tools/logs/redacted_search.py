@@ -17,9 +17,10 @@ from interlock.core.evidence.gaps import report_partial_read
 from interlock.core.policy.unredacted_search import build_unredacted_search_refusal
 from interlock.core.redaction.guards import is_random_looking
 from interlock.tools.logs.backend import LogPage, LogQuery, format_logfmt_pair
-from interlock.tools.logs.line_filter import KEY_LINE_PATTERN, KEY_LINE_WIDTHS, RedactedLineFilter
+from interlock.tools.logs.line_filter import KEY_LINE_WIDTHS, RedactedLineFilter
 from interlock.tools.logs.line_redaction import redact_line_runs
 from interlock.tools.logs.logql import split_logql_query
+from interlock.tools.logs.neighbours import KEY_LINE_PATTERN
 from interlock.tools.read_redaction import ReadRedaction
 
 LogSearch = Callable[[LogQuery], LogPage]

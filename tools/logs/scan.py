@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from io import BufferedReader
+from itertools import chain, islice, tee
 
 from interlock.core.redaction.engine import BytePattern, compile_re2_pattern
 from interlock.tools.logs.backend import LogLine, LogQuery
@@ -28,7 +29,7 @@ from interlock.tools.logs.blocks import (
 from interlock.tools.logs.formats import is_partial_line, rejoin_split_lines
 from interlock.tools.logs.jsonl import LineCollector
 from interlock.tools.logs.levels import build_level_prefilter_regex
-from interlock.tools.logs.line_queue import CONTEXT_LINES, needs_neighbours
+from interlock.tools.logs.neighbours import MAX_NEIGHBOURS, NARROW_GAP, can_be_row, count_neighbours
 from interlock.tools.logs.traces import is_mostly_without_levels
 
 MAX_TIME_DISORDER = timedelta(minutes=5)
@@ -65,10 +66,10 @@ class FileScan:
         self._has_text_prefilter = not query.level and bool(
             query.line_filter and query.line_filter.prefilter_regex
         )
-        self._last_parsed_number = self._last_needed_number = 0
+        self._last_parsed_number = self._needed_count = self._document_stop_number = 0
+        self._previous_block = b""
         criteria = query.has_content_filter, query.level, query.service, query.workload, query.namespace
         self._matches_all_lines = not any(criteria) and not query.labels and collector.may_see is None
-        self._previous_block_tail = b""
 
     def run(self, file: BufferedReader, lines_before: int, should_continue: Callable[[int], bool]) -> None:
         """Search the file from its current position.
@@ -119,7 +120,7 @@ class FileScan:
             self._collect_block_lines(block, None)
         else:
             self._collect_block_lines(block, self._prefilter)
-        self._previous_block_tail = block.content[-_EDGE_BYTES:]
+        self._previous_block = block.content
 
     def _collect_block_lines(self, block: _Block, prefilter: BytePattern | None) -> None:
         collector, parsed_count = self._collector, 0
@@ -131,9 +132,15 @@ class FileScan:
             skipped_count = line_number - self._last_parsed_number - 1
             self._last_parsed_number = line_number
             line = self._parse_line(line_number, raw_line if len(raw_line) < MAX_LINE_BYTES else None)
-            if line and needs_neighbours(line) and self._is_redacted_if_shown(raw_line):
-                self._add_preceding_rows(block, line_offset, line_number, min(skipped_count, CONTEXT_LINES))
-                self._last_needed_number = line_number + CONTEXT_LINES
+            if line and collector.query.line_filter and can_be_row(line):
+                if self._is_redacted_if_shown(raw_line):
+                    self._add_preceding_rows(block, line_offset, line_number, skipped_count)
+                    self._document_stop_number = line_number + MAX_NEIGHBOURS
+                    self._needed_count = NARROW_GAP
+                elif self._needed_count:
+                    self._needed_count = NARROW_GAP if line_number < self._document_stop_number else 0
+            elif self._needed_count:
+                self._needed_count -= 1
             if line and line.at is None and collector.trace is None and (skipped_count or not parsed_count):
                 collector.previous_time = (
                     self._find_preceding_timestamp(
@@ -146,31 +153,32 @@ class FileScan:
         collector.scanned += (block.line_count - parsed_count) if prefilter else 0
 
     def _needs_next_line(self) -> bool:
-        return self._collector.trace is not None or self._last_parsed_number < self._last_needed_number
+        return self._collector.trace is not None or self._needed_count > 0
 
     def _is_redacted_if_shown(self, raw_line: bytes) -> bool:
         """Return whether the line is a candidate of the line filter, and not only the neighbour of one."""
-        if self._collector.query.line_filter is None or self._collector.trace:
+        if self._collector.trace:
             return False
         return self._prefilter is None or self._prefilter.search(raw_line) is not None
 
-    def _add_preceding_rows(self, block: _Block, offset: int, line_number: int, count: int) -> None:
-        """Give the collector the rows before a line that were skipped."""
-        if not count:
-            return
-        preceding_bytes = block.content[max(0, offset - _EDGE_BYTES) : offset]
-        if offset < _EDGE_BYTES:
-            preceding_bytes = self._previous_block_tail + preceding_bytes
-        rows = preceding_bytes.rsplit(b"\n", count + 1)[:-1][-count:]
-        for row_number, row in enumerate(rows, line_number - len(rows)):
-            if row.strip() and (line := self._parse_line(row_number, row)):
-                self._collector.add_neighbour(line)
+    def _add_preceding_rows(self, block: _Block, offset: int, line_number: int, skipped_count: int) -> None:
+        """Give the collector the skipped rows of the document that a line belongs to."""
+        rows = chain(_iter_rows_backwards(block.content, offset), _iter_rows_backwards(self._previous_block))
+        numbered_rows = zip(range(line_number - 1, line_number - 1 - skipped_count, -1), rows, strict=False)
+        lines = (
+            self._parse_line(number, row[:MAX_LINE_BYTES]) for number, row in numbered_rows if row.strip()
+        )
+        counted_lines, neighbours = tee(filter(None, lines))
+        for line in reversed([*islice(neighbours, count_neighbours(counted_lines, NARROW_GAP))]):
+            self._collector.add_neighbour(line)
 
     def _find_preceding_timestamp(self, preceding_bytes: bytes) -> datetime | None:
         """Return the time of the nearest preceding line that has one."""
         return self._find_first_timestamp(
             reversed(
-                [*self._previous_block_tail.split(b"\n"), *preceding_bytes.split(b"\n")][-_MAX_UNDATED_ROWS:]
+                [*self._previous_block[-_EDGE_BYTES:].split(b"\n"), *preceding_bytes.split(b"\n")][
+                    -_MAX_UNDATED_ROWS:
+                ]
             )
         )
 
@@ -197,6 +205,15 @@ class FileScan:
         return (start is None or min(first_time, last_time) - MAX_TIME_DISORDER >= start) and (
             end is None or max(first_time, last_time) + MAX_TIME_DISORDER <= end
         )
+
+
+def _iter_rows_backwards(content: bytes, stop: int | None = None) -> Iterator[bytes]:
+    """Yield the rows that end before `stop`, which is the start of a row."""
+    stop = len(content) if stop is None else stop
+    while stop > 0:
+        start = content.rfind(b"\n", 0, stop - 1) + 1
+        yield content[start : stop - 1]
+        stop = start
 
 
 def _may_have_overlong_line(block: _Block) -> bool:

@@ -26,10 +26,11 @@ from interlock.tools.logs.fields import (
 )
 from interlock.tools.logs.json_search import matches_json_field
 from interlock.tools.logs.levels import normalise_level_name
-from interlock.tools.logs.line_queue import BATCH_LINES, LineQueue
+from interlock.tools.logs.line_queue import LineQueue
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import MaySee, can_show_line, match_line_against_query
 from interlock.tools.logs.names import read_concept_value
+from interlock.tools.logs.neighbours import NARROW_GAP, WIDE_GAP
 from interlock.tools.logs.traces import merge_stack_traces_newest_first
 
 MAX_SCANNED_LINES = 20_000
@@ -273,10 +274,11 @@ def _iter_filtered_lines(
     if line_filter is None:
         yield from ((line, candidate) for line, candidate in lines if candidate)
         return
-    queue: LineQueue[_Candidate] = LineQueue(line_filter, is_newest_first=True)
+    gap = WIDE_GAP if query.hides_criteria else NARROW_GAP
+    queue: LineQueue[_Candidate] = LineQueue(line_filter, is_newest_first=True, gap=gap)
     for position, (line, candidate) in enumerate(lines, 1):
         queue.add_line(line, candidate if candidate and line_filter.may_match(line) else None)
-        if position == query.limit or position % BATCH_LINES == 0:
+        if position == query.limit or queue.is_due:
             yield from queue.take_matches()
     yield from queue.take_matches(is_end=True)
 

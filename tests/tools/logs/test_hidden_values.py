@@ -2,6 +2,7 @@
 
 import json
 import random
+from contextlib import ExitStack
 from dataclasses import replace
 from datetime import timedelta
 
@@ -20,6 +21,7 @@ from interlock.tools.logs.settings import LogSourceSettings
 from interlock.tools.logs.stores.files import FileStore
 from interlock.tools.read_redaction import ReadRedaction
 from tests.fakes.http_service import Request
+from tests.fakes.kube_api import KubeApi, serve_kube_api
 from tests.tools.logs.conftest import minutes_ago
 from tests.tools.logs.shelves import STAND_INS, Written
 
@@ -142,6 +144,91 @@ def test_an_overlong_line_is_counted_whatever_it_holds(tmp_path):
     assert [search_file(store, LogQuery(text=text))[0].unparsed_count for text in ("Xk3", "Rb8")] == [1, 1]
 
 
+def list_document_rows(secret):
+    """Documents whose secret only another line reveals. Each has `{secret}` or a key's line in one row."""
+    key_rows = ["-----BEGIN RSA PRIVATE KEY-----", *[(secret * 6)[:64]] * 40, "-----END RSA PRIVATE KEY-----"]
+    entries = [f"  k{number}: dmFsdWU{number}AA" for number in range(300)]
+    return [
+        ["args:", "- --db-password", f"- {secret}"],
+        ["| user | password |", "|---|---|", *["| ann | - |"] * 20, f"| bob | {secret} |"],
+        ["name: DB_PASSWORD", f"value: {secret}"],
+        ["<password>", secret, "</password>"],
+        ["apiVersion: v1", "kind: Secret", "data:", *entries, f"  dsn: {secret}"],
+        ["apiVersion: v1", "data:", f"  dsn: {secret}", *entries, "kind: Secret"],
+        ["{", '  "name": "DB_PASSWORD",', f'  "value": "{secret}"', "}"],
+        [f"INFO key: {row}" for row in key_rows],
+        [json.dumps({"level": "info", "msg": row}) for row in key_rows],
+    ]
+
+
+@pytest.fixture(params=["files", "loki", "pods"])
+def search_rows(request, tmp_path, serve, product):
+    """Put the rows into one kind of source, and return a function that searches it without the right."""
+
+    def open_source(rows):
+        start = minutes_ago(30)
+        times = [start + timedelta(milliseconds=index) for index in range(len(rows))]
+        sources, sections = {}, {}
+        if request.param == "files":
+            (tmp_path / "app.log").write_text("".join(map(format_container_row, times, rows)))
+            sources = {"files": {"kind": "files", "paths": [str(tmp_path / "app.log")]}}
+        elif request.param == "loki":
+            shelf = STAND_INS["loki"](serve)
+            shelf.write(list(map(Written, times, rows)))
+            sources = {"loki": dict(shelf.settings)}
+        else:
+            log = "".join(f"{at:%Y-%m-%dT%H:%M:%S.%f}Z {row}\n" for at, row in zip(times, rows, strict=True))
+            sections = {"clusters": {"named": {"prod": {"url": serve_pod_log(request, log)}}}}
+        runtime = product(sources, redaction=NO_RIGHT, **sections)
+        scope = {"source": request.param, "limit": 1000} | ({} if sources else {"namespace": "shop"})
+        return lambda **arguments: runtime.call_tool("log_search", scope | arguments).data
+
+    return open_source
+
+
+def format_container_row(at, row):
+    return f"{at:%Y-%m-%dT%H:%M:%S.%f}Z stdout F {row}\n"
+
+
+def serve_pod_log(request, log):
+    kube = KubeApi().serves("", "v1", ("pods", "Pod", True), ("namespaces", "Namespace", False))
+    pod = {"metadata": {"name": "web", "namespace": "shop"}, "spec": {"containers": [{"name": "app"}]}}
+    kube.items("/api/v1/namespaces/shop/pods", pod)
+    kube.logs["/api/v1/namespaces/shop/pods/web/log"] = log.encode()
+    cleanup = ExitStack()
+    request.addfinalizer(cleanup.close)
+    return cleanup.enter_context(serve_kube_api(kube))
+
+
+def test_a_filter_shows_nothing_that_the_whole_log_hides(search_rows):
+    secrets = [f"Zebra{number}Quartz91xWq5" for number in range(9)]
+    rows = []
+    for number, secret in enumerate(secrets):
+        rows += [*list_document_rows(secret)[number], *["INFO tick and tock"] * 10]
+    search = search_rows(rows)
+    assert "Quartz" not in search()["text"]
+    assert search(text="Quartz")["total"] == 0
+    for arguments in ({"regex": "^- [^-]"}, {"text": "bob"}, {"text": "value"}, {"text": "dsn"}):
+        result = search(**arguments)
+        assert result["total"] and "Quartz" not in result["text"], arguments
+
+
+def test_every_source_finds_the_same(search_rows):
+    search = search_rows([*build_messages(*WORLDS[0]), "INFO GET /api/v1/Orders/12345"])
+    totals = [
+        search(**arguments)["total"]
+        for arguments in (
+            {"text": "ann.lee@example.com"},
+            {"regex": r"ann\.lee@example\.com"},
+            {"text": "DE89370400440532013000"},
+            {"text": "status=502"},
+            {"text": "charge failed", "level": "error"},
+            {"text": "12345"},
+        )
+    ]
+    assert totals == [2, 2, 1, 1, 1, 1]
+
+
 def fill_store(kind, serve, requests):
     def serve_and_record(answer):
         def record_request(request: Request):
@@ -172,6 +259,7 @@ def test_a_store_gets_a_text_only_from_those_who_have_the_right(kind, serve, pro
     operator = product(sources, Principal("local:ana", groups=("sre",)), redaction=redaction)
     assert operator.call_tool("log_search", {"text": "declined"}).data["total"] == 2
     assert operator.call_tool("log_search", {"text": "Xk3"}).data["total"] == 0
+    assert operator.call_tool("log_search", {"regex": r"ann\.lee@example\.com"}).data["total"] == 2
     assert any("declined" in request for request in requests)
 
 

@@ -181,3 +181,18 @@ def test_results_and_digests_are_equal_for_plans_that_differ_only_in_secrets(tmp
         first_result = review_saved_plan("Kq7-horse-battery", "4111111111111111", about)
         assert first_result == review_saved_plan("Zp2-otter-lantern", "4012888888881881", about)
     assert "does nothing" in review_saved_plan("Kq7-horse-battery", "4111111111111111", "#1")
+
+
+def test_drift_of_an_object_that_is_sensitive_as_a_whole_is_found():
+    plan = build_plan(
+        change("aws_s3_bucket_acl.site", "update", {"acl": "log-delivery-write"}, {"acl": "private"})
+    )
+    plan["resource_drift"] = [
+        change("aws_s3_bucket_acl.site", "update", {"acl": "private"}, {"acl": "log-delivery-write"})
+    ]
+    for is_sensitive in (False, True):
+        plan["resource_drift"][0]["change"].update(
+            before_sensitive=is_sensitive, after_sensitive=is_sensitive
+        )
+        document = read_plan(io.BytesIO(json.dumps(plan).encode()), "plan.json")
+        assert "drift" in [finding.rule for finding in review_plan(document, today=date(2026, 1, 1)).findings]

@@ -108,7 +108,7 @@ def redact_plan_secrets(document: JsonValue, secrets: Secrets, *, shows_addresse
     redactor = secrets.build_redactor("\n".join(texts), shows_addresses=shows_addresses)
     redacted_texts, _ = redactor.clean_value([*texts])
     replacements = (
-        {old: new for old, new in zip(texts, redacted_texts, strict=True) if old != new}
+        {old: str(new) for old, new in zip(texts, redacted_texts, strict=True) if old != new}
         if isinstance(redacted_texts, list)
         else {}
     )

@@ -334,7 +334,7 @@ class _ReviewBuilder:
         reported_differences = [
             difference
             for difference in iter_attribute_differences(change)
-            if not difference.unknown or str(difference.path[0]) in configured
+            if not difference.unknown or not difference.path or str(difference.path[0]) in configured
         ]
         for difference in reported_differences[:_MAX_ATTRIBUTES]:
             yield self._build_attribute_change(change, difference)

@@ -13,7 +13,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
 from interlock.tools.terraform.plan.configuration import collect_configured_attributes
 from interlock.tools.terraform.plan.equivalence import is_same_meaning
@@ -65,7 +65,7 @@ def find_drifted_resources(
             set_by_code = tuple(
                 difference
                 for difference in all_differences
-                if str(difference.path[0]) in configured.get(block, frozenset())
+                if difference.path and str(difference.path[0]) in configured.get(block, frozenset())
             )
             reported_differences = () if change.action == "delete" else set_by_code or all_differences
             drifted_objects.append(DriftedObject(change, reported_differences, relevance_reason))
@@ -86,13 +86,10 @@ def _explain_why_drift_matters(
     if change.action == "delete":
         is_recreated = planned_change is not None and planned_change.action == "create"
         return "the plan creates it again" if is_recreated else "it is gone"
-    drifted_names = {str(difference.path[0]) for difference in drift_differences if difference.path}
+    drifted_names = _collect_attribute_names(change, drift_differences)
     if planned_change is not None and planned_change.action in ("update", "replace"):
-        reverted_names = drifted_names & {
-            str(difference.path[0])
-            for difference in iter_attribute_differences(planned_change)
-            if difference.path
-        }
+        planned_differences = list(iter_attribute_differences(planned_change))
+        reverted_names = drifted_names & _collect_attribute_names(planned_change, planned_differences)
         if reverted_names & configured_names or (reverted_names and not configured_names):
             return "the plan puts it back"
     if drifted_names & relevant_attributes:
@@ -101,6 +98,15 @@ def _explain_why_drift_matters(
     if coded_names and not ignores_attributes(get_ignored_attributes(change), coded_names):
         return LEFT_IN_PLACE_REASON
     return ""
+
+
+def _collect_attribute_names(change: PlannedChange, differences: Sequence[ValueDifference]) -> set[str]:
+    """An object that is sensitive as a whole has one difference, without a path."""
+    if all(difference.path for difference in differences):
+        return {str(difference.path[0]) for difference in differences}
+    before = view_json(change.before).raw
+    after = view_json(change.after).raw
+    return {name for name in {*before, *after} if before.get(name) != after.get(name)}
 
 
 def ignores_attributes(ignored_names: frozenset[str], names: Iterable[str]) -> bool:

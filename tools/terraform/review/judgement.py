@@ -128,6 +128,7 @@ def _iter_drift_findings(root: JsonView, changes: Sequence[PlannedChange]) -> It
         text = f"{description}; {drift.relevance_reason}"
         finding = ReviewFinding(rule="drift", level="review", address=drift.change.address, text=text)
         ignorable_names: tuple[str, ...] = ()
-        if drift.relevance_reason == LEFT_IN_PLACE_REASON:
+        has_named_attributes = all(difference.path for difference in drift.differences)
+        if drift.relevance_reason == LEFT_IN_PLACE_REASON and has_named_attributes:
             ignorable_names = tuple(str(difference.path[0]) for difference in drift.differences)
         yield JudgedFinding(finding=finding, ignorable_names=ignorable_names)
