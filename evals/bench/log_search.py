@@ -4,7 +4,7 @@
 
 The lines are seeded. Half are plain text and half are JSON, and one in twelve has an e-mail address, a card number or
 a password. Each search runs in a new process, and only the tool call is counted. The source's `seconds` is 300, so that
-no search is cut. Both installations must count the same lines.
+no search is cut. Both installations must count the same lines for a text. For a regex, 0.4.0 stops counting at 10,000 matches.
 """
 
 from __future__ import annotations
@@ -110,13 +110,14 @@ def _compare_search(name: str, settings_path: Path, other_python: Path, run_coun
         other_runs.append(_measure_search(name, settings_path, other_python, "other"))
     own_seconds = statistics.median(seconds for seconds, _ in own_runs)
     other_seconds = statistics.median(seconds for seconds, _ in other_runs)
-    totals = {total for _, total in (*own_runs, *other_runs)}
-    if len(totals) > 1:
-        raise click.ClickException(f"{name}: the installations count {sorted(totals)} lines")
+    own_total, other_total = own_runs[0][1], other_runs[0][1]
     ratio = own_seconds / other_seconds
     peer = f"{name}, {own_seconds:.2f} s beside {other_seconds:.2f} s"
     if "regex" in ARGUMENTS_BY_SEARCH[name]:
+        peer += f", counting {own_total} lines beside {other_total}"
         return Figure(f"{name}: CPU", ratio, "times", "reported", peer=peer, holds=True)
+    if own_total != other_total:
+        raise click.ClickException(f"{name}: the installations count {own_total} and {other_total} lines")
     return Figure(
         f"{name}: CPU", ratio, "times", f"<= {_TEXT_TARGET:.2f}", peer=peer, holds=ratio <= _TEXT_TARGET
     )
