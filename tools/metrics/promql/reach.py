@@ -10,7 +10,7 @@ from interlock.tools.metrics.promql.tokens import Token
 LATEST_TIME = 2.0**33
 """A Unix time in 2242. Prometheus refuses a duration of more than 292 years."""
 _UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800, "y": 31_536_000}
-_DURATION_PART_PATTERN = re.compile(r"(\d+)(ms|[smhdwy])")
+_DURATION_PART_PATTERN = re.compile(r"(?<!\d)(\d++)(ms|[smhdwy])")
 _OCTAL_OR_HEX_PATTERN = re.compile(r"0[\dxX]")
 
 
