@@ -16,9 +16,9 @@ from pathlib import Path
 
 from interlock.core.clock import FixedClock, parse_time
 from interlock.core.errors import BadInput, UnknownName
-from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import decode_text
 from interlock.core.formats.text_stream import convert_to_utf8
+from interlock.core.own_files.reader import parse_own_yaml
 from interlock.replay.files import must_gather, support_bundle
 from interlock.replay.files.paths import read_regular_file, reject_symlink, resolve_path_inside
 
@@ -137,7 +137,7 @@ def _read_manifest_mapping(manifest: Path) -> dict[object, object]:
         raise BadInput(f"cannot read {manifest}: {error.strerror}") from error
     if len(content) > MAX_MANIFEST_BYTES:
         raise BadInput(f"{manifest} is larger than {MAX_MANIFEST_BYTES} bytes")
-    settings = parse_yaml(decode_text(content, str(manifest)), str(manifest))
+    settings = parse_own_yaml(decode_text(content, str(manifest)), str(manifest)).value
     if not isinstance(settings, dict):
         raise BadInput(f"{manifest} is not a mapping", hint="its keys are " + ", ".join(MANIFEST_KEYS))
     return settings

@@ -13,6 +13,8 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from interlock.agent.doctor.forges import check_forge_health
+from interlock.agent.doctor.own_files import check_own_files
+from interlock.agent.doctor.restrictions import check_restrictions
 from interlock.agent.doctor.starting_policy import check_night_rule, check_starting_policy
 from interlock.agent.doctor.unredacted_search import check_unredacted_search
 from interlock.agent.health import Health
@@ -22,7 +24,7 @@ from interlock.agent.source_contract.interface import HealthCheck
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
-from interlock.core.errors import InterlockError
+from interlock.core.errors import BadInput, InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.settings import PolicySettings
@@ -59,10 +61,12 @@ def run_health_checks(
     policy_governed_checks["changes"] = partial(_check_approvals_setup, runtime, is_demo=is_demo)
     checks: dict[str, HealthCheck] = {
         "settings": partial(_check_settings, runtime, is_demo=is_demo),
+        "files": partial(check_own_files, runtime.settings),
         "store": partial(_check_store_and_audit_log, runtime),
         "model": partial(_check_all_models, runtime, send_probe=ask_models, is_demo=is_demo),
         "identity provider": partial(_check_identity_provider, runtime),
         **policy_governed_checks,
+        "restrictions": partial(_check_restrictions, runtime, has_policy=not policy_error),
         "redaction": partial(_check_redaction, runtime),
         "alerts": partial(_check_alert_handling, runtime),
         "embedder": partial(_check_embedding_model, runtime),
@@ -96,6 +100,13 @@ def _run_health_check(name: str, check: HealthCheck) -> Iterator[Health]:
         yield from check()
     except InterlockError as error:
         yield Health(name, "fail", error.message, error.hint or "")
+
+
+def _check_restrictions(runtime: SourceServices, *, has_policy: bool) -> Iterator[Health]:
+    if runtime.replay or not has_policy:
+        return
+    with suppress(BadInput):  # the settings check reports this error
+        yield from check_restrictions(runtime)
 
 
 def _check_redaction(runtime: SourceServices) -> Iterator[Health]:

@@ -12,13 +12,15 @@ from pathlib import Path
 
 from interlock.agent.question.words import extract_content_words
 from interlock.core.errors import BadInput
-from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.own_files.file_format import FileFormat
+from interlock.core.own_files.reader import parse_own_yaml
 
 MAX_SKILL_LENGTH = 6_000
 """The maximum length of one skill's procedure, in characters."""
 MAX_SKILL_FILES, MAX_LOADED_SKILLS = 200, 2
 _MIN_SHARED_WORDS, _PHRASE_IN_QUESTION_SCORE = 2, 100
+_FRONT_MATTER_FORMAT = FileFormat(is_all_text=True)
 
 
 @dataclass(frozen=True)
@@ -88,12 +90,14 @@ def _read_skill_file(source: str, folder: Path, file: Path) -> Skill:
         raise BadInput(f"{file} is not a file inside the folder")
     text = read_text_file(file, "the skill", max_bytes=8 * MAX_SKILL_LENGTH)
     front_matter, body = _split_front_matter(text)
-    fields = parse_yaml(front_matter, str(file)) if front_matter else None
+    fields = parse_own_yaml(front_matter, str(file), _FRONT_MATTER_FORMAT).value
     if not isinstance(fields, dict) or not isinstance(description := fields.get("description"), str):
         raise BadInput(f"{file} needs front matter with a description, between two lines of ---")
     if len(body) > MAX_SKILL_LENGTH:
         raise BadInput(f"{file} is longer than {MAX_SKILL_LENGTH:,} characters")
-    raw_phrases = fields.get("when") or []
+    raw_phrases = fields.get("when", [])
+    if raw_phrases in ("null", "~"):
+        raw_phrases = []
     phrases = (
         str(phrase).strip().casefold()
         for phrase in (raw_phrases if isinstance(raw_phrases, list) else [raw_phrases])
@@ -111,4 +115,6 @@ def _split_front_matter(text: str) -> tuple[str, str]:
     delimiter_indexes = [index for index, line in enumerate(lines) if line.rstrip() == "---"]
     if len(delimiter_indexes) < 2 or delimiter_indexes[0] != 0:
         return "", text
-    return "\n".join(lines[1 : delimiter_indexes[1]]), "\n".join(lines[delimiter_indexes[1] + 1 :])
+    # Empty lines in place of the opening keep the line numbers in messages right.
+    opening = "\n" * (text[: text.index("---")].count("\n") + 1)
+    return opening + "\n".join(lines[1 : delimiter_indexes[1]]), "\n".join(lines[delimiter_indexes[1] + 1 :])

@@ -15,13 +15,16 @@ from interlock.approvals.tasks.requests.settings import RequestSettings
 from interlock.approvals.tasks.settings import HELM_ROLLBACK, TaskSettings, find_task_refusal
 from interlock.approvals.tasks.template import TaskTemplate, describe_validation_error
 from interlock.core.errors import BadInput, UnknownName
-from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.own_files.file_format import FileFormat
+from interlock.core.own_files.reader import parse_own_yaml
+from interlock.core.own_files.task_formats import TASK_RESTRICTIONS
 
 SHIPPED_COMMAND = ("python3", "-m", "interlock.approvals.tasks.programs")
 ACCOUNT_PREFIX = "interlock-task-"
 _MAX_FILE_BYTES = 64_000
 _REQUEST_DEADLINE_SECONDS = 300
+_TEMPLATE_FORMAT = FileFormat(lambda _: TaskTemplate, TASK_RESTRICTIONS)
 
 
 @dataclass(frozen=True)
@@ -146,8 +149,9 @@ class TaskCatalogue:
 def load_template_file(path: Path) -> TaskTemplate:
     """Read a team's task. Raises BadInput, naming the file and the fields, if it is invalid."""
     text = read_text_file(path, "the task", max_bytes=_MAX_FILE_BYTES)
+    document = parse_own_yaml(text, f"the task {path}", _TEMPLATE_FORMAT)
     try:
-        return TaskTemplate.model_validate(parse_yaml(text, f"the task {path}"))
+        return TaskTemplate.model_validate(document.value)
     except ValidationError as error:
         raise BadInput(
             f"the task {path} is invalid: {describe_validation_error(error)}",
@@ -159,6 +163,6 @@ def load_template_file(path: Path) -> TaskTemplate:
 def load_shipped_template(name: str, image: str) -> TaskTemplate:
     """Return the shipped template of this name, to be run in `image`."""
     path = Path(__file__).with_name("shipped.yaml")
-    templates = parse_yaml(path.read_text(encoding="utf-8"), path.name)
+    templates = parse_own_yaml(path.read_text(encoding="utf-8"), path.name).value
     assert isinstance(templates, dict)
     return TaskTemplate(**templates[name], image=image, command=[*SHIPPED_COMMAND, name])

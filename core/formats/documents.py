@@ -127,13 +127,13 @@ def load_json(text: str | bytes) -> JsonValue:
     return document
 
 
-def load_yaml(text: str) -> object:
+def load_yaml(text: str, loader: type[BoundedLoader] = BoundedLoader) -> object:
     """Parse untrusted YAML like `yaml.safe_load`, with limits on depth and alias expansion.
 
     Raises yaml.YAMLError if the text is not YAML or exceeds one of these limits. Raises ValueError for an
     impossible value, such as 30 February.
     """
-    return yaml.load(text, BoundedLoader)  # noqa: S506  derived from the safe loader
+    return yaml.load(text, loader)  # noqa: S506  derived from the safe loader
 
 
 def parse_json(text: str | bytes, document_name: str) -> JsonValue:
@@ -153,15 +153,15 @@ def parse_json(text: str | bytes, document_name: str) -> JsonValue:
         raise BadInput(f"{document_name} is {error}") from None
 
 
-def parse_yaml(text: str, document_name: str) -> object:
+def parse_yaml(text: str, document_name: str, loader: type[BoundedLoader] = BoundedLoader) -> object:
     """Parse a single YAML document, or return None if `text` contains none.
 
-    Timestamps become `datetime` objects.
+    Timestamps become `datetime` objects. Interlock's own files go through `parse_own_yaml` instead.
 
     Raises BadInput, with the line of the error, if the text is not valid YAML.
     """
     try:
-        return load_yaml(text)
+        return load_yaml(text, loader)
     except (yaml.YAMLError, ValueError) as error:
         raise BadInput(
             f"{document_name} is not valid YAML: {describe_yaml_error(error)}",

@@ -12,7 +12,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache, lru_cache
 from pathlib import Path
 from typing import Literal, Self
@@ -21,14 +21,18 @@ from pydantic import Field, JsonValue, ValidationError, model_validator
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.canonical_json import compute_json_digest
-from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.own_files.file_format import FileFormat
+from interlock.core.own_files.mistakes import report_mistakes
+from interlock.core.own_files.reader import parse_own_yaml
 from interlock.core.policy.change_rules import ChangePolicy
+from interlock.core.policy.manifest_format import MANIFEST_RESTRICTIONS
 from interlock.core.strict_model import StrictModel
 
 MANIFEST_FILE, TESTS_FILE, SIGNATURES_FILE = "policy.yaml", "tests.yaml", "signatures.json"
 SCHEMA_PATH = Path(__file__).parent / "schema.cedarschema"
 MAX_BYTES = 1_000_000
+_NAMESPACE_SELECTOR_PATTERN = re.compile(r"[a-z0-9*?!\[\]-]+")
 _CEDAR_TOKEN_PATTERN = re.compile(r'"(?:[^"\\\n]|\\.)*"|//[^\n]*|[^"/;]+|/|;|"')
 
 
@@ -62,7 +66,7 @@ class PolicyManifest(StrictModel):
 
     @model_validator(mode="after")
     def _validate_environment_references(self) -> Self:
-        unknown_names = sorted(self.changes.environments() - self.environments.keys())
+        unknown_names = self.changes.list_unknown_environments(self.environments)
         if unknown_names:
             raise ValueError(
                 f"changes name the environment {unknown_names[0]!r}, which environments does not hold"
@@ -70,17 +74,28 @@ class PolicyManifest(StrictModel):
         return self
 
 
+_MANIFEST_FORMAT = FileFormat(lambda _: PolicyManifest, MANIFEST_RESTRICTIONS)
+
+
 @dataclass(frozen=True)
 class Bundle:
     """A bundle that has been read and validated.
 
     `policies` maps each `@id` to the policy in Cedar's JSON format.
+
+    The digest covers only the last value of a repeated key, so that signatures of earlier releases stay valid.
+    `signed_header` is that reading. `header` adds the restrictions of the earlier values, and never allows more.
     """
 
     header: PolicyManifest
     policies: Mapping[str, Mapping[str, JsonValue]]
     text: str
     digest: str
+    signed_header: PolicyManifest | None = None
+
+    def select_signed_part(self) -> Bundle:
+        """Return the bundle as its digest and its signatures cover it."""
+        return replace(self, header=self.signed_header or self.header)
 
     def to_normalized_json(self) -> dict[str, JsonValue]:
         """Return everything that affects decisions in a normalized form.
@@ -96,11 +111,15 @@ class Bundle:
 def load_policy_bundle(folder: Path) -> Bundle:
     """Read and validate the bundle in `folder`.
 
-    Raises BadInput with the file and line of the first error.
+    Raises BadInput with the file and line of the first error. Typing mistakes go to `report_mistakes`.
     """
     if not folder.is_dir():
         raise BadInput(f"there is no policy bundle {folder}", hint="set policy.bundle to a folder")
-    header = _load_policy_manifest(folder / MANIFEST_FILE)
+    manifest_file = folder / MANIFEST_FILE
+    document = parse_own_yaml(_read_policy_file(manifest_file), str(manifest_file), _MANIFEST_FORMAT)
+    signed_header = _validate_policy_manifest(manifest_file, document.plain_value)
+    header = _validate_policy_manifest(manifest_file, document.value)
+    report_mistakes(f"{manifest_file}: {mistake}" for mistake in _iter_impossible_names(header))
     statement_texts: list[str] = []
     policies: dict[str, Mapping[str, JsonValue]] = {}
     for file in sorted(folder.glob("*.cedar")):
@@ -114,10 +133,12 @@ def load_policy_bundle(folder: Path) -> Bundle:
         raise BadInput(f"{folder} holds no policies", hint="write them into files that end in .cedar")
     # The digest covers only content that affects decisions, not comments or layout.
     normalized: JsonValue = {
-        "header": header.model_dump(mode="json"),
+        "header": signed_header.model_dump(mode="json"),
         "policies": {name: dict(policy) for name, policy in policies.items()},
     }
-    return Bundle(header, policies, "\n".join(statement_texts), compute_json_digest(normalized))
+    return Bundle(
+        header, policies, "\n".join(statement_texts), compute_json_digest(normalized), signed_header
+    )
 
 
 @cache
@@ -156,8 +177,22 @@ def _find_schema_violation(statement_text: str) -> str | None:
     return errors[0].error.removeprefix("for policy `policy0`, ") if errors else None
 
 
-def _load_policy_manifest(file: Path) -> PolicyManifest:
-    raw = parse_yaml(_read_policy_file(file), str(file))
+def _iter_impossible_names(manifest: PolicyManifest) -> Iterator[str]:
+    for selection in manifest.changes.selections():
+        for namespace in selection.namespaces:
+            if not _NAMESPACE_SELECTOR_PATTERN.fullmatch(namespace):
+                yield f"{namespace!r} in {selection.name} matches nothing, because no namespace can have this name"
+    # A permit may refer to a group or an environment, so their members are compared exactly.
+    members_by_place = {f"groups.{name}": members for name, members in manifest.groups.items()}
+    for name, environment in manifest.environments.items():
+        members_by_place |= {f"environments.{name}.{kind}": members for kind, members in environment}
+    for place, members in members_by_place.items():
+        for member in members:
+            if "*" in member and member != "*":  # Some reads have the resource `*`.
+                yield f"{member!r} in {place} matches nothing, because this list takes no patterns"
+
+
+def _validate_policy_manifest(file: Path, raw: object) -> PolicyManifest:
     try:
         return PolicyManifest.model_validate(raw)
     except ValidationError as error:

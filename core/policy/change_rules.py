@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import operator
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
+from fnmatch import fnmatchcase
 from typing import Annotated, Literal, Self
 
 from pydantic import BeforeValidator, Field, PlainSerializer, model_validator
@@ -82,7 +83,22 @@ class ChangeAttributes:
         return [self, *implied_changes]
 
 
-def _parse_duration(raw_duration: object) -> timedelta:
+def is_pattern(name: str) -> bool:
+    return any(character in name for character in "*?[")
+
+
+def matches_any_pattern(name: str, patterns: Iterable[str]) -> bool:
+    """Return whether a name is listed or matches a listed pattern. Only a rule that restricts may use this."""
+    return any(name == pattern or fnmatchcase(name, pattern) for pattern in patterns)
+
+
+def list_unmatched_patterns(patterns: Iterable[str], names: Collection[str]) -> list[str]:
+    return [
+        pattern for pattern in patterns if not any(matches_any_pattern(name, [pattern]) for name in names)
+    ]
+
+
+def parse_duration(raw_duration: object) -> timedelta:
     match = _DURATION_PATTERN.fullmatch(raw_duration) if isinstance(raw_duration, str) else None
     duration = timedelta(**{_DURATION_UNITS[match["unit"]]: int(match["many"])}) if match else timedelta()
     if not timedelta() < duration <= _MAX_DURATION:
@@ -92,7 +108,7 @@ def _parse_duration(raw_duration: object) -> timedelta:
 
 Age = Annotated[
     timedelta,
-    BeforeValidator(_parse_duration),
+    BeforeValidator(parse_duration),
     PlainSerializer(lambda age: f"{age // timedelta(seconds=1)}s"),
 ]
 Name = Annotated[str, Field(min_length=1)]
@@ -102,7 +118,10 @@ Channels = Annotated[tuple[Channel, ...], Field(min_length=1)]
 
 
 class Selection(StrictModel):
-    """Selects the changes that match all of its lists. An empty list matches every change."""
+    """Selects the changes that match all of its lists. An empty list matches every change.
+
+    `actions`, `environments` and `namespaces` take patterns.
+    """
 
     name: Name
     actions: tuple[Name, ...] = ()
@@ -120,14 +139,18 @@ class Selection(StrictModel):
 
     def _matches_part(self, change: ChangeAttributes) -> bool:
         return (
-            (not self.actions or change.action in self.actions)
+            (not self.actions or matches_any_pattern(change.action, self.actions))
             and (not self.risks or change.risk in self.risks)
             and (not self.environments or not change.environments or self._has_matching_environment(change))
-            and (not self.namespaces or not change.namespace or change.namespace in self.namespaces)
+            and (
+                not self.namespaces
+                or not change.namespace
+                or matches_any_pattern(change.namespace, self.namespaces)
+            )
         )
 
     def _has_matching_environment(self, change: ChangeAttributes) -> bool:
-        return not change.environments.isdisjoint(self.environments)
+        return any(matches_any_pattern(name, self.environments) for name in change.environments)
 
 
 class ApprovalRule(Selection):
@@ -344,8 +367,17 @@ class ChangePolicy(ChangeSwitches):
     def environments(self) -> frozenset[str]:
         """Return the names of all environments that this section refers to."""
         selected_environments = {name for part in self.selections() for name in part.environments}
+        return frozenset(selected_environments | self._collect_permitting_environments())
+
+    def list_unknown_environments(self, known_names: Collection[str]) -> list[str]:
+        """Return the names and patterns that match no environment. A part that permits takes no pattern."""
+        patterns = {name for part in self.selections() for name in part.environments}
+        unknown_names = self._collect_permitting_environments().difference(known_names)
+        return sorted(unknown_names.union(list_unmatched_patterns(patterns, known_names)))
+
+    def _collect_permitting_environments(self) -> set[str]:
         night_environments = self.night_rule.environments if self.night_rule else ()
-        return frozenset(selected_environments | {*self.gitops_owned, *night_environments})
+        return {*self.gitops_owned, *night_environments}
 
 
 def find_latest_time(end_times: Iterable[datetime | None]) -> datetime | None:

@@ -28,6 +28,7 @@ from interlock.core.policy.change_rules import (
     MinimumRequirements,
     Risk,
     find_latest_time,
+    list_unmatched_patterns,
 )
 
 if TYPE_CHECKING:
@@ -204,7 +205,9 @@ def check_actions(changes: ChangePolicy, known: Callable[[], Collection[str]]) -
     with the closest existing action.
     """
     part_names_by_action = {action: part.name for part in changes.selections() for action in part.actions}
-    unknown_actions = sorted(part_names_by_action.keys() - known()) if part_names_by_action else []
+    unknown_actions = (
+        list_unmatched_patterns(sorted(part_names_by_action), known()) if part_names_by_action else []
+    )
     if unknown_actions:
         raise UnknownName(
             f"action in {part_names_by_action[unknown_actions[0]]} of the policy's changes",

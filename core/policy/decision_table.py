@@ -10,9 +10,9 @@ from pydantic import ConfigDict, ValidationError
 
 from interlock.core.authorization import Act, AuthzDecision, AuthzRequest, Policy, ResourceKind
 from interlock.core.errors import BadInput
-from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.identity import Principal, PrincipalKind
+from interlock.core.own_files.reader import parse_own_yaml
 from interlock.core.policy.bundle import MAX_BYTES, TESTS_FILE
 from interlock.core.strict_model import LazyModel
 
@@ -76,7 +76,7 @@ def load_policy_test_cases(folder: Path) -> list[PolicyTestCase]:
     if not file.exists():
         return []
     text = read_text_file(file, "policy tests", max_bytes=MAX_BYTES, may_be_empty=True)
-    rows = parse_yaml(text, f"policy tests {file}") or []
+    rows = parse_own_yaml(text, f"policy tests {file}").value or []
     if not isinstance(rows, list):
         raise BadInput(f"{file} must be a list of rows")
     return [_parse_policy_test_case(file, row_number, row) for row_number, row in enumerate(rows, start=1)]

@@ -23,6 +23,8 @@ from interlock.core.policy.change_rules import (
     MinimumRequirements,
     NightRule,
     Selection,
+    is_pattern,
+    matches_any_pattern,
 )
 
 SelectionT = TypeVar("SelectionT", bound=Selection)
@@ -119,10 +121,16 @@ def _iter_removed_or_loosened_rules(
 
 def _is_selection_superset(after: Selection, before: Selection) -> bool:
     return all(
-        not getattr(after, field)
-        or (getattr(before, field) and {*getattr(before, field)} <= {*getattr(after, field)})
+        _is_selector_superset(getattr(after, field), getattr(before, field))
         for field in ("actions", "risks", "environments", "namespaces")
     )
+
+
+def _is_selector_superset(after: Sequence[str], before: Sequence[str]) -> bool:
+    """An empty selector selects everything. Only the same pattern is known to cover a pattern."""
+    if not after or not before:
+        return not after
+    return all(name in after if is_pattern(name) else matches_any_pattern(name, after) for name in before)
 
 
 def _is_rule_at_least_as_strict(

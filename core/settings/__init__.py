@@ -19,6 +19,9 @@ from typing import TYPE_CHECKING, TypeVar, get_args
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.mappings import map_json_strings, merge_mappings
+from interlock.core.own_files.file_format import FileFormat
+from interlock.core.own_files.mistakes import collect_mistakes, report_mistakes
+from interlock.core.settings.file_format import build_settings_format
 from interlock.core.settings.load import (
     describe_ignored_settings_files,
     get_nested_setting,
@@ -27,7 +30,7 @@ from interlock.core.settings.load import (
 )
 from interlock.core.settings.references import resolve_setting_references
 from interlock.core.settings.relative_paths import PathMapper, anchor_relative_paths, map_setting_paths
-from interlock.core.settings.untrusted import HarmlessSelection
+from interlock.core.settings.untrusted import HARMLESS_SECTIONS, HarmlessSelection
 from interlock.core.settings.withheld import WithheldSettings
 from interlock.core.settings.workspace_paths import find_workspace_root, is_inside_workspace
 from interlock.core.settings_files import VersionLocator, compute_readable_digests, locate_settings
@@ -78,6 +81,7 @@ class Settings:
 
     `get_section` returns one validated section. `notes` describes the settings files that were not read.
     `sources` names the file that applies whole, and `withheld` what does not apply of an untrusted one.
+    `mistakes` are the repeated keys and ambiguous values in these files.
     """
 
     def __init__(
@@ -87,6 +91,7 @@ class Settings:
         sources: tuple[str, ...] = (),
         notes: tuple[str, ...] = (),
         withheld: WithheldSettings | None = None,
+        mistakes: tuple[str, ...] = (),
     ) -> None:
         for name in raw_sections:
             if name not in SECTIONS:
@@ -95,6 +100,7 @@ class Settings:
         self.sources = sources
         self._source_digests = compute_readable_digests(sources)
         self.notes = notes
+        self.mistakes = mistakes
         self.withheld = withheld or WithheldSettings()
 
     def get_section(self, model: type[_Section]) -> _Section:
@@ -117,7 +123,9 @@ class Settings:
     def replace_raw_value(self, path: Sequence[str], value: JsonValue) -> Settings:
         """Return the settings with another value at `path`. None removes the setting."""
         sections = _replace_nested_value(self._raw_sections, path, value)
-        return Settings(sections, sources=self.sources, notes=self.notes, withheld=self.withheld)
+        return Settings(
+            sections, sources=self.sources, notes=self.notes, withheld=self.withheld, mistakes=self.mistakes
+        )
 
     def has_edited_source(self) -> bool:
         """Return whether the file in `sources` has changed since it was loaded. Nothing is reloaded."""
@@ -173,18 +181,20 @@ def load_settings(
     location = locate_settings(
         path, environment, trusts_current_folder=trusts_current_folder, locate_version=locate_version
     )
-    if location.path:
-        file_sections = _read_sections(
-            location.path, locate_version, uses_own_folder=location.is_in_parent_folder
-        )
-        sources.append(str(location.path))
-        if not path:
-            notes += tuple(describe_ignored_settings_files(location.path, environment))
-    if location.untrusted_path:
-        file_sections, withheld = _add_harmless_settings(
-            file_sections, location.untrusted_path, locate_version, environment, flags or {}
-        )
-        notes += withheld.describe_keys(withheld.keys)
+    with collect_mistakes() as mistakes:
+        if location.path:
+            file_sections = _read_sections(
+                location.path, SETTINGS_FORMAT, locate_version, uses_own_folder=location.is_in_parent_folder
+            )
+            sources.append(str(location.path))
+            if not path:
+                notes += tuple(describe_ignored_settings_files(location.path, environment))
+        if location.untrusted_path:
+            file_sections, withheld = _add_harmless_settings(
+                file_sections, location.untrusted_path, locate_version, environment, flags or {}
+            )
+            notes += withheld.describe_keys(withheld.keys)
+    report_mistakes(mistakes)
     # A reference counts as one value. An environment variable replaces it whole, and the referenced file is
     # then not read.
     configured_sections = merge_mappings(
@@ -201,7 +211,9 @@ def load_settings(
         for name, section in configured_sections.items()
     }
     sections = merge_mappings(resolved_sections, flags or {})
-    return Settings(sections, sources=tuple(sources), notes=notes, withheld=withheld)
+    return Settings(
+        sections, sources=tuple(sources), notes=notes, withheld=withheld, mistakes=tuple(mistakes)
+    )
 
 
 def _replace_nested_value(
@@ -219,9 +231,9 @@ def _replace_nested_value(
 
 
 def _read_sections(
-    file: Path, locate_version: VersionLocator, *, uses_own_folder: bool
+    file: Path, file_format: FileFormat, locate_version: VersionLocator, *, uses_own_folder: bool
 ) -> dict[str, JsonValue]:
-    sections = read_settings_file(locate_version(file))
+    sections = read_settings_file(locate_version(file), file_format)
     asks_for_own_folder = sections.pop(OWN_FOLDER_KEY, False)
     if not isinstance(asks_for_own_folder, bool):
         raise BadInput(f"setting {OWN_FOLDER_KEY} must be true or false")
@@ -241,7 +253,9 @@ def _add_harmless_settings(
     workspace = find_workspace_root(file, environment)
     if locate_version(file).is_symlink() and not is_inside_workspace(file, workspace):
         return user_sections, WithheldSettings(file, keys=((),))
-    project_sections = _read_sections(file, locate_version, uses_own_folder=file.parent != Path.cwd())
+    project_sections = _read_sections(
+        file, _UNTRUSTED_FORMAT, locate_version, uses_own_folder=file.parent != Path.cwd()
+    )
     overrides = merge_mappings(read_settings_from_environment(environment, SECTIONS), flags)
     selection = HarmlessSelection(workspace, user_sections, overrides, environment)
     sections = selection.merge_sections(project_sections)
@@ -264,6 +278,11 @@ def import_section_model(name: str) -> type[BaseModel]:
     assert isinstance(model, type)
     assert issubclass(model, BaseModel)
     return model
+
+
+SETTINGS_FORMAT = build_settings_format(SECTIONS, import_section_model)
+# To validate another section of an untrusted file could load a plug-in.
+_UNTRUSTED_FORMAT = build_settings_format(HARMLESS_SECTIONS, import_section_model)
 
 
 def _find_section_name(model: type[BaseModel]) -> str:

@@ -11,6 +11,8 @@ from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.mappings import merge_mappings
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.own_files.file_format import FileFormat
+from interlock.core.own_files.reader import parse_own_yaml
 from interlock.core.settings.references import read_secret_file
 from interlock.core.settings_files import SETTINGS_FILE_NAMES
 from interlock.core.settings_files import resolve_cache_dir as resolve_cache_dir  # noqa: PLC0414
@@ -54,12 +56,13 @@ def describe_ignored_settings_files(loaded_path: Path, environment: Mapping[str,
             yield f"{loaded_path} is read; {sibling_path} beside it is not"
 
 
-def read_settings_file(path: Path) -> dict[str, JsonValue]:
+def read_settings_file(path: Path, file_format: FileFormat) -> dict[str, JsonValue]:
     """Read the mapping of sections from a YAML settings file.
 
     Raises BadInput if the file cannot be read or is not a mapping of sections.
     """
-    document = parse_yaml(read_text_file(path, "settings file", may_be_empty=True), f"settings file {path}")
+    text = read_text_file(path, "settings file", may_be_empty=True)
+    document = parse_own_yaml(text, f"settings file {path}", file_format).value
     if document is None:
         return {}
     if not isinstance(document, dict):

@@ -51,6 +51,7 @@ _HARMLESS_VALUES: dict[SettingKey, tuple[JsonValue, ...]] = {
     ("knowledge", "vectors"): ("auto", "exact"),
     ("redaction", "unredacted_search"): ({}, None),
 }
+HARMLESS_SECTIONS = frozenset(HARMLESS_KEYS).union(key[0] for key in HARMLESS_ENTRY_KEYS)
 _PROJECT_CHOICES = {
     "clusters": ("named", "default"),
     "knowledge": ("folders", "sources"),

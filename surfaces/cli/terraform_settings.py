@@ -15,12 +15,12 @@ import yaml
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
-from interlock.core.settings import OWN_FOLDER_KEY, Settings
+from interlock.core.settings import OWN_FOLDER_KEY, SETTINGS_FORMAT, Settings
 from interlock.core.settings.load import read_settings_file
+from interlock.surfaces.cli.settings_insertion import parse_settings_text
 from interlock.tools.terraform.settings import locate_default_mirror
 from interlock.tools.terraform.setup.mirror import Mirror
 from interlock.tools.terraform.setup.section import build_terraform_settings, parse_module_login
@@ -47,7 +47,7 @@ def render_settings_with_terraform(
     It also prints what it found. Raises BadInput if the file already has the section and `force` is not set,
     or if there is nothing to plan.
     """
-    existing_settings = read_settings_file(existing_file) if existing_file else {}
+    existing_settings = read_settings_file(existing_file, SETTINGS_FORMAT) if existing_file else {}
     is_in_current_folder = output.parent.resolve() == Path.cwd()
     other_sections = ""
     if existing_file:
@@ -91,7 +91,7 @@ def render_settings_with_terraform(
         {"terraform": json.loads(json.dumps(section))}, sort_keys=False, allow_unicode=True
     )
     text = f"{other_sections}{_SECTION_HEADER}{section_yaml}"
-    if parse_yaml(text, "the new settings") != {**existing_settings, "terraform": section}:
+    if parse_settings_text(text) != {**existing_settings, "terraform": section}:
         raise BadInput(
             f"cannot add a section to {existing_file} as it is written",
             hint="name another file with --output",

@@ -40,8 +40,10 @@ from interlock.approvals.tasks.template import (
     validate_parameter_values,
 )
 from interlock.core.errors import BadInput, NotFound
-from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.own_files.file_format import FileFormat
+from interlock.core.own_files.reader import parse_own_yaml
+from interlock.core.own_files.task_formats import REFUSED_VALUES, REQUIRED_VALUES, TASK_RESTRICTIONS
 from interlock.core.strict_model import StrictModel
 
 SEND_PROGRAM = "send-request"
@@ -49,6 +51,12 @@ NOT_MADE_EXIT_CODE = 3
 """The Job sent nothing, or the server refused the call. After any other failure, the outcome is unknown."""
 _MAX_FIELD_LENGTH = 200
 _MAX_FILE_BYTES = 64_000
+_DECLARATION_FORMAT = FileFormat(
+    load_model=lambda _: RequestDeclaration,
+    restrictions=TASK_RESTRICTIONS,
+    required_values=(REQUIRED_VALUES,),
+    refused_values=(REFUSED_VALUES,),
+)
 
 FetchJson = Callable[[str], JsonValue]
 """Reads a path with its query. Raises NotFound for status 404."""
@@ -248,8 +256,9 @@ def _load_shipped_declaration(name: str) -> RequestDeclaration:
 
 def _load_declaration(path: Path) -> RequestDeclaration:
     text = read_text_file(path, "the request", max_bytes=_MAX_FILE_BYTES)
+    document = parse_own_yaml(text, f"the request {path}", _DECLARATION_FORMAT)
     try:
-        return RequestDeclaration.model_validate(parse_yaml(text, f"the request {path}"))
+        return RequestDeclaration.model_validate(document.value)
     except ValidationError as error:
         raise BadInput(
             f"the request {path} is invalid: {describe_validation_error(error)}",

@@ -10,6 +10,7 @@ targets:
       - tests/core/policy/test_changes_edges.py
       - tests/core/policy/test_changes_properties.py
       - tests/core/policy/test_changes_small_teams.py
+      - tests/core/policy/test_changes_patterns.py
   - module: interlock.core.policy.change_rules
     tests: *changes
   - module: interlock.core.policy.windows
@@ -24,6 +25,7 @@ targets:
       - tests/core/policy/test_changes_edges.py
       - tests/core/policy/test_changes_properties.py
       - tests/core/policy/test_changes_small_teams.py
+      - tests/core/policy/test_changes_patterns.py
   - module: interlock.approvals.edits.grants
     tests: &edits
       - tests/approvals/edits/test_rule_edges.py

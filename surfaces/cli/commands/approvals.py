@@ -77,6 +77,7 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
 
     if not settings.get_section(ApprovalsSettings).enabled:
         raise NotServed(CHANGES_OFF_MESSAGE, hint=ENABLE_CHANGES_HINT)
+    settings.get_section(ApprovalsSettings).task_catalogue.list_usable_tasks()  # warns of typing mistakes
     directory, clock = resolve_state_dir(os.environ), SystemClock()
     with closing(open_configured_store(settings, directory)) as store:
         for message, hint in iter_unshared_key_warnings(settings, store):

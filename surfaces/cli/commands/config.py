@@ -43,10 +43,17 @@ def show(config: Path | None, as_json: bool) -> None:
 @config.command(epilog="\b\nExample:\n  interlock config check --config interlock.yaml")
 @add_config_option
 def check(config: Path | None) -> None:
-    """Validate the settings; if they are invalid, print the reason and exit with code 2."""
+    """Validate the settings; if they are invalid, print the reason and exit with code 2.
 
-    settings = load_cli_settings(config)
-    settings.validate_all_sections()
+    It also refuses a repeated key or an ambiguous value, in the settings and in the files that they name.
+    """
+    from interlock.agent.doctor.own_files import read_named_files
+    from interlock.core.own_files.mistakes import refuse_mistakes
+
+    with refuse_mistakes():
+        settings = load_cli_settings(config)
+        settings.validate_all_sections()
+        read_named_files(settings)
     click.echo(f"ok: {', '.join(settings.list_files()) or 'no settings file; defaults and environment'}")
 
 

@@ -244,7 +244,7 @@ def prepare_first_start(source: RuntimeOptions, toolsets: tuple[str, ...]) -> No
 
 
 def _list_variables(source: RuntimeOptions) -> list[str]:
-    from interlock.core.settings import SECTIONS
+    from interlock.core.settings import SECTIONS, SETTINGS_FORMAT
     from interlock.core.settings.load import read_settings_file, read_settings_from_environment
     from interlock.core.settings_files import locate_settings
     from interlock.surfaces.mcp.variables import list_demo_variables, list_needed_variables
@@ -261,7 +261,7 @@ def _list_variables(source: RuntimeOptions) -> list[str]:
     with suppress(InterlockError):  # `prepare_first_start` has reported it
         documents.append(read_settings_from_environment(os.environ, SECTIONS))
         if location.path:
-            documents.append(read_settings_file(location.path))
+            documents.append(read_settings_file(location.path, SETTINGS_FORMAT))
     return list_needed_variables([*documents], os.environ)
 
 

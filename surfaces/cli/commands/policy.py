@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import BadInput, InterlockError
+from interlock.core.own_files.mistakes import refuse_mistakes
 from interlock.surfaces.cli.options import add_config_option, add_json_option, load_cli_settings
 
 if TYPE_CHECKING:
@@ -46,7 +47,9 @@ def check(bundle: Path | None, schema: bool, config: Path | None) -> None:
     if schema:
         click.echo(read_cedar_schema(), nl=False)
         return
-    policy_bundle = _load_policy_bundle(bundle, config)
+    folder = _resolve_bundle_folder(bundle, config)
+    with refuse_mistakes():
+        policy_bundle = _load_policy_bundle(folder, config)
     check_actions(policy_bundle.header.changes, load_all_actions)
     effects = [str(statement["effect"]) for statement in policy_bundle.policies.values()]
     click.echo(
@@ -125,9 +128,10 @@ def test(bundle: Path | None, config: Path | None) -> None:
     from interlock.core.policy.decision_table import load_policy_test_cases, run_policy_tests
 
     folder = _resolve_bundle_folder(bundle, config)
-    outcomes = list(
-        run_policy_tests(CedarPolicy(_load_policy_bundle(folder, config)), load_policy_test_cases(folder))
-    )
+    with refuse_mistakes():
+        policy_bundle = _load_policy_bundle(folder, config)
+        test_cases = load_policy_test_cases(folder)
+    outcomes = list(run_policy_tests(CedarPolicy(policy_bundle), test_cases))
     if not outcomes:
         raise BadInput(
             f"{folder} has no tests.yaml", hint="one row: {principal, act, tool, resource, allowed}"
@@ -164,7 +168,7 @@ def diff(old: Path, new: Path) -> None:
         click.echo(f"narrower: {description}")
     if not widened_rules and not narrowed_rules:
         click.echo("the two rule alike")
-    elif widened_rules:
+    if list_permission_widenings(old_bundle.select_signed_part(), new_bundle.select_signed_part()):
         click.echo("this change needs a second person's signature")
 
 
@@ -196,8 +200,9 @@ def sign(bundle: Path | None, key_file: Path, person: str, former: Path | None, 
     from interlock.surfaces.cli.audit_session import open_audit_session
 
     folder = _resolve_bundle_folder(bundle, config)
-    new_bundle = _load_policy_bundle(folder, config)
-    active_bundle = _load_policy_bundle(former, config) if former else None
+    with refuse_mistakes():
+        new_bundle = _load_policy_bundle(folder, config)
+    active_bundle = _load_policy_bundle(former, config).select_signed_part() if former else None
     if active_bundle is None:
         with open_audit_session(config) as record:
             active_bundle = load_active_bundle(record.store)

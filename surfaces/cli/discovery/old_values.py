@@ -13,6 +13,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.own_files.reader import parse_own_yaml
 from interlock.surfaces.cli.settings_insertion import parse_settings_text
 
 
@@ -20,6 +21,7 @@ def read_old_values(values_file: Path) -> JsonView:
     """Raises BadInput if the file cannot be read, because its restrictions would then be lost."""
     text = read_text_file(values_file, "values file")
     try:
+        parse_own_yaml(text, str(values_file))  # warns of repeated keys, which the new file will not show
         return JsonView(parse_settings_text(text))
     except BadInput:
         raise BadInput(

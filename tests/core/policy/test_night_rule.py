@@ -72,6 +72,7 @@ REFUSALS = [
         "this change does not lie in one namespace",
     ),
     ({"rule": {"namespaces": ["bank"]}}, "place", "it does not list the namespace shop"),
+    ({"rule": {"namespaces": ["sh*"]}}, "place", "it does not list the namespace shop"),
     (
         {"rule": {"environments": ["prod"]}, "change": {"environments": frozenset({"prod", "pci"})}},
         "place",

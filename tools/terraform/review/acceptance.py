@@ -12,12 +12,12 @@ from collections.abc import Sequence
 from datetime import date
 from pathlib import Path
 
-import yaml
 from pydantic import Field, ValidationError
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.documents import BoundedLoader
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.own_files.file_format import FileFormat
+from interlock.core.own_files.reader import parse_own_yaml
 from interlock.core.strict_model import StrictModel
 from interlock.tools.terraform.review.model import ReviewFinding
 from interlock.tools.terraform.review.rules.table import get_review_rule_descriptions
@@ -84,11 +84,10 @@ def read_acceptances(path: Path, today: date) -> list[Acceptance]:
 
     Raises BadInput, with the entry and its fault, if the file is invalid.
     """
+    text = read_text_file(path, "the accepted findings")
     try:
-        text = read_text_file(path, "the accepted findings")
-        yaml.compose(text, BoundedLoader)  # refuses aliases that expand without bound
-        entries = yaml.load(text, yaml.BaseLoader) or []  # noqa: S506 - builds texts only
-    except (yaml.YAMLError, RecursionError):
+        entries = parse_own_yaml(text, path.name, FileFormat(is_all_text=True)).value or []
+    except BadInput:
         raise BadInput(f"{path.name} is no YAML", hint=_FORMAT_HINT) from None
     if not isinstance(entries, list):
         raise BadInput(f"{path.name} is no list", hint=_FORMAT_HINT)
