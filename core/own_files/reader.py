@@ -185,7 +185,10 @@ class _Reading:
 
 def _iter_merged_nodes(node: yaml.Node) -> Iterator[yaml.MappingNode]:
     """Yield the mappings after `<<`, the one that takes precedence last."""
-    yield from reversed(node.value) if isinstance(node, yaml.SequenceNode) else [node]
+    if isinstance(node, yaml.MappingNode):
+        yield node
+    else:
+        yield from reversed(node.value)
 
 
 def _find_bare_placeholder(node: yaml.MappingNode, text: str) -> str:

@@ -53,14 +53,21 @@ def intersect_audiences(earlier: object, later: object) -> object:
     return intersect_lists(earlier, later or None) or ["(nobody: the key is repeated)"]
 
 
-def choose_lower(earlier: Any, later: Any) -> object:  # noqa: ANN401 - values of a document
+def choose_lower(earlier: object, later: object) -> object:
     """Combine two upper limits, or two switches that permit. None is no limit."""
-    return min((value for value in (later, earlier) if value is not None), default=None)
+    return min(_list_numbers(later, earlier), default=None)
 
 
-def choose_higher(earlier: Any, later: Any) -> object:  # noqa: ANN401 - values of a document
+def choose_higher(earlier: object, later: object) -> object:
     """Combine two lower limits, or two switches that restrict. None is no limit."""
-    return max((value for value in (later, earlier) if value is not None), default=None)
+    return max(_list_numbers(later, earlier), default=None)
+
+
+def _list_numbers(*values: object) -> list[int]:
+    # A model may accept a number in quotes, but texts do not sort as numbers.
+    if not all(isinstance(value, int | None) for value in values):
+        raise TypeError("not a whole number")
+    return [value for value in values if isinstance(value, int)]
 
 
 def prefer_value(strict_value: object) -> Combine:

@@ -106,6 +106,7 @@ def test_an_earlier_list_of_askers_still_keeps_others_out(load_text, askers, las
             "redaction: {unredacted_search: {'logs:a': [sre]}}\nredaction: {unredacted_search: {}}",
             "redaction: {unredacted_search: {}}",
         ),
+        ("upstream: {offline: 'off', offline: 'True'}", "upstream: {offline: true}"),
         ("upstream: {offline: true}\nupstream: {offline: false}", "upstream: {offline: true}"),
         ("policy: {access: {ask: [dev]}}\npolicy: {bundle: /b}", "policy: {bundle: /b}"),
     ],
