@@ -181,8 +181,9 @@ def open_approval_services(
     # writes.
     from interlock.approvals.clusters.connector import ConfiguredConnector
     from interlock.approvals.execution.executor import Credentials, Executor
-    from interlock.approvals.forges.endpoints import ForgeEndpoint, build_forge_write_endpoint
+    from interlock.approvals.forges.endpoints import build_forge_write_endpoint
     from interlock.approvals.forges.reads import create_repository_readers
+    from interlock.approvals.forges.write_endpoint import ForgeEndpoint
     from interlock.approvals.framework.repositories import Forges
     from interlock.approvals.review.workflow import ApprovalWorkflow
     from interlock.approvals.state.decisions import Signer

@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 from pydantic import Field, SecretStr, StringConstraints, model_validator
 
 from interlock.approvals.edit_settings import EditSettings
+from interlock.approvals.forge_writes import DEFAULT_BRANCH_PREFIX, ForgeKind
 from interlock.approvals.tasks.settings import TaskSettings
 from interlock.approvals.tasks.template import TaskName, require_image_digest
 from interlock.core.errors import BadInput
@@ -21,9 +22,7 @@ from interlock.core.strict_model import StrictModel
 if TYPE_CHECKING:
     from interlock.approvals.tasks.catalogue import TaskCatalogue
 
-ForgeKind = Literal["github", "gitlab", "gitea", "azuredevops"]
 RepositoryName = Annotated[str, StringConstraints(pattern=REPOSITORY_NAME_REGEX)]
-DEFAULT_BRANCH_PREFIX = "interlock/"
 _HOSTED_FORGE_URLS = {"github": "https://api.github.com", "gitlab": "https://gitlab.com"}
 
 

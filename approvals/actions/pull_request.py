@@ -14,6 +14,7 @@ from pydantic import Field, JsonValue, model_validator
 from typing_extensions import override
 
 from interlock.approvals.actions import hpa_limits, rollout_undo, scale, set_image, set_resources
+from interlock.approvals.forge_writes import DEFAULT_BRANCH_PREFIX
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.assessment import assess_written_objects
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
@@ -47,7 +48,6 @@ from interlock.approvals.framework.repositories import (
 )
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import predict_object_after_write
-from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX
 from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.object_diff import (

@@ -32,7 +32,8 @@ from interlock.approvals.framework.workloads import list_pods_controlled_by_work
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import Create
 from interlock.approvals.tasks.catalogue import Task
-from interlock.approvals.tasks.job import TASK_LABEL, build_task_job
+from interlock.approvals.tasks.job import build_task_job
+from interlock.approvals.tasks.job_marks import TASK_LABEL
 from interlock.approvals.tasks.output import read_task_output
 from interlock.approvals.tasks.requests.bound_request import (
     BoundRequest,

@@ -27,7 +27,7 @@ from interlock.approvals.execution.preflight import ExecutionResult, PreflightVa
 from interlock.approvals.execution.recorder import NO_EVIDENCE, ExecutionRecorder
 from interlock.approvals.execution.sequence import SequenceRun
 from interlock.approvals.execution.step_status import StepStatus
-from interlock.approvals.forges.endpoints import ForgeEndpoint
+from interlock.approvals.forges.write_endpoint import ForgeEndpoint
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import (
     ApiStatusError,

@@ -14,8 +14,8 @@ from typing import Literal
 
 from pydantic import JsonValue
 
+from interlock.approvals.forge_writes import ForgeWrite
 from interlock.approvals.framework.errors import NotSent
-from interlock.approvals.framework.repositories import ForgeWrite
 from interlock.approvals.framework.writers import Mutator, PatchType, ResponseBody
 
 

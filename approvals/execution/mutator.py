@@ -16,11 +16,11 @@ from pydantic import JsonValue
 
 from interlock.approvals.clusters.http_writer import WRITE_TIMEOUT_SECONDS, HttpClusterWriter, NoRetryClient
 from interlock.approvals.edit_settings import NO_EDITS, EditSettings
-from interlock.approvals.forges.endpoints import ForgeEndpoint
+from interlock.approvals.forge_writes import ForgeWrite
 from interlock.approvals.forges.requests import build_forge_request, find_refusal_in_success, get_forge_query
+from interlock.approvals.forges.write_endpoint import ForgeEndpoint
 from interlock.approvals.framework.errors import ApiStatusError, NotSent, OutcomeUnknown
 from interlock.approvals.framework.forge_permits import require_permitted_forge_request
-from interlock.approvals.framework.repositories import ForgeWrite
 from interlock.approvals.framework.writers import ResponseBody
 from interlock.core.clusters.http import Endpoint
 from interlock.core.errors import BadInput
@@ -66,23 +66,21 @@ class HttpMutator(HttpClusterWriter):
             raise NotSent("this change holds no token of a forge")
         try:
             forge_endpoint = self._forges(forge)
-            method, path, body = build_forge_request(forge_endpoint.settings.kind, write)
+            method, path, body = build_forge_request(forge_endpoint.kind, write)
             client = NoRetryClient(forge_endpoint.select_endpoint(path), self._timeout_seconds)
         except BadInput as error:
             raise NotSent(f"nothing was sent: {error.message}", hint=error.hint) from None
         with closing(client):
             require_permitted_forge_request(
-                forge_endpoint.settings.kind,
-                forge_endpoint.settings.repositories,
+                forge_endpoint.kind,
+                forge_endpoint.repositories,
                 method,
                 path,
                 body,
-                branch_prefix=forge_endpoint.settings.branch_prefix,
+                branch_prefix=forge_endpoint.branch_prefix,
             )
-            status, response_body = client.send(
-                method, path, get_forge_query(forge_endpoint.settings.kind), body
-            )
-        if refusal := find_refusal_in_success(forge_endpoint.settings.kind, JsonView(response_body)):
+            status, response_body = client.send(method, path, get_forge_query(forge_endpoint.kind), body)
+        if refusal := find_refusal_in_success(forge_endpoint.kind, JsonView(response_body)):
             raise ApiStatusError(f"the forge {forge} refused {method} {path}: {refusal[:300]}", status=409)
         if status == 200 and (errors := JsonView(response_body).get_children("errors")):
             # GraphQL reports a timeout in this way, and the commit may exist.

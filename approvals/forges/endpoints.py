@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
-from interlock.approvals.framework.forge_permits import GRAPHQL_PATH
+from interlock.approvals.forges.write_endpoint import ForgeEndpoint
 from interlock.approvals.settings import ForgeSettings
 from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, StaticCredentialSource
 from interlock.core.errors import BadInput, Forbidden, Unreachable
@@ -47,20 +47,6 @@ def build_forge_read_service(forge: str, settings: ForgeSettings, environment: M
     )
 
 
-@dataclass(frozen=True)
-class ForgeEndpoint:
-    """A forge's settings and its endpoint with the write token. Only the executor receives one."""
-
-    settings: ForgeSettings
-    endpoint: Endpoint
-
-    def select_endpoint(self, path: str) -> Endpoint:
-        """Return the endpoint for a path. GitHub Enterprise Server has `/api/graphql` beside `/api/v3`."""
-        if path == GRAPHQL_PATH:
-            return replace(self.endpoint, url=self.endpoint.url.removesuffix("/v3"))
-        return self.endpoint
-
-
 def build_forge_write_endpoint(settings: ForgeSettings, environment: Mapping[str, str]) -> ForgeEndpoint:
     """Return the endpoint that the executor uses to write to a forge.
 
@@ -77,7 +63,7 @@ def build_forge_write_endpoint(settings: ForgeSettings, environment: Mapping[str
     if settings.kind == "azuredevops":
         credentials = ClusterCredentials(azure_devops.build_authorization(token))
         endpoint = replace(endpoint, logins=StaticCredentialSource(credentials))
-    return ForgeEndpoint(settings, endpoint)
+    return ForgeEndpoint(settings.kind, tuple(settings.repositories), settings.branch_prefix, endpoint)
 
 
 def _build_authorization(settings: ForgeSettings, token: str) -> str:

@@ -8,20 +8,20 @@ from typing import NamedTuple, assert_never
 
 from pydantic import JsonValue
 
+from interlock.approvals.forge_writes import (
+    ClosePullRequest,
+    CommitFiles,
+    CreateBranch,
+    FileWrite,
+    ForgeKind,
+    ForgeWrite,
+    OpenPullRequest,
+)
 from interlock.approvals.framework.forge_permits import (
     GITHUB_COMMIT_MUTATION,
     GRAPHQL_PATH,
     build_repository_api_path,
 )
-from interlock.approvals.framework.repositories import (
-    ClosePullRequest,
-    CommitFiles,
-    CreateBranch,
-    FileWrite,
-    ForgeWrite,
-    OpenPullRequest,
-)
-from interlock.approvals.settings import ForgeKind
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.azure_devops import API_VERSION_PARAMS
 

@@ -15,9 +15,8 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
+from interlock.approvals.forge_writes import BRANCH_DIGEST_LENGTH, DEFAULT_BRANCH_PREFIX, ForgeKind
 from interlock.approvals.framework.errors import NotSent
-from interlock.approvals.framework.repositories import BRANCH_DIGEST_LENGTH
-from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX, ForgeKind
 from interlock.core.http import azure_devops
 from interlock.core.policy.refused_paths import find_path_refusal
 from interlock.core.text.linear_regex import compile_linear

@@ -25,7 +25,7 @@ from pydantic import JsonValue
 from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.framework.patches import list_merge_patch_paths, split_json_pointer
-from interlock.approvals.tasks.job import is_task_job
+from interlock.approvals.tasks.job_marks import is_task_job
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.formats.json_view import JsonView
 

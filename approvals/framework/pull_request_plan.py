@@ -6,9 +6,9 @@ from dataclasses import dataclass, replace
 
 from pydantic import JsonValue, TypeAdapter
 
+from interlock.approvals.forge_writes import DEFAULT_BRANCH_PREFIX
 from interlock.approvals.framework.context import ObservedState
 from interlock.approvals.framework.repositories import Splice, format_proposal_branch_name
-from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.drafts.preview import ChangePreview

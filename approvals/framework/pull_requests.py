@@ -21,6 +21,14 @@ from functools import partial
 from pydantic import JsonValue
 from typing_extensions import override
 
+from interlock.approvals.forge_writes import (
+    DEFAULT_BRANCH_PREFIX,
+    ClosePullRequest,
+    CommitFiles,
+    CreateBranch,
+    FileWrite,
+    OpenPullRequest,
+)
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.errors import NothingToDo, Stale
@@ -43,11 +51,6 @@ from interlock.approvals.framework.pull_request_plan import (
 )
 from interlock.approvals.framework.pull_request_text import add_commit_prefix
 from interlock.approvals.framework.repositories import (
-    ClosePullRequest,
-    CommitFiles,
-    CreateBranch,
-    FileWrite,
-    OpenPullRequest,
     Repository,
     apply_splices,
     compute_git_blob_hash,
@@ -56,7 +59,6 @@ from interlock.approvals.framework.repositories import (
 from interlock.approvals.framework.steps import ActionStep, RunContext, StepsAction
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import PullRequestWrite
-from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX
 from interlock.core.assessment.model import sort_findings
 from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.drafts.preview import AddressChange

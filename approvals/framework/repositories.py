@@ -1,4 +1,4 @@
-"""Read access to Git repositories for actions, and data types for the four writes to a forge.
+"""Read access to Git repositories for actions.
 
 Nothing here makes changes.
 """
@@ -10,7 +10,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, Protocol
 
-from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX, ForgeSettings
+from interlock.approvals.forge_writes import BRANCH_DIGEST_LENGTH, DEFAULT_BRANCH_PREFIX
+from interlock.approvals.settings import ForgeSettings
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.object_diff import FieldChange
@@ -22,7 +23,6 @@ from interlock.core.formats.git_address import GitAddress
 from interlock.core.policy.source_access import SourceFiles
 from interlock.core.text.linear_regex import compile_linear
 
-BRANCH_DIGEST_LENGTH = 16
 _NUMBERED_MARKER_PATTERN = compile_linear(r"(<[^\s<>#]+)#[0-9]+")
 
 
@@ -259,64 +259,3 @@ def _build_unlisted_repository_error(name: str) -> BadInput:
         f"the repository {name} is not open to pull requests",
         hint="list it in approvals.forges.NAME.repositories, under one forge",
     )
-
-
-@dataclass(frozen=True)
-class CreateBranch:
-    """A write that creates a branch at a commit."""
-
-    repository: str
-    branch: str
-    commit: str
-
-
-@dataclass(frozen=True)
-class FileWrite:
-    """One file of a commit. `content` is None if the file is deleted.
-
-    `blob` is the hash that the existing file must have; it is empty for a new file.
-    """
-
-    path: str
-    blob: str
-    content: bytes | None = field(repr=False)
-
-    @property
-    def operation(self) -> Literal["create", "update", "delete"]:
-        if self.content is None:
-            return "delete"
-        return "update" if self.blob else "create"
-
-
-@dataclass(frozen=True)
-class CommitFiles:
-    """A write that adds one commit to a branch."""
-
-    repository: str
-    branch: str
-    files: tuple[FileWrite, ...]
-    message: str
-    parent: str
-    """The commit that the branch is at. GitHub and Azure DevOps refuse the write if the branch has moved."""
-
-
-@dataclass(frozen=True)
-class OpenPullRequest:
-    """A write that opens a pull request from a branch into its base."""
-
-    repository: str
-    branch: str
-    base: str
-    title: str
-    text: str
-
-
-@dataclass(frozen=True)
-class ClosePullRequest:
-    """A write that closes a pull request without merging it."""
-
-    repository: str
-    number: int
-
-
-ForgeWrite = CreateBranch | CommitFiles | OpenPullRequest | ClosePullRequest

@@ -11,7 +11,7 @@ from typing import Literal, Protocol, runtime_checkable
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.repositories import ForgeWrite
+from interlock.approvals.forge_writes import ForgeWrite
 
 PatchType = Literal["merge", "json", "edit"]
 """An edit is a JSON patch that `approvals.edits` permits, and whose field names the server checks."""

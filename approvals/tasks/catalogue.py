@@ -10,6 +10,7 @@ from pathlib import Path
 
 from pydantic import ValidationError
 
+from interlock.approvals.tasks.job_marks import ACCOUNT_PREFIX
 from interlock.approvals.tasks.requests.bound_request import SEND_PROGRAM, BoundRequest, bind_request
 from interlock.approvals.tasks.requests.settings import RequestSettings
 from interlock.approvals.tasks.settings import HELM_ROLLBACK, TaskSettings, find_task_refusal
@@ -19,7 +20,6 @@ from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
 
 SHIPPED_COMMAND = ("python3", "-m", "interlock.approvals.tasks.programs")
-ACCOUNT_PREFIX = "interlock-task-"
 _MAX_FILE_BYTES = 64_000
 _REQUEST_DEADLINE_SECONDS = 300
 

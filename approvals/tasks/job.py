@@ -6,11 +6,10 @@ from collections.abc import Mapping
 
 from pydantic import JsonValue
 
-from interlock.approvals.tasks.catalogue import ACCOUNT_PREFIX, Task
+from interlock.approvals.tasks.catalogue import Task
+from interlock.approvals.tasks.job_marks import TASK_LABEL
 from interlock.approvals.tasks.template import format_variable_name
-from interlock.core.formats.json_view import JsonView
 
-TASK_LABEL = "interlock.io/task"
 CONTAINER_NAME = "task"
 _USER_ID = 65532
 _RETENTION_SECONDS = 7 * 86_400
@@ -33,18 +32,6 @@ def build_task_job(task: Task, values: Mapping[str, str]) -> dict[str, JsonValue
             },
         },
     }
-
-
-def is_task_job(body: Mapping[str, JsonValue]) -> bool:
-    """Return whether the body is a Job that runs under its task's account, with a deadline and no retry."""
-    job = JsonView(body)
-    task_name = job.get_text("metadata", "labels", TASK_LABEL)
-    return (
-        job.get_text("kind") == "Job"
-        and job.get_text("spec", "template", "spec", "serviceAccountName") == f"{ACCOUNT_PREFIX}{task_name}"
-        and job.get_int("spec", "backoffLimit") == 0
-        and bool(job.get_int("spec", "activeDeadlineSeconds"))
-    )
 
 
 def _build_pod_spec(task: Task, values: Mapping[str, str]) -> JsonValue:

@@ -11,7 +11,7 @@ import yaml
 from pydantic import JsonValue
 
 from interlock.approvals.tasks.catalogue import Task
-from interlock.approvals.tasks.job import TASK_LABEL
+from interlock.approvals.tasks.job_marks import TASK_LABEL
 from interlock.core.errors import BadInput
 
 _RBAC_GROUP = "rbac.authorization.k8s.io"

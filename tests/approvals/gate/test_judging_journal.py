@@ -17,9 +17,9 @@ from interlock.approvals.execution.journal import (
     SqlStepJournal,
     load_step_states,
 )
+from interlock.approvals.forge_writes import ClosePullRequest
 from interlock.approvals.framework.errors import NotSent, RunInterrupted
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
-from interlock.approvals.framework.repositories import ClosePullRequest
 from interlock.approvals.framework.steps import ActionStep
 from interlock.approvals.framework.writers import Mutator
 from interlock.approvals.sequences.progress import Stage, StepProgress

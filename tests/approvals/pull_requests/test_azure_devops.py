@@ -9,12 +9,12 @@ from contextlib import closing
 import pytest
 
 from interlock.approvals.execution.mutator import HttpMutator
+from interlock.approvals.forge_writes import ClosePullRequest, CreateBranch, OpenPullRequest
 from interlock.approvals.forges.archive import MAX_UNPACKED_BYTES, unpack_repository_zip
 from interlock.approvals.forges.endpoints import build_forge_write_endpoint
 from interlock.approvals.forges.requests import build_forge_request
 from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.framework.forge_permits import can_commit_file, require_permitted_forge_request
-from interlock.approvals.framework.repositories import ClosePullRequest, CreateBranch, OpenPullRequest
 from interlock.approvals.settings import ForgeSettings
 from interlock.core.clusters.http import Endpoint
 from interlock.core.errors import BadInput, InterlockError

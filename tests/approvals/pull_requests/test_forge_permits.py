@@ -12,6 +12,15 @@ from typing import Any
 import pytest
 
 from interlock.approvals.execution.mutator import HttpMutator
+from interlock.approvals.forge_writes import (
+    ClosePullRequest,
+    CommitFiles,
+    CreateBranch,
+    FileWrite,
+    ForgeKind,
+    ForgeWrite,
+    OpenPullRequest,
+)
 from interlock.approvals.forges.endpoints import build_forge_write_endpoint
 from interlock.approvals.forges.requests import build_forge_request
 from interlock.approvals.framework.errors import NotSent
@@ -21,15 +30,7 @@ from interlock.approvals.framework.forge_permits import (
     find_forge_permits,
     require_permitted_forge_request,
 )
-from interlock.approvals.framework.repositories import (
-    ClosePullRequest,
-    CommitFiles,
-    CreateBranch,
-    FileWrite,
-    ForgeWrite,
-    OpenPullRequest,
-)
-from interlock.approvals.settings import ForgeKind, ForgeSettings
+from interlock.approvals.settings import ForgeSettings
 from interlock.core.clusters.http import Endpoint
 from tests.fakes.forges import ENVIRONMENT, KINDS, REPOSITORY, Forge
 
