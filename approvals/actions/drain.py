@@ -39,8 +39,6 @@ from interlock.approvals.framework.writes import (
     Patch,
     compute_write_diff,
     predict_object_after_write,
-    send_write,
-    stamp_write_with_digest,
 )
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, build_deletion_diff
 from interlock.core.clusters.objects import KubeObject
@@ -151,6 +149,7 @@ class Drain(StepsAction[DrainArgs]):
             owner,
             diff,
             source="dry run",
+            writes=(write, *_list_evictions(observed)),
             warnings=_list_eviction_dry_run_warnings(observed, previewer),
         )
 
@@ -163,7 +162,8 @@ class Drain(StepsAction[DrainArgs]):
         diff = compute_write_diff(
             write, observed.object.raw, predict_object_after_write(write, observed.object.raw)
         ) + _build_pod_removal_diff(observed)
-        return self._build_preview(args, context, observed, owner, diff, source="replay")
+        writes = (write, *_list_evictions(observed))
+        return self._build_preview(args, context, observed, owner, diff, source="replay", writes=writes)
 
     @override
     def check_effect(self, args: DrainArgs, context: ActionContext, intent: WriteIntent) -> EffectStatus:
@@ -202,11 +202,7 @@ class Drain(StepsAction[DrainArgs]):
                 is_from_this_change = node.annotations.get(PROPOSAL_ANNOTATION) == run.digest
                 return "cordoned by this change before" if is_from_this_change else "was cordoned already"
             observed = ObservedState(node, None)
-            send_write(
-                stamp_write_with_digest(self.write(args, observed), run.digest, node.raw),
-                run.mutator,
-                observed.resource_version,
-            )
+            run.sender.send(self.write(args, observed), observed.resource_version)
             return "cordoned"
 
         return retry_on_conflict(attempt_cordon)
@@ -245,6 +241,11 @@ def _require_pod_safe_to_evict(pod: KubeObject, args: DrainArgs) -> None:
         volume.get_value("emptyDir") is not None for volume in pod.get_children("spec", "volumes")
     ):
         raise BadInput(f"{pod} has an emptyDir volume, whose content would be lost", hint="empty_dirs: true")
+
+
+def _list_evictions(observed: ObservedState) -> list[Evict]:
+    """Return the bounds of the drain. A pod that has gone by its turn is not evicted."""
+    return [Evict(pod.namespace, pod.name, pod.uid) for pod in observed.related_objects]
 
 
 def _build_pod_removal_diff(observed: ObservedState) -> Diff:
@@ -297,7 +298,7 @@ def _evict_pod_with_retries(step: ActionStep, run: RunContext, max_wait: timedel
 
 def _send_pod_eviction(step: ActionStep, run: RunContext, resource_version: str) -> str:
     try:
-        send_write(Evict(step.namespace, step.name, step.uid), run.mutator, resource_version)
+        run.sender.send(Evict(step.namespace, step.name, step.uid), resource_version)
     except Unevictable as error:
         return f"left where it is: {error.message}"
     except ApiStatusError as error:

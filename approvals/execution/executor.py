@@ -3,8 +3,9 @@
 Threat: a change is made that nobody signed, that differs from the signed one, or that was already made.
 Mechanism: the executor does not trust the state in the row. It checks the digest, signatures, quorum, policy,
 permissions, preconditions and diff again. It claims the digest once, stores the write intent (a record of
-what it will send) before it sends anything, and never sends a write again. Guarantee: if an executor dies in
-between, the outcome is determined by reading. Until then, the change is in the state OUTCOME_UNKNOWN.
+what it will send) before it sends anything, and never sends a write again. An action gets only a sender, which
+refuses every write that the proposal does not sign. Guarantee: if an executor dies in between, the outcome is
+determined by reading. Until then, the change is in the state OUTCOME_UNKNOWN.
 """
 
 from __future__ import annotations
@@ -20,11 +21,11 @@ from typing import Any, Protocol
 
 from interlock.approvals.clusters.connector import ClusterConnector
 from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.execution.fence import FencedMutator
 from interlock.approvals.execution.journal import LEASE_DURATION, SqlStepJournal
 from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.execution.preflight import ExecutionResult, PreflightValidator, ValidatedProposal
 from interlock.approvals.execution.recorder import NO_EVIDENCE, ExecutionRecorder
+from interlock.approvals.execution.sender import Mutator, SignedSender
 from interlock.approvals.execution.sequence import SequenceRun
 from interlock.approvals.execution.step_status import StepStatus
 from interlock.approvals.forges.write_endpoint import ForgeEndpoint
@@ -40,7 +41,6 @@ from interlock.approvals.framework.model import ActionArgs, EffectStatus, WriteI
 from interlock.approvals.framework.pull_requests import PullRequestAction
 from interlock.approvals.framework.steps import RunContext, StepsAction
 from interlock.approvals.framework.verification import verify_change_effect
-from interlock.approvals.framework.writers import Mutator
 from interlock.approvals.policy.checks import (
     HOUR,
     ProposalInvalid,
@@ -191,14 +191,14 @@ class Executor:
     def _execute_claimed_change(self, id: str, validated: ValidatedProposal) -> State:
         journal = self._open_journal(id)
         try:
-            with closing(self._create_mutator(validated)) as write_client:
-                mutator = FencedMutator(write_client, journal.is_claim_valid)
+            with closing(self._create_mutator(validated)) as mutator:
+                sender = self._create_sender(validated, mutator, journal)
                 if validated.action.name == SEQUENCE_ACTION:
-                    return self._run_sequence(id, validated, mutator, journal)
+                    return self._run_sequence(id, validated, sender, journal)
                 if isinstance(validated.action, StepsAction):
-                    self._run_action_steps(validated, validated.action, mutator, journal)
+                    self._run_action_steps(validated, validated.action, sender, journal)
                 else:
-                    self._apply_single_write(validated, mutator, journal)
+                    self._apply_single_write(validated, sender, journal)
         except StoreFailed:
             raise  # nothing can be stored: the claim expires, and a later read determines the outcome
         except RunInterrupted as error:
@@ -219,12 +219,25 @@ class Executor:
         )
         return self._open_mutator(credentials(validated.proposal.target.cluster))
 
-    def _apply_single_write(
+    def _create_sender(
         self, validated: ValidatedProposal, mutator: Mutator, journal: SqlStepJournal
+    ) -> SignedSender:
+        proposal = validated.proposal
+        return SignedSender(
+            mutator,
+            validated.connection.context,
+            stamp=proposal.digest,
+            signed_digests=validated.write_digests,
+            compute_digest=partial(self._preflight.signer.compute_write_digest, proposal.nonce),
+            is_claim_valid=journal.is_claim_valid,
+        )
+
+    def _apply_single_write(
+        self, validated: ValidatedProposal, sender: SignedSender, journal: SqlStepJournal
     ) -> None:
         proposal = validated.proposal
         validated.action.apply(
-            mutator,
+            sender,
             validated.args,
             validated.connection.context,
             proposal.preconditions,
@@ -234,10 +247,10 @@ class Executor:
         )
 
     def _run_sequence(
-        self, id: str, validated: ValidatedProposal, mutator: Mutator, journal: SqlStepJournal
+        self, id: str, validated: ValidatedProposal, sender: SignedSender, journal: SqlStepJournal
     ) -> State:
         execution_result = SequenceRun(validated, journal).run_remaining_steps(
-            mutator, partial(self._verify_effect, id, validated), self._recorder.prepare_evidence
+            sender, partial(self._verify_effect, id, validated), self._recorder.prepare_evidence
         )
         return self._recorder.record_run_result(
             id, execution_result, "succeed" if execution_result.verified else "fail"
@@ -247,7 +260,7 @@ class Executor:
         self,
         validated: ValidatedProposal,
         action: StepsAction[Any],
-        mutator: Mutator,
+        sender: SignedSender,
         journal: SqlStepJournal,
     ) -> None:
         proposal = validated.proposal
@@ -259,7 +272,7 @@ class Executor:
         record_status = partial(self._recorder.record_running_status, proposal.id)
         status = StepStatus(record_status, self._change_store.clock)
         run = RunContext(
-            mutator,
+            sender,
             validated.connection.context,
             proposal.digest,
             wait=renew_lease_and_wait,

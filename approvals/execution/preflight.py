@@ -53,6 +53,7 @@ from interlock.core.errors import (
     UnknownName,
     Unreachable,
 )
+from interlock.core.formats.canonical_json import Digest
 from interlock.core.policy.changes import over_cap, owned_allowed
 from interlock.core.text.untrusted import Untrusted
 
@@ -68,6 +69,8 @@ class ValidatedProposal:
     previewer: Previewer
     effective_policy: EffectivePolicy
     allow_owned: bool
+    write_digests: tuple[Digest, ...]
+    """The digests of the writes that the run may send."""
 
 
 @dataclass(frozen=True)
@@ -103,6 +106,7 @@ class PreflightValidator:
             if any(decision.night_alert for decision in decisions):
                 self._require_still_approved(row, proposal, decisions, effective_policy, reads_alerts=True)
             preview = _check_access_and_target_state(validated)
+            write_digests = self._require_signed_writes(proposal, preview)
             # The night rule must also hold for the change as it is assessed now.
             reassessed_proposal = replace(proposal, night_effect=judge_night_effect(preview))
             # A dry run may take half a minute. Meanwhile a rule or a role may have changed, or the proposal
@@ -110,7 +114,7 @@ class PreflightValidator:
             effective_policy = self._validate_against_current_policy(
                 row, reassessed_proposal, decisions, reads_alerts=True
             )
-            return replace(validated, effective_policy=effective_policy)
+            return replace(validated, effective_policy=effective_policy, write_digests=write_digests)
         except Unreachable as error:
             raise NoAnswer(error.message) from None
 
@@ -163,6 +167,17 @@ class PreflightValidator:
             return parse_and_verify_proposal(row.proposal, row.digest).action == SEQUENCE_ACTION
         except PolicyDenied:
             return "progress" in (row.plan or {})
+
+    def _require_signed_writes(self, proposal: Proposal, preview: Preview) -> tuple[Digest, ...]:
+        """Return the digests of the preview's writes. Raises ProposalInvalid if others were signed.
+
+        A proposal of an earlier version signs no writes. It is bound to those of this preview, which has the
+        signed diff and preconditions.
+        """
+        digests = tuple(self.signer.compute_write_digest(proposal.nonce, write) for write in preview.writes)
+        if proposal.writes is not None and digests != proposal.writes:
+            raise ProposalInvalid("the same change would send something else now", "stale")
+        return digests
 
     def _validate_against_current_policy(
         self, row: ChangeRow, proposal: Proposal, decisions: Sequence[Decision], *, reads_alerts: bool
@@ -239,7 +254,14 @@ class PreflightValidator:
             effective_policy.changes, effective_policy.build_attributes_from_proposal(proposal)
         )
         return ValidatedProposal(
-            proposal, action, args, connection, connection.previewer, effective_policy, allow_owned
+            proposal,
+            action,
+            args,
+            connection,
+            connection.previewer,
+            effective_policy,
+            allow_owned=allow_owned,
+            write_digests=proposal.writes or (),
         )
 
 

@@ -2,7 +2,8 @@
 
 Threat: after a crash or an edit of the database, a step runs twice, is skipped, or differs from the signed one.
 Mechanism: the progress is sealed and stored before each write, the audit log records each send, and each step's
-dry run is compared with the signed one again. Guarantee: a step is sent at most once, after all earlier steps.
+dry run is compared with the signed one again. A step can send only its own signed write.
+Guarantee: a step is sent at most once, after all earlier steps.
 
 The rollout of a StatefulSet cannot finish while a pod is stuck. It is verified after the steps that replace that pod.
 """
@@ -15,6 +16,7 @@ from typing import Any
 
 from interlock.approvals.execution.journal import SqlStepJournal
 from interlock.approvals.execution.preflight import ExecutionResult, ValidatedProposal
+from interlock.approvals.execution.sender import SignedSender
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import (
     ApiStatusError,
@@ -32,7 +34,6 @@ from interlock.approvals.framework.model import (
 )
 from interlock.approvals.framework.stuck_pods import is_pod_stuck
 from interlock.approvals.framework.verification import UNTIL_SEEN_MARK
-from interlock.approvals.framework.writers import Mutator
 from interlock.approvals.sequences.arguments import (
     SequenceArgs,
     SequenceStep,
@@ -49,7 +50,6 @@ from interlock.approvals.sequences.progress import (
 )
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import InterlockError, NotFound, StoreFailed
-from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.text.untrusted import Untrusted
 
 EffectVerifier = Callable[[Action[Any], ActionArgs, WriteIntent, str], EffectStatus]
@@ -69,15 +69,18 @@ class SequenceRun:
         self._records = journal.load_progress(validated.proposal)
 
     def run_remaining_steps(
-        self, mutator: Mutator, verify_effect: EffectVerifier, prepare_evidence: Callable[[Untrusted], str]
+        self,
+        sender: SignedSender,
+        verify_effect: EffectVerifier,
+        prepare_evidence: Callable[[Untrusted], str],
     ) -> ExecutionResult:
         """Run the steps that are not done. Raises the error that stopped a step, after storing its stage."""
         if not self._records:
             self._plan_run()
         for step in self._steps:
-            self._make_step(step, mutator)
+            self._make_step(step, sender)
             pod_steps = list_replacement_steps(step, self._steps)
-            if stopped_step := self._replace_pods(step, pod_steps, mutator, verify_effect, prepare_evidence):
+            if stopped_step := self._replace_pods(step, pod_steps, sender, verify_effect, prepare_evidence):
                 return self._build_stopped_result(stopped_step)
             if not self._finish_step(step, verify_effect, prepare_evidence):
                 return self._build_stopped_result(step)
@@ -112,10 +115,10 @@ class SequenceRun:
     def _get_record(self, step: SequenceStep) -> StepProgress:
         return self._records[step.number - 1]
 
-    def _make_step(self, step: SequenceStep, mutator: Mutator) -> None:
+    def _make_step(self, step: SequenceStep, sender: SignedSender) -> None:
         with name_step_in_errors(step.number):
             if self._get_record(step).stage == "not started":
-                self._send_step(step, mutator)
+                self._send_step(step, sender)
             if self._get_record(step).stage == "sending":
                 self._store_record(step, self._settle_lost_write(step))
 
@@ -132,7 +135,7 @@ class SequenceRun:
         self,
         step: SequenceStep,
         pod_steps: Sequence[SequenceStep],
-        mutator: Mutator,
+        sender: SignedSender,
         verify_effect: EffectVerifier,
         prepare_evidence: Callable[[Untrusted], str],
     ) -> SequenceStep | None:
@@ -152,7 +155,7 @@ class SequenceRun:
                 if self._get_record(step).stage != "made":
                     return step
                 self._skip_replaced_pods([pod_step])
-            self._make_step(pod_step, mutator)
+            self._make_step(pod_step, sender)
             if not self._finish_step(pod_step, verify_effect, prepare_evidence):
                 return pod_step
         return None
@@ -204,7 +207,7 @@ class SequenceRun:
         )
         self._records = plan_progress(previews)
 
-    def _send_step(self, step: SequenceStep, mutator: Mutator) -> None:
+    def _send_step(self, step: SequenceStep, sender: SignedSender) -> None:
         index = step.number - 1
         planned_record = self._records[index]
         try:
@@ -215,14 +218,13 @@ class SequenceRun:
                     step, replace(planned_record, stage="sending", intent=intent, preconditions=preconditions)
                 )
 
-            # Each step has its own stamp, which tells two writes to one object apart.
-            digest = compute_json_digest([self._validated.proposal.digest, step.number])
+            step_sender = sender.select_step(step.number)
             step.action.apply(
-                mutator,
+                step_sender,
                 step.args,
                 self._context,
                 preconditions=preconditions,
-                digest=digest,
+                digest=step_sender.stamp,
                 record_intent=store_intent,
                 allow_owned=self._validated.allow_owned,
             )

@@ -1,6 +1,6 @@
 """The base class of actions. An action is a typed change from a fixed catalogue.
 
-An action has no side effects except through the readers and the mutator that it receives. It defines the
+An action has no side effects except through the readers and the sender that it receives. It defines the
 state that it reads (`read_current_state`), its write (`write`), the check for its effect (`check_effect`) and
 the request that undoes it (`build_undo_request`). From these, the base class builds the preview, the
 preconditions and the single write in the same way for all actions.
@@ -50,7 +50,7 @@ from interlock.approvals.framework.ownership import (
     reject_gitops_managed_object,
 )
 from interlock.approvals.framework.undo_binding import bind_undo_request, require_bound_object
-from interlock.approvals.framework.writers import Mutator, Previewer
+from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import (
     PLACEHOLDER_DIGEST,
     Create,
@@ -58,12 +58,14 @@ from interlock.approvals.framework.writes import (
     Delete,
     Evict,
     ExpireSilence,
+    OutgoingWrite,
     Patch,
+    Sender,
     Write,
     compute_write_diff,
     get_write_verb,
     predict_object_after_write,
-    send_write,
+    send_cluster_write,
     stamp_write_with_digest,
 )
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff
@@ -278,11 +280,12 @@ class Action(ABC, Generic[ArgsT]):
             owner,
             compute_write_diff(write, observed.object.raw, after),
             source="replay",
+            writes=(write,),
         )
 
     def apply(
         self,
-        mutator: Mutator,
+        sender: Sender,
         args: ArgsT,
         context: ActionContext,
         preconditions: Preconditions,
@@ -293,7 +296,7 @@ class Action(ABC, Generic[ArgsT]):
     ) -> ApplyResult:
         """Apply the change once.
 
-        The write is stamped with `digest` and locked to the resourceVersion that was just read.
+        The write is locked to the resourceVersion that was just read. `digest` is the stamp that `sender` adds.
 
         `record_intent` is called right before anything is sent. It must store the intent on disk or raise an
         error.
@@ -308,11 +311,11 @@ class Action(ABC, Generic[ArgsT]):
             require_unchanged_preconditions(
                 self.resolve_target(args), preconditions, self.build_preconditions(observed)
             )
-            write = stamp_write_with_digest(self.write(args, observed), digest, observed.object.raw)
+            write = self.write(args, observed)
             intent = self.build_write_intent(args, observed, digest)
             record_intent(intent)
             try:
-                return ApplyResult(intent, send_write(write, mutator, observed.resource_version))
+                return ApplyResult(intent, sender.send(write, observed.resource_version))
             except AlreadyThere:
                 return ApplyResult(
                     intent, self._require_created_object(write, context, digest).raw, already_applied=True
@@ -412,15 +415,14 @@ class Action(ABC, Generic[ArgsT]):
         if isinstance(write, Delete):
             before = omit_autoscaled_fields(before, observed.autoscaled_path)
         diff = compute_write_diff(write, before, after)
-        return self._build_preview(
-            args, context, observed, owner, diff, source="reckoned" if predict_locally else "dry run"
-        )
+        source: PreviewSource = "reckoned" if predict_locally else "dry run"
+        return self._build_preview(args, context, observed, owner, diff, source=source, writes=(write,))
 
     def send_dry_run(
         self, write: Write, observed: ObservedState, previewer: Previewer
     ) -> Mapping[str, JsonValue]:
         """Send a write as a dry run and return the server's result."""
-        return send_write(
+        return send_cluster_write(
             stamp_write_with_digest(write, PLACEHOLDER_DIGEST, observed.object.raw),
             previewer,
             observed.resource_version,
@@ -435,6 +437,7 @@ class Action(ABC, Generic[ArgsT]):
         diff: Diff,
         *,
         source: PreviewSource,
+        writes: tuple[OutgoingWrite, ...],
         warnings: tuple[str, ...] = (),
     ) -> Preview:
         if not diff:
@@ -462,6 +465,7 @@ class Action(ABC, Generic[ArgsT]):
             owner,
             all_warnings,
             ownership_caveat,
+            writes=writes,
             assessment=assessment,
             versions=(versions,) if versions else (),
             has_unread_neighbours=write_findings.has_unread_neighbours,

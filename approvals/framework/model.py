@@ -14,7 +14,7 @@ from pydantic import BaseModel, ConfigDict, Field, JsonValue, StringConstraints
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.errors import Stale
 from interlock.approvals.framework.repositories import PullRequest
-from interlock.approvals.framework.writes import Verb
+from interlock.approvals.framework.writes import OutgoingWrite, Verb
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import Diff, FieldChange, Object
 from interlock.core.clusters.relations import ManagedBy
@@ -165,6 +165,8 @@ class Preview:
 
     It is empty if the code was searched, an owner was found, or GitOps cannot manage the target.
     """
+    writes: tuple[OutgoingWrite, ...] = field(default=(), repr=False, kw_only=True)
+    """Everything that the change may send, not redacted. The proposal signs their digests."""
     assessment: Assessment = Assessment()
     repository_change: ChangePreview | None = None
     """The redacted preview of a draft. The preconditions cover it."""

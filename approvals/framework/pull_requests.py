@@ -13,7 +13,6 @@ base plus the signed edit, and only while the base still leads to the signed pla
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections import deque
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
@@ -23,11 +22,6 @@ from typing_extensions import override
 
 from interlock.approvals.forge_writes import (
     DEFAULT_BRANCH_PREFIX,
-    ClosePullRequest,
-    CommitFiles,
-    CreateBranch,
-    FileWrite,
-    OpenPullRequest,
 )
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
@@ -50,11 +44,19 @@ from interlock.approvals.framework.pull_request_plan import (
     wrap_plan_as_observed_state,
 )
 from interlock.approvals.framework.pull_request_text import add_commit_prefix
+from interlock.approvals.framework.pull_request_writes import (
+    build_branch_write,
+    build_closing_write,
+    build_commit_write,
+    build_file_write,
+    build_opening_write,
+    list_planned_writes,
+)
 from interlock.approvals.framework.repositories import (
+    MAX_RECENT_COMMITS,
     Repository,
-    apply_splices,
-    compute_git_blob_hash,
     format_proposal_branch_name,
+    is_recent_ancestor,
 )
 from interlock.approvals.framework.steps import ActionStep, RunContext, StepsAction
 from interlock.approvals.framework.writers import Previewer
@@ -67,7 +69,6 @@ from interlock.core.formats.canonical_json import Digest, compute_json_digest
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_user_pattern
 
-MAX_RECENT_COMMITS = 200
 _SAMPLE_DIGEST = "0123456789abcdef"
 """Stands in for the digest, which is computed from the plan."""
 
@@ -198,7 +199,9 @@ class PullRequestAction(StepsAction[ArgsT]):
         )
         closing_diff = Diff((FieldChange((f"[{plan.closes}]",), "open", "closed"),))
         diff = closing_diff if plan.closes else self.build_display_diff(args, observed) + Diff(line_changes)
-        preview = self._build_preview(args, context, observed, None, diff, source=source)
+        repository = context.forges.get_repository_by_name(plan.repository, plan.forge)
+        writes = list_planned_writes(plan, repository)
+        preview = self._build_preview(args, context, observed, None, diff, source=source, writes=writes)
         findings = sort_findings((*plan.findings, *preview.assessment.findings))
         return replace(
             preview,
@@ -336,18 +339,6 @@ def _describe_planned_file(file: PlannedFile) -> str:
     return f"{file.path} (blob {file.blob[:10]})" if file.blob else f"{file.path} (new)"
 
 
-def is_recent_ancestor(repository: Repository, ancestor: str, head: str) -> bool:
-    """Return whether a commit is `head`, or among the commits that lead to it most recently."""
-    pending_commits, seen_commits = deque([head]), {head}
-    for _ in range(MAX_RECENT_COMMITS):
-        if ancestor in seen_commits or not pending_commits:
-            break
-        parents, _paths = repository.fetch_commit_parents_and_paths(pending_commits.popleft())
-        pending_commits.extend(parent for parent in parents if parent not in seen_commits)
-        seen_commits.update(parents)
-    return ancestor in seen_commits
-
-
 def _build_stale_error(reason: str) -> Stale:
     return Stale(f"{reason}: no pull request was opened", changed_fields=("fields",))
 
@@ -359,7 +350,7 @@ def _ensure_proposal_branch(
     if repository.fetch_branch_head(branch):
         return f"{branch} exists in {plan.repository} on {plan.forge}"
     require_valid_base()
-    run.mutator.write_to_forge(plan.forge, CreateBranch(plan.repository, branch, plan.commit))
+    run.sender.send(build_branch_write(plan))
     return f"made {branch} in {plan.repository} on {plan.forge} at {plan.commit}"
 
 
@@ -369,9 +360,7 @@ def _commit_planned_files(plan: PullRequestPlan, repository: Repository, run: Ru
     if repository.fetch_branch_head(branch) != plan.commit:
         _require_branch_matches_plan(plan, repository, branch)
         return f"{paths} is committed"
-    files = tuple(_build_file_write(file, repository, plan.commit) for file in plan.files)
-    commit = CommitFiles(plan.repository, branch, files, message=plan.title, parent=plan.commit)
-    run.mutator.write_to_forge(plan.forge, commit)
+    run.sender.send(build_commit_write(plan, repository))
     return f"committed {paths}"
 
 
@@ -384,10 +373,7 @@ def _open_pull_request(
     require_valid_base()
     # The branch is read last, because checking the base may render a chart, which takes seconds.
     _require_branch_matches_plan(plan, repository, branch)
-    description = f"{plan.text}\nSigned in Interlock as proposal `{run.digest}`. Interlock does not merge.\n"
-    run.mutator.write_to_forge(
-        plan.forge, OpenPullRequest(plan.repository, branch, plan.base, plan.title, description)
-    )
+    run.sender.send(build_opening_write(plan))
     return f"opened against {plan.base}"
 
 
@@ -398,7 +384,7 @@ def _close_pull_request(plan: PullRequestPlan, repository: Repository, run: RunC
             f"the pull request from {plan.closes} was merged or removed meanwhile", changed_fields=("fields",)
         )
     if pull_request.state == "open":
-        run.mutator.write_to_forge(plan.forge, ClosePullRequest(plan.repository, pull_request.number))
+        run.sender.send(build_closing_write(plan, pull_request.number))
     return f"closed pull request {pull_request.number} of {plan.repository} on {plan.forge}"
 
 
@@ -408,27 +394,13 @@ def _close_replaced_pull_request(
     pull_request = repository.find_pull_request(branch, plan.base)
     if pull_request is None or pull_request.state != "open":
         return f"{branch} has no open pull request"
-    run.mutator.write_to_forge(plan.forge, ClosePullRequest(plan.repository, pull_request.number))
+    run.sender.send(build_closing_write(plan, pull_request.number))
     return f"closed pull request {pull_request.number}, which this one corrects"
-
-
-def _build_file_write(file: PlannedFile, repository: Repository, commit: str) -> FileWrite:
-    """Return a file as it is after the planned edit.
-
-    The file is read again, so that the journal stores only the edit and none of the file.
-
-    Raises Stale if it is not the file that was signed.
-    """
-    original = repository.fetch_file(commit, file.path)
-    if ("" if original is None else compute_git_blob_hash(original)) != file.blob:
-        raise Stale(f"{file.path} is not the file that was signed", changed_fields=("fields",))
-    content = None if file.is_deleted else apply_splices(original or b"", file.splices)
-    return FileWrite(file.path, file.blob, content)
 
 
 def _has_planned_contents(plan: PullRequestPlan, repository: Repository, commit: str) -> bool:
     """Return whether the plan's files are, at a commit, as the plan would leave them."""
-    writes = (_build_file_write(file, repository, plan.commit) for file in plan.files)
+    writes = (build_file_write(file, repository, plan.commit) for file in plan.files)
     return all(repository.fetch_file(commit, write.path) == write.content for write in writes)
 
 

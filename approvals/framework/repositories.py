@@ -6,6 +6,7 @@ Nothing here makes changes.
 from __future__ import annotations
 
 import hashlib
+from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, Protocol
@@ -23,6 +24,7 @@ from interlock.core.formats.git_address import GitAddress
 from interlock.core.policy.source_access import SourceFiles
 from interlock.core.text.linear_regex import compile_linear
 
+MAX_RECENT_COMMITS = 200
 _NUMBERED_MARKER_PATTERN = compile_linear(r"(<[^\s<>#]+)#[0-9]+")
 
 
@@ -109,6 +111,18 @@ class Repository(Protocol):
 
     def list_open_pull_requests(self) -> Sequence[PullRequest]:
         """Return the newest open pull requests from branches of this repository."""
+
+
+def is_recent_ancestor(repository: Repository, ancestor: str, head: str) -> bool:
+    """Return whether a commit is `head`, or among the commits that lead to it most recently."""
+    pending_commits, seen_commits = deque([head]), {head}
+    for _ in range(MAX_RECENT_COMMITS):
+        if ancestor in seen_commits or not pending_commits:
+            break
+        parents, _paths = repository.fetch_commit_parents_and_paths(pending_commits.popleft())
+        pending_commits.extend(parent for parent in parents if parent not in seen_commits)
+        seen_commits.update(parents)
+    return ancestor in seen_commits
 
 
 @dataclass(frozen=True)

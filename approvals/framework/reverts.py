@@ -7,8 +7,7 @@ the bytes that they left to the bytes that they found.
 
 from __future__ import annotations
 
-from interlock.approvals.framework.pull_requests import MAX_RECENT_COMMITS, is_recent_ancestor
-from interlock.approvals.framework.repositories import Repository
+from interlock.approvals.framework.repositories import MAX_RECENT_COMMITS, Repository, is_recent_ancestor
 from interlock.core.drafts.model import MAX_DRAFT_FILES, Draft, compute_file_digest, restore_line_ends
 from interlock.core.errors import BadInput
 

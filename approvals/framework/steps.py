@@ -29,7 +29,7 @@ from interlock.approvals.framework.model import (
     WriteOutcome,
     require_unchanged_preconditions,
 )
-from interlock.approvals.framework.writers import Mutator
+from interlock.approvals.framework.writes import Sender
 from interlock.core.errors import BadInput
 from interlock.core.formats.canonical_json import Digest
 
@@ -71,12 +71,12 @@ class StepJournal(Protocol):
 
 @dataclass(frozen=True)
 class RunContext:
-    """The mutator, context, digest and wait function that a multi-step run uses.
+    """The sender, context, digest and wait function that a multi-step run uses.
 
     `report_step` tells people which step begins. `report_wait` tells them what it waits for.
     """
 
-    mutator: Mutator
+    sender: Sender
     context: ActionContext
     digest: Digest
     wait: Wait
@@ -88,6 +88,7 @@ class StepsAction(Action[ArgsT]):
     """An action that needs several writes.
 
     Execute it with `run_remaining_steps`, not with `apply`. Its `write` method returns the first write.
+    Its preview must list every write that a step may send.
     """
 
     @abstractmethod
@@ -116,7 +117,7 @@ class StepsAction(Action[ArgsT]):
     @override
     def apply(
         self,
-        mutator: Mutator,
+        sender: Sender,
         args: ArgsT,
         context: ActionContext,
         preconditions: Preconditions,

@@ -1,7 +1,7 @@
-"""The interfaces that send writes. An action receives a `Previewer` or a `Mutator` and cannot create either.
+"""The interfaces of the clients that write to a cluster.
 
-A `Previewer` can send cluster writes only as dry runs. A `Mutator` sends real writes. They are different
-types, so passing one in place of the other fails the type check.
+An action receives a `Previewer`, which sends only dry runs, and cannot create one. It hands a real write to a
+`Sender` (`writes.py`).
 """
 
 from __future__ import annotations
@@ -10,8 +10,6 @@ from collections.abc import Mapping
 from typing import Literal, Protocol, runtime_checkable
 
 from pydantic import JsonValue
-
-from interlock.approvals.forge_writes import ForgeWrite
 
 PatchType = Literal["merge", "json", "edit"]
 """An edit is a JSON patch that `approvals.edits` permits, and whose field names the server checks."""
@@ -54,19 +52,3 @@ class Previewer(ClusterWriter, Protocol):
     """A cluster writer that sends only dry runs."""
 
     only_dry_runs: Literal[True]
-
-
-@runtime_checkable
-class Mutator(ClusterWriter, Protocol):
-    """A writer that makes real changes. Only the executor has one."""
-
-    changes_things: Literal[True]
-
-    def create_silence(self, body: Mapping[str, JsonValue]) -> ResponseBody:
-        """Create a silence and return `{silenceID}`."""
-
-    def expire_silence(self, id: str) -> None:
-        """Expire the silence with this id."""
-
-    def write_to_forge(self, forge: str, write: ForgeWrite) -> None:
-        """Create a branch, commit a file to it, or open or close a pull request."""

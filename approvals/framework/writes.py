@@ -1,22 +1,30 @@
 """Describes the writes of actions as data.
 
-A write can be shown, checked, predicted and stamped before anything is sent.
+A write can be shown, checked, predicted, signed and stamped before anything is sent.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
-from typing import Literal, assert_never
+from dataclasses import asdict, dataclass, replace
+from typing import Literal, Protocol, assert_never
 
 from pydantic import JsonValue
 
+from interlock.approvals.forge_writes import (
+    ClosePullRequest,
+    CommitFiles,
+    CreateBranch,
+    ForgeWrite,
+    OpenPullRequest,
+)
 from interlock.approvals.framework.patches import (
     apply_json_patch,
     apply_merge_patch,
     build_json_patch_operation,
 )
-from interlock.approvals.framework.writers import ClusterWriter, Mutator, PatchType, ResponseBody
+from interlock.approvals.framework.repositories import format_proposal_branch_name
+from interlock.approvals.framework.writers import ClusterWriter, PatchType, ResponseBody
 from interlock.core.clusters.object_diff import (
     PROPOSAL_ANNOTATION,
     Diff,
@@ -114,8 +122,60 @@ class PullRequestWrite:
     name: str
 
 
+@dataclass(frozen=True)
+class RepositoryWrite:
+    """One write of a pull request into `base`. Until it is stamped, its branch is only the prefix."""
+
+    forge: str
+    base: str
+    request: ForgeWrite
+
+    @property
+    def commit(self) -> str:
+        """The commit of the base that the write builds on, or '' if it names none."""
+        if isinstance(self.request, CreateBranch):
+            return self.request.commit
+        return self.request.parent if isinstance(self.request, CommitFiles) else ""
+
+    def omit_commit(self) -> RepositoryWrite:
+        """Return the form that signs this write on any recent commit of the base."""
+        if isinstance(self.request, CreateBranch):
+            return replace(self, request=replace(self.request, commit=""))
+        if isinstance(self.request, CommitFiles):
+            return replace(self, request=replace(self.request, parent=""))
+        return self
+
+
 Verb = Literal["patch", "create", "delete", "evict", "silence", "expire", "pull-request", "steps"]
 Write = Patch | Create | Delete | Evict | CreateSilence | ExpireSilence | PullRequestWrite
+OutgoingWrite = Write | RepositoryWrite
+
+
+class Sender(Protocol):
+    """All that an action gets to make a change with."""
+
+    def send(self, write: OutgoingWrite, resource_version: str = "") -> ResponseBody:
+        """Stamp and send a write that the proposal signs. A cluster write is locked to `resource_version`.
+
+        Raises NotSent for any other write. Raises NotSent, ApiStatusError or OutcomeUnknown if sending fails.
+        """
+
+
+def serialize_write(write: OutgoingWrite) -> JsonValue:
+    """Return the kind and every field of a write as JSON. It may hold secrets, and is only for a digest."""
+    return [type(write).__name__, asdict(write, dict_factory=_encode_byte_fields)]
+
+
+def stamp_repository_write(write: RepositoryWrite, digest: Digest) -> RepositoryWrite:
+    """Return the write with the proposal's digest in the branch's name and in the pull request's text."""
+    request = write.request
+    if isinstance(request, ClosePullRequest):
+        return write
+    request = replace(request, branch=format_proposal_branch_name(digest, request.branch))
+    if isinstance(request, OpenPullRequest):
+        text = f"{request.text}\nSigned in Interlock as proposal `{digest}`. Interlock does not merge.\n"
+        request = replace(request, text=text)
+    return replace(write, request=request)
 
 
 def stamp_write_with_digest(write: Write, digest: Digest, current_object: Object) -> Write:
@@ -156,12 +216,12 @@ def stamp_write_with_digest(write: Write, digest: Digest, current_object: Object
             return write
 
 
-def send_write(write: Write, writer: ClusterWriter, resource_version: str) -> ResponseBody:
-    """Send a write and return the response.
+def send_cluster_write(write: Write, writer: ClusterWriter, resource_version: str) -> ResponseBody:
+    """Send a write to a cluster and return the response.
 
     `resource_version` is the version that was read, and is used as the optimistic lock.
 
-    Raises TypeError for a pull request, and for a silence if `writer` only sends dry runs.
+    Raises TypeError for a silence or a pull request.
     """
     match write:
         case Patch():
@@ -175,11 +235,8 @@ def send_write(write: Write, writer: ClusterWriter, resource_version: str) -> Re
             )
         case Evict():
             return writer.evict(write.namespace, write.name, uid=write.uid, resource_version=resource_version)
-        case CreateSilence():
-            return _require_mutator(writer).create_silence(write.body)
-        case ExpireSilence():
-            _require_mutator(writer).expire_silence(write.id)
-            return {"id": write.id}
+        case CreateSilence() | ExpireSilence():
+            raise TypeError("a silence is no write to a cluster, and has no dry run")
         case PullRequestWrite():
             raise TypeError("a pull request is made in steps")
         case _:
@@ -272,7 +329,5 @@ def _build_stamp_operations(digest: Digest, current_object: Object) -> list[dict
     ]
 
 
-def _require_mutator(writer: ClusterWriter) -> Mutator:
-    if not isinstance(writer, Mutator):
-        raise TypeError("silences have no dry run: only a mutator makes them")
-    return writer
+def _encode_byte_fields(fields: list[tuple[str, JsonValue | bytes]]) -> dict[str, JsonValue]:
+    return {name: value.hex() if isinstance(value, bytes) else value for name, value in fields}

@@ -23,6 +23,7 @@ from interlock.approvals.review.related_fields import read_related_lines
 from interlock.approvals.review.routine import describe_routine_change
 from interlock.approvals.state.card import Card, build_approval_card
 from interlock.approvals.state.card_restriction import CardRestriction
+from interlock.approvals.state.decisions import Signer
 from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
@@ -45,9 +46,12 @@ class ProposalDraft:
 class ProposalBuilder:
     """Builds proposals from change requests."""
 
-    def __init__(self, change_store: ChangeStore, connector: ClusterConnector, redactor: Redactor) -> None:
+    def __init__(
+        self, change_store: ChangeStore, connector: ClusterConnector, signer: Signer, redactor: Redactor
+    ) -> None:
         self._change_store = change_store
         self._connector = connector
+        self._signer = signer
         self._redactor = redactor
 
     def build_proposal(
@@ -88,6 +92,7 @@ class ProposalBuilder:
         now = self._change_store.clock.now()
         if cap_violation := over_cap(effective_policy.changes, attributes, (), now):
             raise PolicyDenied(cap_violation, rule="cap")
+        nonce = secrets.token_hex(16)
         proposal = Proposal(
             id=row.id,
             action=request.action,
@@ -102,6 +107,7 @@ class ProposalBuilder:
             source=preview.source,
             preconditions=preview.preconditions,
             diff=preview.diff.digest,
+            writes=tuple(self._signer.compute_write_digest(nonce, write) for write in preview.writes),
             pods=pod_count,
             requesters=(*request.requesters, *request.aliases),
             own_aliases=request.own_aliases,
@@ -113,7 +119,7 @@ class ProposalBuilder:
             record=self._change_store.audit.size(),
             made_at=now,
             expires_at=now,
-            nonce=secrets.token_hex(16),
+            nonce=nonce,
         )
         routine_reason = ""
         if _would_routine_lower_quorum(proposal, effective_policy):

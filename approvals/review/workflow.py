@@ -100,7 +100,7 @@ class ApprovalWorkflow:
         self._change_store = change_store
         self._reader = reader
         self._load_policy = load_policy
-        self._proposal_builder = ProposalBuilder(change_store, connector, redactor)
+        self._proposal_builder = ProposalBuilder(change_store, connector, signer, redactor)
         self._night_gate = NightGate(change_store, connector)
         self._signer = signer
         self._redactor = redactor

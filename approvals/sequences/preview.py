@@ -145,6 +145,7 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
             f"step {entry.step.number}: {text}" for entry in previews for text in entry.preview.warnings
         ),
         ownership_caveat=max(entry.preview.ownership_caveat for entry in previews),
+        writes=tuple(write for entry in previews for write in entry.preview.writes),
         assessment=_combine_assessments(previews),
         versions=tuple(pair for entry in previews for pair in entry.preview.versions),
         high_risk_steps=tuple(entry.preview for entry in previews if entry.is_high_risk),

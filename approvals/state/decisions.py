@@ -15,6 +15,7 @@ executed.
 
 from __future__ import annotations
 
+import hmac
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
@@ -23,9 +24,10 @@ from typing import TYPE_CHECKING, Literal
 
 from pydantic import JsonValue, TypeAdapter
 
+from interlock.approvals.framework.writes import OutgoingWrite, serialize_write
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
-from interlock.core.formats.canonical_json import encode_canonical_json
+from interlock.core.formats.canonical_json import Digest, encode_canonical_json
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.policy.changes import Channel
 from interlock.core.strict_model import defer_type_adapter
@@ -140,6 +142,15 @@ class Signer:
             return _DECISION_ADAPTER.validate_python(json.loads(signed_decision.body))
         except (InvalidSignature, ValueError):
             raise PolicyDenied("a decision on this change was not made here", rule="signature") from None
+
+    def compute_write_digest(self, nonce: str, write: OutgoingWrite) -> Digest:
+        """Return the digest by which the proposal with this nonce signs a write.
+
+        A write may hold secrets. The digest is keyed, so a reader of the database cannot test guesses with it.
+        """
+        digest_key = hmac.digest(self._key.private_bytes_raw(), b"interlock write digest", "sha256")
+        payload = encode_canonical_json([nonce, serialize_write(write)])
+        return Digest(hmac.digest(digest_key, payload, "sha256").hex())
 
     def create_seal(self, seal_kind: SealKind, change_id: str, digest: str, body: JsonValue) -> str:
         """Return a signature that binds a card or plan, built by the approvals side, to one proposal."""

@@ -4,8 +4,8 @@ A proposal is immutable and is identified by the SHA-256 digest of its canonical
 
 Threat: the operation that runs differs from the one that was approved.
 
-Mechanism: the digest covers the action, arguments, target, preconditions, diff, harms, requesters, source, policy,
-expiry and a nonce. Every later step is bound to the digest.
+Mechanism: the digest covers the action, arguments, target, preconditions, diff, writes, harms, requesters, source,
+policy, expiry and a nonce. Every later step is bound to the digest.
 
 Guarantee: a proposal whose bytes do not match its digest is rejected.
 """
@@ -113,6 +113,8 @@ class Proposal:
     """Whether the policy asks for fewer approvers, because the change is bounded growth or a return."""
     own_aliases: tuple[str, ...] = ()
     """As in `ChangeRequest`. Only the night rule reads them; they still cannot approve as another person."""
+    writes: tuple[Digest, ...] | None = None
+    """The keyed digests of the writes that may be sent; of several steps, one for each. None up to 0.4.0."""
 
     def to_canonical_json(self) -> bytes:
         """Return the proposal as the canonical JSON bytes that are stored and hashed."""
@@ -136,6 +138,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "restricted_repositories": {},
     "hides_details": False,
     "own_aliases": [],
+    "writes": None,
 }
 _REQUEST_ADAPTER: TypeAdapter[ChangeRequest] = defer_type_adapter(ChangeRequest)
 _PROPOSAL_ADAPTER: TypeAdapter[Proposal] = defer_type_adapter(Proposal)
@@ -174,7 +177,7 @@ def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, J
     document = {key: _convert_to_json_value(field_value) for key, field_value in fields.items()}
     # Earlier releases signed proposals without these fields, and their digests must stay the same.
     for name, default in _OMITTED_DEFAULTS.items():
-        if document.get(name) == default:
+        if name in document and document[name] == default:
             del document[name]
     preconditions = document.get("preconditions")
     if isinstance(preconditions, dict) and not preconditions["unscaled"]:

@@ -10,6 +10,7 @@ import pytest
 
 from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.execution.mutator import HttpMutator
+from interlock.approvals.execution.sender import Mutator
 from interlock.approvals.framework.errors import (
     ApiStatusError,
     Blocked,
@@ -21,12 +22,13 @@ from interlock.approvals.framework.errors import (
 )
 from interlock.approvals.framework.model import ApplyResult, Preconditions
 from interlock.approvals.framework.steps import RunContext, StepsAction
-from interlock.approvals.framework.writers import Mutator
+from interlock.approvals.framework.writes import Evict, Patch
 from interlock.approvals.registry import find_action
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.canonical_json import Digest
 from tests.support.acting.between import Between
+from tests.support.acting.senders import build_sender
 from tests.support.acting.stage import Paper, Stage, template, workload
 from tests.support.cluster.harness import MERGE
 
@@ -50,7 +52,13 @@ def held(stage: Stage, args: Any) -> Preconditions:
 
 
 def run_of(stage: Stage, mutator: Mutator | None = None, wait: Any = None) -> RunContext:
-    return RunContext(mutator or stage.mutator, stage.context, DIGEST, wait or stage.tick)
+    node = f"node-{stage.namespace}"
+    writes = [Patch("nodes", "", node, {"spec": {"unschedulable": True}})]
+    writes += [
+        Evict(stage.namespace, pod["metadata"]["name"], pod["metadata"]["uid"]) for pod in pods(stage, node)
+    ]
+    sender = build_sender(mutator or stage.mutator, stage.context, DIGEST, writes)
+    return RunContext(sender, stage.context, DIGEST, wait or stage.tick)
 
 
 def pods(stage: Stage, node: str) -> list[dict[str, Any]]:
@@ -283,7 +291,9 @@ def test_a_drain_that_was_undone_has_failed(stage: Stage, node: str) -> None:
 def test_several_steps_are_never_applied_as_one(stage: Stage, node: str) -> None:
     args = asked(node)
     with pytest.raises(BadInput, match="several steps"):
-        drain().apply(stage.mutator, args, stage.context, held(stage, args), DIGEST, stage.intents.append)
+        drain().apply(
+            run_of(stage).sender, args, stage.context, held(stage, args), DIGEST, stage.intents.append
+        )
     assert stage.intents == []
     assert drain().determine_write_outcome(args, stage.context, held(stage, args), DIGEST) == "unknown"
 

@@ -16,6 +16,7 @@ from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.canonical_json import Digest
 from tests.support.acting.between import Between, Fault
 from tests.support.acting.cases import cronjob, job
+from tests.support.acting.senders import apply_action
 from tests.support.acting.stage import DIGESTS, Stage, roll, workload
 
 LOST: tuple[Fault, ...] = ("lose answer", "half an answer", "no json", "late")
@@ -207,7 +208,7 @@ def test_nothing_is_sent_when_the_intent_cannot_be_kept(
     args = action.parse_args(scaled)
     held = action.build_preconditions(action.read_current_state(args, stage.context))
     with pytest.raises(OSError, match="no space"):
-        action.apply(wired, args, stage.context, held, Digest(next(DIGESTS)), full)
+        apply_action(action, wired, args, stage.context, held, Digest(next(DIGESTS)), full)
     assert proxy.writes == []
 
 
@@ -221,10 +222,10 @@ def test_a_job_whose_answer_was_lost_is_found_by_its_name_and_not_made_twice(
     assert action.determine_write_outcome(typed, stage.context, held, digest) == "not applied"
     proxy.fault = "lose answer"
     with pytest.raises(OutcomeUnknown):
-        action.apply(wired, typed, stage.context, held, digest, stage.intents.append)
+        apply_action(action, wired, typed, stage.context, held, digest, stage.intents.append)
     assert action.determine_write_outcome(typed, stage.context, held, digest) == "applied"
     proxy.fault = ""
-    again = action.apply(wired, typed, stage.context, held, digest, stage.intents.append)
+    again = apply_action(action, wired, typed, stage.context, held, digest, stage.intents.append)
     assert again.already_applied
     jobs = stage.cluster.list("batch/v1", "Job", stage.namespace)
     assert [each["metadata"]["name"] for each in jobs] == ["nightly-ababababab"]
@@ -240,7 +241,7 @@ def test_a_job_of_that_name_that_is_not_ours_is_not_taken_for_it(stage: Stage) -
     typed = action.parse_args(args)
     held = action.build_preconditions(action.read_current_state(typed, stage.context))
     with pytest.raises(BadInput, match="not of this proposal"):
-        action.apply(stage.mutator, typed, stage.context, held, digest, stage.intents.append)
+        apply_action(action, stage.mutator, typed, stage.context, held, digest, stage.intents.append)
 
 
 def test_a_deletion_whose_answer_was_lost_is_not_called_ours(
@@ -255,9 +256,9 @@ def test_a_deletion_whose_answer_was_lost_is_not_called_ours(
     )
     proxy.fault = "lose request"
     with pytest.raises(OutcomeUnknown):
-        action.apply(wired, typed, stage.context, held, digest, stage.intents.append)
+        apply_action(action, wired, typed, stage.context, held, digest, stage.intents.append)
     assert action.determine_write_outcome(typed, stage.context, held, digest) == "not applied"
     proxy.fault = "lose answer"
     with pytest.raises(OutcomeUnknown):
-        action.apply(wired, typed, stage.context, held, digest, stage.intents.append)
+        apply_action(action, wired, typed, stage.context, held, digest, stage.intents.append)
     assert action.determine_write_outcome(typed, stage.context, held, digest) == "unknown"

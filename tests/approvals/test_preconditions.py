@@ -9,6 +9,7 @@ import pytest
 from interlock.approvals.framework.errors import Stale
 from interlock.approvals.registry import find_action
 from interlock.core.formats.canonical_json import Digest
+from tests.support.acting.senders import build_sender
 from tests.support.acting.stage import DIGESTS, Stage, roll, workload
 from tests.support.cluster.harness import MERGE
 
@@ -100,14 +101,16 @@ def test_a_revision_that_was_pruned_voids_the_rollback_to_it(stage: Stage) -> No
     args = stage.named(kind="Deployment", name="web", revision=1)
     action = find_action("rollout-undo")
     typed = action.parse_args(args)
-    held = action.build_preconditions(action.read_current_state(typed, stage.context))
+    preview = stage.preview("rollout-undo", args)
+    digest = Digest(next(DIGESTS))
+    sender = build_sender(stage.mutator, stage.context, digest, preview.writes)
     old = next(
         r for r in stage.cluster.list("apps/v1", "ReplicaSet", stage.namespace) if not r["spec"]["replicas"]
     )
     path = f"/apis/apps/v1/namespaces/{stage.namespace}/replicasets/{old['metadata']['name']}"
     stage.cluster.must("DELETE", path)
     with pytest.raises(Exception, match="keeps no revision 1"):
-        action.apply(stage.mutator, typed, stage.context, held, Digest(next(DIGESTS)), stage.intents.append)
+        action.apply(sender, typed, stage.context, preview.preconditions, digest, stage.intents.append)
     assert stage.intents == []
 
 

@@ -23,6 +23,7 @@ from interlock.core.errors import BadInput, NotFound, Unreachable
 from interlock.core.formats.canonical_json import Digest
 from tests.fakes.scripted_api import Answer, scripted
 from tests.support.acting.alertmanager import alertmanager, asked, program
+from tests.support.acting.senders import apply_action
 from tests.support.acting.stage import DIGESTS, Around
 
 ASKED: dict[str, Any] = {
@@ -54,7 +55,7 @@ class Desk:
         args = action.resolve_time_args(action.parse_args(given), datetime.now(UTC))
         held = action.build_preconditions(action.read_current_state(args, self.context))
         named = Digest(digest or next(DIGESTS))
-        return action.apply(self.mutator, args, self.context, held, named, self.intents.append)
+        return apply_action(action, self.mutator, args, self.context, held, named, self.intents.append)
 
     def effect(self, name: str, given: Any, applied: ApplyResult) -> str:
         action = find_action(name)

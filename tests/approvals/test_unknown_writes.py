@@ -13,7 +13,7 @@ from interlock.approvals.clusters.access_review import list_required_permissions
 from interlock.approvals.forges.requests import build_forge_request
 from interlock.approvals.framework.context import EMPTY_OBJECT, ObservedState
 from interlock.approvals.framework.writers import ClusterWriter
-from interlock.approvals.framework.writes import Patch, PullRequestWrite, get_write_verb, send_write
+from interlock.approvals.framework.writes import Patch, PullRequestWrite, get_write_verb, send_cluster_write
 
 ODD = cast(Any, object())
 NOBODYS = cast(ClusterWriter, object())
@@ -30,7 +30,7 @@ class Odd(Scale):
 def test_a_write_of_no_known_kind_is_neither_sent_nor_named_nor_allowed() -> None:
     args = ScaleArgs(cluster="prod", namespace="shop", name="web", kind="Deployment", replicas=1)
     for attempt in (
-        lambda: send_write(ODD, NOBODYS, "7"),
+        lambda: send_cluster_write(ODD, NOBODYS, "7"),
         lambda: get_write_verb(ODD),
         lambda: build_forge_request("github", ODD),
         lambda: build_forge_request("gitlab", ODD),
@@ -42,7 +42,7 @@ def test_a_write_of_no_known_kind_is_neither_sent_nor_named_nor_allowed() -> Non
 
 def test_a_pull_request_is_never_sent_as_one_write() -> None:
     with pytest.raises(TypeError, match="made in steps"):
-        send_write(PullRequestWrite("deployments.apps", "shop", "web"), NOBODYS, "7")
+        send_cluster_write(PullRequestWrite("deployments.apps", "shop", "web"), NOBODYS, "7")
 
 
 @pytest.mark.filterwarnings("ignore:.*found in sys.modules:RuntimeWarning")

@@ -11,6 +11,7 @@ import pytest
 
 from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.execution.mutator import HttpMutator
+from interlock.approvals.execution.sender import Mutator
 from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.framework.permits import (
     PERMITS,
@@ -20,8 +21,8 @@ from interlock.approvals.framework.permits import (
     require_stamped_cronjob_job,
     require_write_permit,
 )
-from interlock.approvals.framework.writers import Mutator, Previewer
-from interlock.approvals.framework.writes import CreateSilence, send_write
+from interlock.approvals.framework.writers import Previewer
+from interlock.approvals.framework.writes import CreateSilence, send_cluster_write
 from interlock.core.clusters.http import Endpoint
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.errors import BadInput
@@ -195,7 +196,7 @@ def test_a_previewer_and_a_mutator_are_never_taken_for_each_other(stage: Stage) 
     assert isinstance(stage.mutator, Mutator) and not isinstance(stage.mutator, Previewer)
     assert isinstance(stage.previewer, Previewer) and not isinstance(stage.previewer, Mutator)
     with pytest.raises(TypeError, match="no dry run"):
-        send_write(CreateSilence({}), stage.previewer, "")
+        send_cluster_write(CreateSilence({}), stage.previewer, "")
 
 
 def test_every_verb_of_a_previewer_is_a_dry_run_on_the_wire(stage: Stage, proxy: Between) -> None:

@@ -47,6 +47,7 @@ targets:
       - tests/approvals/gate/test_judging_signed.py
   - module: interlock.approvals.state.decisions
     tests:
+      - tests/approvals/gate/test_signed_writes.py -k guesses
       - tests/approvals/gate/test_judging_signed.py
   - module: interlock.approvals.state.changes
     tests:
@@ -65,6 +66,7 @@ targets:
   - module: interlock.approvals.execution.preflight
     tests:
       - tests/approvals/gate/test_judging_execution.py
+      - tests/approvals/gate/test_signed_writes.py -k "stale or earlier"
       - tests/approvals/gate/test_same_on_every_route.py::test_a_harm_that_appears_after_the_approval_makes_the_change_stale
       - tests/approvals/gate/test_same_on_every_route.py::test_a_live_figure_that_moves_after_the_approval_voids_nothing
       - tests/approvals/gate/test_same_on_every_route.py::test_a_change_waits_while_it_would_hit_far_more_pods_than_its_approvers_saw
@@ -85,9 +87,10 @@ targets:
   - module: interlock.approvals.execution.journal
     tests:
       - tests/approvals/gate/test_judging_journal.py
-  - module: interlock.approvals.execution.fence
+  - module: interlock.approvals.execution.sender
     tests:
-      - tests/approvals/gate/test_judging_journal.py
+      - tests/approvals/gate/test_sender.py
+      - tests/approvals/gate/test_signed_writes.py
   - module: interlock.approvals.review.proposal_builder
     tests:
       - tests/approvals/gate/test_judging_drafting.py

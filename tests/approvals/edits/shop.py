@@ -14,6 +14,7 @@ from interlock.core.clusters.discovery import ResourceType
 from interlock.core.formats.canonical_json import Digest
 from tests.approvals.gate.board import Board, DryRuns, Writes
 from tests.approvals.gate.world import Around
+from tests.support.acting.senders import build_sender
 
 Json = dict[str, Any]
 PASSWORD = "Tr0ub4dor-horse-staple"
@@ -153,14 +154,15 @@ class Shop:
 
     def apply_action(self, name: str, raw_args: Any) -> WriteIntent:
         action = find_action(name)
-        preconditions = self.preview_action(name, raw_args).preconditions
+        preview = self.preview_action(name, raw_args)
+        digest = Digest("1" * 64)
         args = action.parse_args(raw_args)
         return action.apply(
-            Writes(self.cluster),
+            build_sender(Writes(self.cluster), self.context, digest, preview.writes),
             args,
             self.context,
-            preconditions,
-            digest=Digest("1" * 64),
+            preview.preconditions,
+            digest=digest,
             record_intent=lambda _: None,
         ).intent
 

@@ -125,7 +125,7 @@ def can_run_with_two_approvals(gate, action, args):
     policy = gate.rules()
     now = gate.clock.now()
     request = ChangeRequest(action, args, ("oidc:ana",), "a test", "web")
-    builder = ProposalBuilder(gate.change_store, gate, gate.redactor)
+    builder = ProposalBuilder(gate.change_store, gate, gate.signer, gate.redactor)
     try:
         proposal = builder.build_proposal(
             SimpleNamespace(id="chg-1", requested_at=now), request, policy

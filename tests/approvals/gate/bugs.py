@@ -13,11 +13,10 @@ from typing import Any
 from unittest.mock import patch
 
 from interlock.approvals.clusters.access_review import NoOpAccessReviewer
-from interlock.approvals.execution import executor, preflight
+from interlock.approvals.execution import executor, preflight, sender
 from interlock.approvals.execution.executor import Executor
 from interlock.approvals.execution.journal import LEASE_DURATION, SqlStepJournal
 from interlock.approvals.execution.recorder import ExecutionRecorder
-from interlock.approvals.framework import action
 from interlock.approvals.framework.errors import RunInterrupted
 from interlock.approvals.framework.model import Preconditions
 from interlock.approvals.review import workflow
@@ -93,11 +92,11 @@ def used_again(stack: ExitStack) -> None:
 
 
 def intent_after_call(stack: ExitStack) -> None:
-    def applied(self: Executor, ready: Any, mutator: Any, journal: Any) -> None:
+    def applied(self: Executor, ready: Any, signed_sender: Any, journal: Any) -> None:
         intents: list[Any] = []
         proposal = ready.proposal
         ready.action.apply(
-            mutator,
+            signed_sender,
             ready.args,
             ready.connection.context,
             proposal.preconditions,
@@ -182,12 +181,12 @@ def deny_too_late(stack: ExitStack) -> None:
 
 
 def no_lock(stack: ExitStack) -> None:
-    real = action.send_write
+    real = sender.send_cluster_write
 
     def send(write: Any, mutator: Any, version: str) -> Any:
         def unlocked(verb: str) -> Callable[..., Any]:
             def call(kind: str, namespace: str, name: str, *rest: Any) -> Any:
-                board = getattr(mutator, "_mutator", mutator)._board
+                board = mutator._board
                 board.reached("arriving")
                 held = board.objects[kind, namespace, name]
                 return getattr(mutator, verb)(
@@ -204,7 +203,7 @@ def no_lock(stack: ExitStack) -> None:
 
         return real(write, Unlocked(), version)  # type: ignore[arg-type]
 
-    _set(stack, action, "send_write", send)
+    _set(stack, sender, "send_cluster_write", send)
 
 
 def no_rights(stack: ExitStack) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -83,3 +84,14 @@ class Intruder:
         """A row that nobody asked for."""
         with self._world.store.write() as connection:
             connection.execute(insert(change).values(**values))
+
+
+def remove_signed_writes(world: World, proposed_change: Change) -> Change:
+    """Store an undecided proposal as 0.4.0 did, sealed with the gate's own key."""
+    rows = Intruder(world, world.folder)
+    proposal = replace(rows.proposal(proposed_change), writes=None)
+    card = {**rows.column(proposed_change, "card"), "digest": proposal.digest}
+    del card["seal"]
+    sealed_card = world.signer.seal_card(proposed_change.id, proposal.digest, card)
+    rows.repropose(proposed_change, proposal, card=sealed_card)
+    return world.change_client.get_redacted_change(proposed_change.id)

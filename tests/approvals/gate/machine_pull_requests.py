@@ -17,6 +17,7 @@ from unittest.mock import patch
 
 from sqlalchemy import select
 
+from interlock.approvals.execution import sender
 from interlock.approvals.execution.executor import Credentials, create_http_mutator
 from interlock.approvals.forges import reads
 from interlock.approvals.framework import pull_requests
@@ -318,12 +319,21 @@ def _blind_to_pull_requests() -> Iterator[None]:
         yield
 
 
+@contextmanager
+def _ignore_force_pushes() -> Iterator[None]:
+    with (
+        patch.object(pull_requests, "is_recent_ancestor", lambda *_: True),
+        patch.object(sender, "is_recent_ancestor", lambda *_: True),
+    ):
+        yield
+
+
 FAULTS: dict[str, Callable[[], Any]] = {
     "signatures are not verified": lambda: bug("signatures"),
     "the base is not compared between steps": lambda: patch.object(
         pull_requests.PullRequestAction, "_require_base_leads_to_plan", lambda *_: None
     ),
-    "a force push is not seen": lambda: patch.object(pull_requests, "is_recent_ancestor", lambda *_: True),
+    "a force push is not seen": _ignore_force_pushes,
     "a request is opened without looking for it": _blind_to_pull_requests,
 }
 """Seeded faults that the machine has to find."""

@@ -47,7 +47,7 @@ def drafted(world: World, asked: ChangeRequest, rules: EffectivePolicy | None = 
     """The proposal of a request, under these rules."""
     world.waits = True
     kept, _ = world.change_store.get(world.scale().id)
-    return ProposalBuilder(world.change_store, world, world.redactor).build_proposal(
+    return ProposalBuilder(world.change_store, world, world.signer, world.redactor).build_proposal(
         kept, asked, rules or effective_policy()
     )
 

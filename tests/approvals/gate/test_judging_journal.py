@@ -5,23 +5,20 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 from datetime import timedelta
-from typing import Any, cast
+from typing import Any
 
 import pytest
 from sqlalchemy import select, update
 
-from interlock.approvals.execution.fence import FencedMutator
 from interlock.approvals.execution.journal import (
     LEASE_DURATION,
     LEASE_SAFETY_MARGIN,
     SqlStepJournal,
     load_step_states,
 )
-from interlock.approvals.forge_writes import ClosePullRequest
-from interlock.approvals.framework.errors import NotSent, RunInterrupted
+from interlock.approvals.framework.errors import RunInterrupted
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.framework.steps import ActionStep
-from interlock.approvals.framework.writers import Mutator
 from interlock.approvals.sequences.progress import Stage, StepProgress
 from interlock.approvals.state.decisions import Signer
 from interlock.approvals.state.proposal import ChangeRequest
@@ -301,55 +298,6 @@ def test_a_stopped_sequence_stores_its_results_and_sends_no_further_step(stop_na
     with pytest.raises(RunInterrupted, match=message):
         journal.store_progress(SEQUENCE_INTENT, build_progress("done", "sending"), step_number=2)
     assert journal.load_progress(SEQUENCE) == progress
-
-
-ASKS: dict[str, tuple[tuple[Any, ...], dict[str, Any]]] = {
-    "patch": (("pods", "shop", "web-1", {"a": 1}, "merge", "7"), {}),
-    "create": (("jobs.batch", "shop", {"a": 1}), {}),
-    "delete": (("pods", "shop", "web-1"), {"uid": "u1", "resource_version": "7"}),
-    "evict": (("shop", "web-1"), {"uid": "u1", "resource_version": "7"}),
-    "create_silence": (({"a": 1},), {}),
-    "expire_silence": (("s1",), {}),
-    "write_to_forge": (("github", ClosePullRequest("shop/deploy", 7)), {}),
-}
-VERBS_WITHOUT_RESPONSE = ("expire_silence", "write_to_forge")
-
-
-class Keeps:
-    """A mutator that keeps what it is asked."""
-
-    changes_things = True
-
-    def __init__(self) -> None:
-        self.asked: list[Any] = []
-
-    def __getattr__(self, verb: str) -> Any:
-        def asked(*args: Any, **more: Any) -> Any:
-            self.asked.append((verb, args, more))
-            return None if verb in VERBS_WITHOUT_RESPONSE else {"did": verb}
-
-        return asked
-
-
-@pytest.mark.parametrize("verb", ASKS)
-def test_behind_a_claim_that_holds_a_write_leaves_as_it_was_given(verb: str) -> None:
-    mutator = Keeps()
-    args, more = ASKS[verb]
-    answer = getattr(FencedMutator(cast("Mutator", mutator), lambda: True), verb)(*args, **more)
-    assert mutator.asked == [(verb, args, more)]
-    assert answer == (None if verb in VERBS_WITHOUT_RESPONSE else {"did": verb})
-
-
-@pytest.mark.parametrize("verb", ASKS)
-def test_without_its_claim_an_executor_sends_nothing_and_asks_before_each_write(verb: str) -> None:
-    mutator, holds = Keeps(), [True, False]
-    fenced = FencedMutator(cast("Mutator", mutator), lambda: holds.pop(0))
-    assert fenced.changes_things is True
-    args, more = ASKS[verb]
-    getattr(fenced, verb)(*args, **more)
-    with pytest.raises(NotSent, match="this executor stood still until its claim was over: nothing is sent"):
-        getattr(fenced, verb)(*args, **more)
-    assert len(mutator.asked) == 1
 
 
 def test_an_intent_is_read_as_it_was_kept() -> None:

@@ -54,6 +54,7 @@ OTHER: dict[str, Any] = {
     "harms": ("a" * 64,),
     "night_effect": "harmless",
     "routine": True,
+    "writes": (),
     "own_aliases": ("slack:T1/U1",),
     "implied_actions": (ImpliedAction("label", "medium", "shop"),),
 }

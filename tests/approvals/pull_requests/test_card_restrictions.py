@@ -18,7 +18,7 @@ def build_proposal_draft(world, action, args, **restrictions):
     world.waits = True
     row, _ = world.change_store.get(world.scale().id)
     request = ChangeRequest(action, args, ("oidc:ana",), "load", "web", **restrictions)
-    return ProposalBuilder(world.change_store, world, world.redactor).build_proposal(
+    return ProposalBuilder(world.change_store, world, world.signer, world.redactor).build_proposal(
         row, request, world.rules()
     )
 

@@ -12,6 +12,7 @@ from interlock.approvals.framework.repositories import format_proposal_branch_na
 from interlock.approvals.state.proposal import parse_and_verify_proposal
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.tools.edits.manifests import build_manifest_edit
+from tests.approvals.gate.forging import remove_signed_writes
 from tests.approvals.gate.in_git import FILE, MANIFEST, SOURCE
 from tests.fakes.forges import KINDS, REPOSITORY
 from tests.support.workload_sources import format_resource
@@ -162,7 +163,7 @@ class CommitSigningEditor:
 def test_a_proposal_that_signed_its_commit_holds_only_while_the_base_stands_still(world, forge, moves, state):
     editor = world.editor
     world.editor = CommitSigningEditor(editor)
-    change = world.ask()
+    change = remove_signed_writes(world, world.ask())
     world.editor = editor
     row, _ = world.change_store.get(change.id)
     proposal, action = parse_and_verify_proposal(row.proposal, row.digest), OpenPullRequest()

@@ -50,7 +50,7 @@ def store_request(gate, change_id, request, namespace="ops-tasks"):
 def build_draft(gate, request, **changes):
     store_request(gate, "chg-new", request)
     row, _ = gate.change_store.get("chg-new")
-    builder = ProposalBuilder(gate.change_store, gate, gate.redactor)
+    builder = ProposalBuilder(gate.change_store, gate, gate.signer, gate.redactor)
     return builder.build_proposal(row, request, effective_policy(changes=changes))
 
 

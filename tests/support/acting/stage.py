@@ -10,12 +10,12 @@ from typing import Any
 from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.execution.mutator import HttpMutator
+from interlock.approvals.execution.sender import Mutator
 from interlock.approvals.framework.context import ActionContext, SilenceReads
 from interlock.approvals.framework.model import ApplyResult, EffectStatus, Preconditions, Preview, WriteIntent
 from interlock.approvals.framework.permits import PERMITS
 from interlock.approvals.framework.steps import ActionStep
 from interlock.approvals.framework.verification import verify_change_effect
-from interlock.approvals.framework.writers import Mutator
 from interlock.approvals.registry import find_action
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.http import Endpoint, HttpTransport
@@ -24,6 +24,7 @@ from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.relations import Dependant, ManagedBy
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.redaction import Redactor
+from tests.support.acting.senders import apply_action, build_sender
 from tests.support.cluster.harness import MERGE, KubeCluster, Object
 
 NAME = "test"
@@ -123,7 +124,11 @@ class Stage:
         )
         self.first = held
         digest = Digest(next(DIGESTS))
-        return action.apply(mutator or self.mutator, args, self.context, held, digest, self.intents.append)
+        mutator = mutator or self.mutator
+        if preview is None:
+            return apply_action(action, mutator, args, self.context, held, digest, self.intents.append)
+        sender = build_sender(mutator, self.context, digest, preview.writes)
+        return action.apply(sender, args, self.context, held, digest, self.intents.append)
 
     def verdict(
         self, name: str, given: Mapping[str, Any], applied: ApplyResult, *, seconds: float = 25
