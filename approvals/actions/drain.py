@@ -149,7 +149,7 @@ class Drain(StepsAction[DrainArgs]):
             owner,
             diff,
             source="dry run",
-            writes=(write, *_list_evictions(observed)),
+            writes=_list_drain_writes(write, observed),
             warnings=_list_eviction_dry_run_warnings(observed, previewer),
         )
 
@@ -162,7 +162,7 @@ class Drain(StepsAction[DrainArgs]):
         diff = compute_write_diff(
             write, observed.object.raw, predict_object_after_write(write, observed.object.raw)
         ) + _build_pod_removal_diff(observed)
-        writes = (write, *_list_evictions(observed))
+        writes = _list_drain_writes(write, observed)
         return self._build_preview(args, context, observed, owner, diff, source="replay", writes=writes)
 
     @override
@@ -243,9 +243,10 @@ def _require_pod_safe_to_evict(pod: KubeObject, args: DrainArgs) -> None:
         raise BadInput(f"{pod} has an emptyDir volume, whose content would be lost", hint="empty_dirs: true")
 
 
-def _list_evictions(observed: ObservedState) -> list[Evict]:
+def _list_drain_writes(cordon: Patch, observed: ObservedState) -> tuple[Patch | Evict, ...]:
     """Return the bounds of the drain. A pod that has gone by its turn is not evicted."""
-    return [Evict(pod.namespace, pod.name, pod.uid) for pod in observed.related_objects]
+    evictions = [Evict(pod.namespace, pod.name, pod.uid) for pod in observed.related_objects]
+    return (cordon, *evictions)
 
 
 def _build_pod_removal_diff(observed: ObservedState) -> Diff:

@@ -1,0 +1,42 @@
+"""A later step's write is signed from a prediction. The real server must lead to exactly that write."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from dataclasses import replace
+
+import pytest
+
+from interlock.core.store import open_default_sqlite_store
+from tests.approvals.gate.real import RealWorld, real_stage
+from tests.support.acting.stage import NAME, roll, workload
+from tests.support.database.migrated import migrated
+
+pytestmark = pytest.mark.system
+
+
+class StepsWorld(RealWorld):
+    def open_connection(self, cluster):
+        connection = super().open_connection(cluster)
+        return replace(connection, context=replace(connection.context, allows_steps=True))
+
+
+def test_steps_that_each_rewrite_the_containers_send_their_signed_writes(
+    kube_cluster, kube_namespace, tmp_path
+):
+    with (
+        real_stage(kube_cluster, kube_namespace) as stage,
+        closing(open_default_sqlite_store(migrated(tmp_path))) as store,
+        closing(StepsWorld(store, tmp_path, stage)) as gate,
+    ):
+        target = stage.named(kind="Deployment", name=workload(stage, replicas=0), container="app")
+        roll(stage, "app:2")
+        steps = [
+            # The server rewrites this quantity, and the next step sends it back.
+            {"action": "set-resources", "args": {**target, "requests": {"cpu": "0.5"}}},
+            {"action": "set-image", "args": {**target, "image": "app:1"}},
+        ]
+        change = gate.done(gate.ask("steps", {"cluster": NAME, "steps": steps}))
+        container = stage.object("deployments.apps", "web")["spec"]["template"]["spec"]["containers"][0]
+    assert change.state == "SUCCEEDED", change.note
+    assert (container["image"], container["resources"]["requests"]) == ("app:1", {"cpu": "500m"})
