@@ -10,6 +10,7 @@ from pathlib import Path
 
 from pydantic import ValidationError
 
+from interlock.approvals.tasks.job_marks import ACCOUNT_PREFIX
 from interlock.approvals.tasks.requests.bound_request import SEND_PROGRAM, BoundRequest, bind_request
 from interlock.approvals.tasks.requests.settings import RequestSettings
 from interlock.approvals.tasks.settings import HELM_ROLLBACK, TaskSettings, find_task_refusal
@@ -21,7 +22,6 @@ from interlock.core.own_files.reader import parse_own_yaml
 from interlock.core.own_files.task_formats import TASK_RESTRICTIONS
 
 SHIPPED_COMMAND = ("python3", "-m", "interlock.approvals.tasks.programs")
-ACCOUNT_PREFIX = "interlock-task-"
 _MAX_FILE_BYTES = 64_000
 _REQUEST_DEADLINE_SECONDS = 300
 _TEMPLATE_FORMAT = FileFormat(lambda _: TaskTemplate, TASK_RESTRICTIONS)
