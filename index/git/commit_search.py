@@ -1,9 +1,9 @@
 """Searches the history of a repository, and returns only redacted text.
 
 Threat: a search of the history confirms a part of a secret, or the content of an excluded file.
-Mechanism: Git only proposes commits. A commit counts when the redacted text of a visible file matches too, in
-a line for which Git proposes it whatever the hidden values are.
-Guarantee: hits and counts depend on visible text only. The duration of a search is not hidden.
+Mechanism: Git only proposes commits. A commit counts when the redacted text of a visible file matches too.
+Guarantee: hits and counts depend on visible text only, unless a commit moves a line with the text past a secret.
+Git and this module can then disagree on which line moved. The duration of a search is not hidden.
 """
 
 from __future__ import annotations
@@ -162,10 +162,8 @@ class CommitSearch:
         ]
 
     def _has_visible_cause(self, change: FileChange, lines: list[Line], text: str) -> bool:
-        """Return whether Git would have proposed the file with any other hidden values."""
-        if change not in self._value_changes:
-            lines = [line for line in lines if text in _mask_markers(line.text, text)]
-        return bool(self._versions.select_unmoved_lines(change, lines))
+        """Return whether the text is in a changed line itself, or Git proposed the file for a changed value."""
+        return change in self._value_changes or any(text in _mask_markers(line.text, text) for line in lines)
 
     def _match_commit(self, revision: Revision, commit_filter: CommitFilter) -> CommitDiff | None:
         if commit_filter.deleted_only:

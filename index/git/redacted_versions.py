@@ -55,19 +55,6 @@ class RedactedVersions:
             else:
                 yield change, _compare_lines(change, old_lines, new_lines)
 
-    def select_unmoved_lines(self, change: FileChange, lines: Sequence[Line]) -> list[Line]:
-        """Select the lines that every comparison of the exact texts counts as changed, and so Git's too."""
-        old_lines = self._read_exact_lines(change.old_path, change.old_blob)
-        new_lines = self._read_exact_lines(change.path, change.blob)
-        old_counts = Counter(old_lines)
-        new_counts = Counter(new_lines)
-        unmoved_lines = []
-        for line in lines:
-            exact_line = (new_lines if line.sign == "+" else old_lines)[line.number - 1]
-            if old_counts[exact_line] != new_counts[exact_line]:
-                unmoved_lines.append(line)
-        return unmoved_lines
-
     def has_merge_edits(self, change: FileChange, parent_blobs: Sequence[str]) -> bool:
         """Return whether a merged file has a line that no parent has, or lacks one that all have."""
         blobs = (change.blob, *parent_blobs)
@@ -78,10 +65,6 @@ class RedactedVersions:
         return any(
             all(counts[line] > merged_counts[line] for counts in parent_counts) for line in parent_counts[0]
         )
-
-    def _read_exact_lines(self, path: str, blob: str) -> list[str]:
-        extracted = extract_redacted_lines(path, self._contents.get(blob) or b"", redact=str)
-        return [] if isinstance(extracted, FileWarning) else extracted.lines
 
     def _fetch_blobs(self, blobs: Iterable[str]) -> None:
         names = list(blobs)

@@ -18,13 +18,16 @@ WIDE_GAP = 64
 """The same where every line counts as a possible row. It spans a key whose lines are wrapped in JSON."""
 MAX_NEIGHBOURS = 5_000
 KEY_LINE_PATTERN = re.compile(r"(?=.*[G-Z])(?=.*[g-z])(?=.*[0-9+/=])[A-Za-z0-9+/]{6,70}={0,2}")
-_ROW_START_PATTERN = re.compile(r"""[-#"'<}\]]|[\w.-]++:(?: |$)|[^\s,;]*+[,;]""")
+_LONG_BASE64_PATTERN = re.compile(r'"(?![0-9a-f]+")[A-Za-z0-9+/]{64,70}"')
+_ROW_START_PATTERN = re.compile(r"""[-#"'<}\]]|[\w.-]++(?::(?: |$)| += )|[^\s,;]*+[,;]|\{[^,]*+$""")
 
 
 def can_be_row(line: LogLine) -> bool:
     """Return whether the line can belong to a document of several lines. A sentence cannot."""
     message = line.message
     if message.startswith((" ", "\t")) or KEY_LINE_PATTERN.fullmatch(message.rpartition(" ")[2]):
+        return True
+    if message.startswith("{") and _LONG_BASE64_PATTERN.search(message):
         return True
     is_one_word = " " not in message and not line.fields
     has_cells = "|" in message or "\t" in message

@@ -40,7 +40,8 @@ _CHANGE_ARROW_PATTERN = rb"\\?[\"']?[ \t]+(?:->|=>|\xe2\x86\x92|to)[ \t]+"
 _ANCHOR_OR_TAG_PATTERN = re.compile(rb"(?<=: )(?:&[A-Za-z_-]{1,60} |!unsafe ){1,2}(?=[^\s#])")
 _FALLBACK_PATTERN = re.compile(rb"""(?:\$\{[\w.]+(?::[-=]?|-)|[\w.]+\([^()\n]*, ?["'])([^\s"'{}<>]+)["'}]""")
 _PROGRAM_PATTERN = re.compile(r"[a-z./][a-z0-9_./-]{1,60}")
-_SHELL_ARGUMENT_PATTERN = re.compile(r"--?[A-Za-z][\w-]*(?:=.*)?|\\?\||>>?|<|[\w.~-]*(?:/[\w.-]+)+")
+_OPTION_PATTERN = re.compile(r"--?[A-Za-z][\w-]*(?:=.*)?")
+_FUNCTION_CALL_PATTERN = re.compile(rb'(?:[a-z][a-z0-9_]{1,30}\()+"')
 _ARGUMENT_VALUE_PATTERN = re.compile(rb"""(?:--[\w-]{1,60}=)?["']?([^\s"']+)""")
 _NAME_CHARS = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-")
 
@@ -101,17 +102,22 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
 
 
 def _is_command_line(text: str) -> bool:
-    """Return whether a program's name is followed by an option, a path, a pipe or a redirection."""
-    program, *arguments = text.split(" ")
+    """Return whether a program takes a long option, or a subcommand and an option.
+
+    `echo -n WORD | base64` has neither. Its word is the secret itself.
+    """
+    program, *arguments = text.partition("|")[0].split(" ")
     if not _PROGRAM_PATTERN.fullmatch(program) or guards.is_secret_looking(program):
         return False
-    return any(map(_SHELL_ARGUMENT_PATTERN.fullmatch, arguments))
+    options = [argument for argument in arguments if _OPTION_PATTERN.fullmatch(argument)]
+    return bool(options) and (options[0] != arguments[0] or options[0].startswith("--"))
 
 
 def _find_secret_arguments(raw: bytes, command: ValueSpan, name: str) -> Iterator[SecretMatch]:
     """A command after a secret's name says how to get the secret. An argument may still be one."""
     for argument in _ARGUMENT_VALUE_PATTERN.finditer(raw, command.start, command.end):
-        if should_redact_value(name, decode_byte_span(raw, *argument.span(1)), prose=True):
+        value = decode_byte_span(raw, *argument.span(1))
+        if guards.is_uuid(value) or should_redact_value(name, value, prose=True):
             yield SecretMatch(*argument.span(1), infer_secret_kind(name), RANK_CONTEXT)
 
 
@@ -246,7 +252,7 @@ def find_name_value_pair_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 def _opens_call(raw: bytes, span: ValueSpan) -> bool:
     """Return whether an unquoted value ends where a string argument begins, as in `format("`."""
-    return not span.quoted and raw[span.end - 1 : span.end + 1] == b'("'
+    return not span.quoted and _FUNCTION_CALL_PATTERN.fullmatch(raw, span.start, span.end + 1) is not None
 
 
 RULES: tuple[Rule, ...] = (

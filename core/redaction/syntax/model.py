@@ -38,6 +38,7 @@ SyntaxReader = Callable[[str, bytearray], Syntax | None]
 def is_hidden_with_code(text: str, hidden: bytearray, start: int, end: int) -> bool:
     """Return whether a match took a plain name together with the code around it, and not for its own sake."""
     word = text[start:end]
-    if guards.is_random_looking(word) or (word[0].isdigit() and len(word) > _MAX_PLAIN_DIGITS):
+    is_mixed = any(map(str.isdigit, word)) and not (word.islower() or word.isupper() or word.isdigit())
+    if is_mixed or guards.is_random_looking(word) or (word[0].isdigit() and len(word) > _MAX_PLAIN_DIGITS):
         return False
     return any(hidden[start - 1 : start] + hidden[end : end + 1])

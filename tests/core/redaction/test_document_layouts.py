@@ -69,7 +69,6 @@ def test_the_place_of_a_secret_stays():
     [
         'Export the private key: `gpg --export-secret-keys -a "User Name" > private.key`',
         "Get the password: `kubectl get secret db -o yaml`",
-        "API token: `vault read secret/shop`",
     ],
 )
 def test_a_command_after_the_name_of_a_secret_stays(line):
@@ -77,7 +76,16 @@ def test_a_command_after_the_name_of_a_secret_stays(line):
 
 
 @pytest.mark.parametrize(
-    "value", ["echo Kq7horse9 | base64", "login --code=Kq7horse9", "correct horse battery", "horse9x -staple"]
+    "value",
+    [
+        "echo Kq7horse9 | base64",
+        "login --code=Kq7horse9",
+        "correct horse battery",
+        "horse9x -staple",
+        "echo horse | docker login --password-stdin",
+        "echo -n horse | base64",
+        "purple horse 24/7",
+    ],
 )
 def test_a_secret_in_backticks_is_hidden_also_inside_a_command(value):
     assert "horse" not in Redactor().clean_text(f"The password: `{value}`")

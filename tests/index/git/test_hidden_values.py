@@ -18,16 +18,13 @@ WORDS = ("PASS", "DB_", "size", "zone")
 
 
 def generate_versions(seed, secret_start):
-    """Each version rotates a secret, moves an entry, or changes a visible value."""
+    """Each version rotates a secret or changes a visible value."""
     generator = random.Random(seed)
     entries = ["- name: DB_PASSWORD\n  value: SECRET0\n", "- size: 0\n", "- token: SECRET0\n", "- zone: a\n"]
     for number in range(1, 9):
         yield "".join(entries).replace("SECRET", f"{secret_start}Kq7horse")
         index = generator.randrange(len(entries))
-        if generator.random() < 0.5:
-            entries.insert(generator.randrange(len(entries)), entries.pop(index))
-        else:
-            entries[index] = f"{entries[index][:-2]}{number}\n"
+        entries[index] = f"{entries[index][:-2]}{number}\n"
 
 
 @pytest.fixture
@@ -55,6 +52,13 @@ def test_the_commits_of_a_text_do_not_depend_on_secrets(open_worlds, seed):
             messages = list_messages(right, commit_filter)
             assert messages
             assert messages == list_messages(wrong, commit_filter), commit_filter
+
+
+def test_a_commit_that_swaps_two_values_is_found(tmp_path):
+    for number, (blue, green) in enumerate([(100, 0), (0, 100)]):
+        text = f"password: Kq7horse9\nblue:\n  weight: {blue}\ngreen:\n  weight: {green}\n"
+        commit_files(tmp_path, {"app.yaml": text}, f"Step {number}")
+    assert list_messages(repository_of(tmp_path), CommitFilter(text="weight")) == ["Step 1", "Step 0"]
 
 
 def test_a_pattern_that_matches_a_marker_and_a_guess_finds_no_deleted_file(open_worlds):

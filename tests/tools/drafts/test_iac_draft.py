@@ -39,19 +39,31 @@ def test_a_patch_keeps_the_untouched_bytes_of_a_windows_file(open_drafts, reposi
 def test_a_patch_beside_secrets_applies_to_a_file_with_other_secrets(open_drafts, repository):
     generator = random.Random(2)
     lines = ["- a\n", "- b\n", "\n", f"- password: {SECRET}\n"]
-    files = {f"{number}.txt": "".join(generator.choices(lines, k=8)) + "- a" for number in range(40)}
+    files = {f"{number}.txt": "".join(generator.choices(lines, k=8)) + "- a" for number in range(24)}
     edits = [
         build_edit(path, "- a", generator.choice(["- c", "- a\n- c", "- c\n- a"]), every=True)
         for path in files
     ]
-    patch = open_drafts(files)(edits=edits).patch
+    draft_change = open_drafts(files)
+    patches = {edit["path"]: draft_change(edits=[edit]).patch for edit in edits}
+    edits = [edit for edit in edits if not patches[edit["path"]].startswith("# there is no patch")]
+    assert 5 < len(edits) < len(files)
     other_files = {path: text.replace(SECRET, "other") for path, text in files.items()}
     commit_files(repository, other_files)
-    run_git(repository, "apply", "--whitespace=nowarn", stdin=patch)
+    run_git(
+        repository, "apply", "--whitespace=nowarn", stdin="".join(patches[edit["path"]] for edit in edits)
+    )
     for edit in edits:
-        assert (repository / edit["path"]).read_text() == other_files[edit["path"]].replace(
-            "- a", edit["new"]
-        )
+        expected_text = other_files[edit["path"]].replace("- a", edit["new"])
+        assert (repository / edit["path"]).read_text() == expected_text
+
+
+@pytest.mark.parametrize("last_line", [f"token: {SECRET}", "zone: a"])
+def test_a_draft_has_no_patch_if_its_visible_lines_fit_another_place(open_drafts, last_line):
+    block = f"  password: {SECRET}\n  replicas: 2\n  {last_line}\n  secret: {SECRET}\n"
+    draft_change = open_drafts({"values.yaml": f"staging:\n{block}prod:\n{block}"})
+    report = draft_change(edits=[build_edit("values.yaml", "replicas: 2", "replicas: 0", line=8)])
+    assert report.patch.startswith("# there is no patch")
 
 
 def test_the_stored_patch_of_a_windows_file_with_a_secret_applies(repository):

@@ -152,6 +152,8 @@ def list_document_rows(secret):
         ["args:", "- --db-password", f"- {secret}"],
         ["| user | password |", "|---|---|", *["| ann | - |"] * 20, f"| bob | {secret} |"],
         ["name: DB_PASSWORD", f"value: {secret}"],
+        ['name = "DB_PASSWORD"', f'value = "{secret}"'],
+        [json.dumps({"line": row}) for row in key_rows],
         ["<password>", secret, "</password>"],
         ["apiVersion: v1", "kind: Secret", "data:", *entries, f"  dsn: {secret}"],
         ["apiVersion: v1", "data:", f"  dsn: {secret}", *entries, "kind: Secret"],
@@ -201,7 +203,7 @@ def serve_pod_log(request, log):
 
 
 def test_a_filter_shows_nothing_that_the_whole_log_hides(search_rows):
-    secrets = [f"Zebra{number}Quartz91xWq5" for number in range(9)]
+    secrets = [f"Zebra{number}Quartz91xWq5" for number in range(11)]
     rows = []
     for number, secret in enumerate(secrets):
         rows += [*list_document_rows(secret)[number], *["INFO tick and tock"] * 10]

@@ -8,6 +8,7 @@ file's hash for a delta, against which a guess can be tested. So a file with a s
 from __future__ import annotations
 
 import hashlib
+import re
 import zlib
 from base64 import b85encode
 from collections.abc import Iterator
@@ -26,6 +27,7 @@ from interlock.tools.drafts.editing.lines import (
 )
 
 _LINE_LENGTHS = ascii_uppercase + ascii_lowercase
+_HUNK_HEADER_PATTERN = re.compile(r"^@@ .*\n", re.MULTILINE)
 _MAX_INSERTED_BYTES = 0x7F
 _MAX_COPIED_BYTES = 0xFFFFFF
 
@@ -74,9 +76,20 @@ def _format_visible_hunks(change: ChangedFile, redact: RedactText) -> str | None
         if old_hidden_indexes & {*range(start, end)} or new_hidden_indexes & {*range(new_start, new_end)}:
             return None
     hunks = format_hunks(old_lines, new_lines, changes, 3, old_hidden_indexes)
-    if redact(hunks) == hunks:
-        return hunks
-    return format_hunks(old_lines, new_lines, changes, 1, old_hidden_indexes)
+    if redact(hunks) != hunks:
+        hunks = format_hunks(old_lines, new_lines, changes, 1, old_hidden_indexes)
+    _, *hunk_bodies = _HUNK_HEADER_PATTERN.split(hunks)
+    return hunks if all(_has_one_place(body, old_lines) for body in hunk_bodies) else None
+
+
+def _has_one_place(hunk_body: str, old_lines: list[str]) -> bool:
+    """Git moves a hunk to the nearest place where it fits. With little context, that can be another environment."""
+    hunk_lines = split_lines(hunk_body)
+    expected_lines = [line[1:].removesuffix("\n") for line in hunk_lines if line.startswith((" ", "-"))]
+    file_lines = [line.removesuffix("\n") for line in old_lines]
+    starts = range(len(file_lines))
+    place_count = sum(file_lines[start : start + len(expected_lines)] == expected_lines for start in starts)
+    return place_count == 1 and any(line.startswith(" ") for line in hunk_lines)
 
 
 def _find_hidden_indexes(lines: list[str], redacted: bytes | None) -> set[int]:
