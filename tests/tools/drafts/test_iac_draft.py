@@ -46,7 +46,7 @@ def test_a_patch_beside_secrets_applies_to_a_file_with_other_secrets(open_drafts
     ]
     draft_change = open_drafts(files)
     patches = {edit["path"]: draft_change(edits=[edit]).patch for edit in edits}
-    edits = [edit for edit in edits if not patches[edit["path"]].startswith("# there is no patch")]
+    edits = [edit for edit in edits if patches[edit["path"]]]
     assert 5 < len(edits) < len(files)
     other_files = {path: text.replace(SECRET, "other") for path, text in files.items()}
     commit_files(repository, other_files)
@@ -63,7 +63,8 @@ def test_a_draft_has_no_patch_if_its_visible_lines_fit_another_place(open_drafts
     block = f"  password: {SECRET}\n  replicas: 2\n  {last_line}\n  secret: {SECRET}\n"
     draft_change = open_drafts({"values.yaml": f"staging:\n{block}prod:\n{block}"})
     report = draft_change(edits=[build_edit("values.yaml", "replicas: 2", "replicas: 0", line=8)])
-    assert report.patch.startswith("# there is no patch")
+    assert report.preview.files
+    assert not report.patch
 
 
 def test_the_stored_patch_of_a_windows_file_with_a_secret_applies(repository):

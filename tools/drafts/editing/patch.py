@@ -87,9 +87,14 @@ def _has_one_place(hunk_body: str, old_lines: list[str]) -> bool:
     hunk_lines = split_lines(hunk_body)
     expected_lines = [line[1:].removesuffix("\n") for line in hunk_lines if line.startswith((" ", "-"))]
     file_lines = [line.removesuffix("\n") for line in old_lines]
-    starts = range(len(file_lines))
-    place_count = sum(file_lines[start : start + len(expected_lines)] == expected_lines for start in starts)
-    return place_count == 1 and any(line.startswith(" ") for line in hunk_lines)
+    starts = [
+        start
+        for start in range(len(file_lines))
+        if file_lines[start : start + len(expected_lines)] == expected_lines
+    ]
+    has_context = any(line.startswith(" ") for line in hunk_lines)
+    is_at_file_start = starts == [0]  # Git does not move such a hunk.
+    return is_at_file_start or (len(starts) == 1 and has_context)
 
 
 def _find_hidden_indexes(lines: list[str], redacted: bytes | None) -> set[int]:
