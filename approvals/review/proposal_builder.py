@@ -7,6 +7,7 @@ anyone is asked to decide.
 
 from __future__ import annotations
 
+import json
 import secrets
 from dataclasses import dataclass, replace
 from typing import Any
@@ -29,6 +30,7 @@ from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.clusters.object_diff import escape_invisible_chars
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.formats.canonical_json import encode_canonical_json
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import Freeze, compute_long_lifetime, frozen, over_cap, owned_allowed
 from interlock.core.redaction import Redactor
@@ -63,6 +65,9 @@ class ProposalBuilder:
         """
         action: Action[Any] = find_action(request.action)
         args = action.resolve_time_args(action.parse_args(request.args), row.requested_at)
+        # The executor reads the arguments from canonical JSON. The order of keys can decide the order of a write.
+        canonical_args = encode_canonical_json(args.model_dump(mode="json", exclude_unset=True))
+        args = action.parse_args(json.loads(canonical_args))
         target, risk = action.resolve_target(args), action.assess_risk(args)
         scope = ActionScope(request.action, risk, target.cluster, target.namespace)
         requester = Principal(

@@ -46,7 +46,7 @@ CLUSTER_REQUESTS = {
         build_step("hpa-limits", name="api", max_replicas=9),
         build_step("label", **WEB, labels={"team": "payments"}),
         build_step("restart-statefulset-pod", name="db", ordinal=0),
-        build_step("restore-version", kind="ConfigMap", name="settings", version="0" * 16),
+        build_step("restore-version", kind="CronJob", name="nightly", version="0" * 16),
         build_step("rollout-pause", name="web"),
         build_step("rollout-restart", **WEB),
         build_step("rollout-resume", name="paused"),
@@ -116,7 +116,8 @@ class FurnishedGate(TaskGate):
         super().__init__(store, folder)
         _add_workloads(self.board)
         _add_other_targets(self.board)
-        version = SimpleNamespace(content={"data": {"mode": "older"}}, is_redacted=False)
+        older_spec = {"schedule": "0 3 * * *", "jobTemplate": _build_job_template("backup:0")}
+        version = SimpleNamespace(content={"spec": older_spec}, is_redacted=False)
         self.change_client = ChangeClient(
             self.change_store,
             self.rules,
@@ -149,12 +150,15 @@ def _add_workloads(board):
         board.put("pods", "shop", pod_name, kind="Pod", metadata=metadata, spec={"nodeName": node_name})
 
 
+def _build_job_template(image):
+    return {"spec": {"template": {"spec": {"containers": [{"name": "backup", "image": image}]}}}}
+
+
 def _add_other_targets(board):
     board.put("nodes", "", "busy", kind="Node", spec={})
     board.put("nodes", "", "cordoned", kind="Node", spec={"unschedulable": True})
-    job_template = {"spec": {"template": {"spec": {"containers": [{"name": "backup", "image": "backup:1"}]}}}}
     for name in ("nightly", "suspended"):
-        spec = {"jobTemplate": job_template, "suspend": name == "suspended"}
+        spec = {"jobTemplate": _build_job_template("backup:1"), "suspend": name == "suspended"}
         board.put("cronjobs.batch", "shop", name, kind="CronJob", spec=spec)
     status = {"conditions": [{"type": "Complete", "status": "True"}]}
     board.put("jobs.batch", "shop", "finished", kind="Job", status=status)
