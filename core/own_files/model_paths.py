@@ -6,9 +6,10 @@ from collections.abc import Iterator, Mapping
 from types import UnionType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
-from pydantic import BaseModel, JsonValue
+from pydantic import BaseModel, BeforeValidator, JsonValue, TypeAdapter
 from pydantic.fields import FieldInfo
 
+from interlock.core.errors import BadInput
 from interlock.core.own_files.restrictions import KeyPath
 
 
@@ -36,6 +37,17 @@ def get_default(model: type[BaseModel], path: KeyPath) -> object:
     if isinstance(default, BaseModel):
         return {}
     return list(default) if isinstance(default, tuple) else default
+
+
+def convert_value(model: type[BaseModel], path: KeyPath, value: object) -> object:
+    """Return what the field's own conversion makes of the value. An invalid value stays as it is."""
+    field = find_field(model, path)
+    if field is None or not any(isinstance(rule, BeforeValidator) for rule in field.metadata):
+        return value
+    try:
+        return TypeAdapter(field.rebuild_annotation()).validate_python(value)
+    except (ValueError, BadInput):
+        return value
 
 
 def _get_fields(annotation: object) -> Mapping[str, FieldInfo]:

@@ -138,14 +138,22 @@ class _Reading:
                 self._note_repeated_key(key_nodes[key], key_node, key_path)
             key_nodes[key] = key_node
             if key_node.tag == _MERGE_TAG:
+                parent_values: dict[object, object] = {}
                 for parent in _iter_merged_nodes(value_node):
-                    inherited_values |= self._build_mapping(parent, path)
-                continue
-            value = self._build_value(value_node, key_path)
-            if key in own_values and self._merger:
-                value = self._merger.merge_values(key_path, own_values[key], value)
-            own_values[key] = value
+                    parent_values |= self._build_mapping(parent, path)
+                self._add_values(inherited_values, parent_values, path)
+            else:
+                self._add_values(own_values, {key: self._build_value(value_node, key_path)}, path)
         return inherited_values | own_values
+
+    def _add_values(
+        self, mapping: dict[object, object], later_values: dict[object, object], path: KeyPath
+    ) -> None:
+        for key, value in later_values.items():
+            if key in mapping and self._merger:
+                mapping[key] = self._merger.merge_values((*path, key), mapping[key], value)
+            else:
+                mapping[key] = value
 
     @cached_property
     def _merger(self) -> RestrictionMerger | None:
@@ -154,7 +162,7 @@ class _Reading:
     def _judge_scalar(self, node: yaml.ScalarNode, path: KeyPath, value: object) -> object:
         if value is None and not node.value and self._is_restriction(path):
             self._note_value(node, path, "has no value; write one, or remove the key")
-        if _is_clearly_written(node.value, value):
+        if _is_clearly_written(node.value, value) or self._restores_text(path, value, node.value):
             return value
         types = self._list_types(path)
         if _takes_text(types):
@@ -169,6 +177,11 @@ class _Reading:
         if is_misread_number and (int in types or float in types):
             self._note_value(node, path, "is ambiguous; write a decimal number without a leading zero")
         return value
+
+    def _restores_text(self, path: KeyPath, value: object, text: str) -> bool:
+        from interlock.core.own_files.model_paths import convert_value
+
+        return self._model is not None and convert_value(self._model, path, value) == text
 
     def _is_restriction(self, path: KeyPath) -> bool:
         if not matches_path(path, *self._format.restrictions):

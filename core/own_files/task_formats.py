@@ -21,5 +21,6 @@ TASK_RESTRICTIONS: dict[str, Combine] = {
     "target.refuse.*.when.*": lambda earlier, later: later and join_lists(earlier, later),
     "target.require.*": intersect_filters,
 }
-REQUIRED_VALUES = "target.require.*"
-REFUSED_VALUES = "target.refuse.*.when.*"
+REQUIRED_VALUES = ("target.require.*",)
+REFUSED_VALUES = ("target.refuse.*.when.*", "outcome.succeeded.*", "outcome.failed.*", "outcome.*.when.*")
+"""A target that already shows an outcome is refused too."""

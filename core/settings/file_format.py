@@ -62,6 +62,15 @@ def _combine_editable_fields(earlier: object, later: object) -> object:
     return intersect_filters(fields, later)
 
 
+def _combine_choices(earlier: Any, later: Any) -> object:  # noqa: ANN401 - values of a document
+    # A request is withheld until it has its choices, so an earlier list adds no parameter.
+    earlier_lists = dict(earlier)
+    return {
+        name: choices and intersect_filters(earlier_lists.get(name), choices)
+        for name, choices in dict(later).items()
+    }
+
+
 def _combine_search_rights(earlier: object, later: object) -> object:
     if earlier == "everybody":
         return later
@@ -80,6 +89,7 @@ _RESTRICTIONS: dict[str, Combine] = {
     "approvals.edits.kinds.*.fields": _combine_editable_fields,
     "approvals.edits.protected_namespaces": join_lists,
     "approvals.tasks.*.clusters": intersect_filters,
+    "approvals.tasks.*.request.choices": _combine_choices,
     "approvals.tasks.*.request.choices.*": intersect_filters,
     "cloud.sources.*.resource_groups": intersect_filters,
     "history.clusters": intersect_filters,
@@ -105,8 +115,8 @@ def build_settings_format(
     return FileFormat(
         load_model=partial(_build_file_model, sections, import_model),
         restrictions=_RESTRICTIONS,
-        required_values=(_DECLARATION_PREFIX + REQUIRED_VALUES,),
-        refused_values=(_DECLARATION_PREFIX + REFUSED_VALUES,),
+        required_values=tuple(_DECLARATION_PREFIX + path for path in REQUIRED_VALUES),
+        refused_values=tuple(_DECLARATION_PREFIX + path for path in REFUSED_VALUES),
     )
 
 

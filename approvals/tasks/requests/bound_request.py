@@ -54,8 +54,8 @@ _MAX_FILE_BYTES = 64_000
 _DECLARATION_FORMAT = FileFormat(
     load_model=lambda _: RequestDeclaration,
     restrictions=TASK_RESTRICTIONS,
-    required_values=(REQUIRED_VALUES,),
-    refused_values=(REFUSED_VALUES,),
+    required_values=REQUIRED_VALUES,
+    refused_values=REFUSED_VALUES,
 )
 
 FetchJson = Callable[[str], JsonValue]

@@ -140,6 +140,12 @@ def test_overriding_a_merged_key_is_no_mistake_and_survives_another_mistake():
     assert document == {**yaml.safe_load(text), "password": "0123"}
 
 
+def test_a_repeated_merge_key_keeps_the_restrictions_of_both():
+    document, (mistake,) = read_sample("<<: {exclude: [a], count: 1}\n<<: {exclude: [b], count: 2}\n")
+    assert document == {"exclude": ["b", "a"], "count": 2}
+    assert "is repeated" in mistake
+
+
 def test_a_message_quotes_no_value():
     _, (mistake,) = read_sample("password: 0770123\n")
     assert "0770123" not in mistake

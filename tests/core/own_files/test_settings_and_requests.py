@@ -40,7 +40,9 @@ target:
   require: {state: [on]}
   refuse: [{when: {paused: [no]}, text: It runs.}]
 outcome:
-  succeeded: {paused: [false]}
+  succeeded: {paused: [off]}
+  stopped: [{when: {state: [no]}, text: It is locked.}]
+  failed: {state: [yes]}
 """
 
 
@@ -160,7 +162,24 @@ def test_a_body_keeps_its_text_and_a_condition_admits_nothing_new(load_text, tmp
     assert declaration.call.body == {"branch": "0123", "owner": "{job}", "other": {"unknown": None}}
     assert declaration.target.require == {"state": [True]}
     assert declaration.target.refuse[0].when == {"paused": [False, "no"]}
+    assert declaration.outcome.succeeded == {"paused": [False, "off"]}
+    assert declaration.outcome.stopped[0].when == {"state": [False, "no"]}
+    assert declaration.outcome.failed == {"state": [True, "yes"]}
     assert "call.body.branch is ambiguous" in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("later", "choices"), [("{}", {}), ("{job: []}", {"job": []}), ("{job: [b, c]}", {"job": ["b"]})]
+)
+def test_earlier_choices_narrow_a_request_and_never_complete_it(load_text, tmp_path, later, choices):
+    text = render_request_settings(tmp_path, is_inline=False)
+    text += f"        choices: {{job: [a, b]}}\n        choices: {later}\n"
+    assert load_text(text).get_section(ApprovalsSettings).tasks["resume"].request.choices == choices
+
+
+def test_a_word_that_its_setting_restores_is_no_mistake(load_text, caplog):
+    load_text("databases: {sources: {main: {kind: postgres, host: db.test, user: reader, tls: off}}}")
+    assert not caplog.text
 
 
 def test_the_check_refuses_the_mistakes_of_the_settings_and_of_their_files(tmp_path, capsys):
