@@ -5,6 +5,9 @@ from __future__ import annotations
 import os
 import random
 import re
+from contextlib import suppress
+from itertools import product
+from subprocess import CalledProcessError
 
 import pytest
 
@@ -58,13 +61,25 @@ def test_a_patch_beside_secrets_applies_to_a_file_with_other_secrets(open_drafts
         assert (repository / edit["path"]).read_text() == expected_text
 
 
-@pytest.mark.parametrize("last_line", [f"token: {SECRET}", "zone: a"])
-def test_a_draft_has_no_patch_if_its_visible_lines_fit_another_place(open_drafts, last_line):
-    block = f"  password: {SECRET}\n  replicas: 2\n  {last_line}\n  secret: {SECRET}\n"
-    draft_change = open_drafts({"values.yaml": f"staging:\n{block}prod:\n{block}"})
-    report = draft_change(edits=[build_edit("values.yaml", "replicas: 2", "replicas: 0", line=8)])
-    assert report.preview.files
-    assert not report.patch
+def test_a_patch_never_changes_another_environment_of_a_file_that_has_moved_on(open_drafts, repository):
+    secret_line = f"  password: {SECRET}\n"
+    gaps = ["", "  tier: web\n"]
+    blocks = [
+        f"{secret_line}{lead}  replicas: 2\n{trail}{secret_line}" for lead, trail in product(gaps, gaps)
+    ]
+    files = {f"{number}.yaml": f"staging:\n{block}prod:\n{block}" for number, block in enumerate(blocks)}
+    files["single.yaml"] = f"prod:\n{blocks[0]}"
+    draft_change = open_drafts(files)
+    for (path, text), new in product(files.items(), ["replicas: 0", "replicas: 2\n  public: true"]):
+        line = text[: text.rindex("replicas")].count("\n") + 1
+        report = draft_change(edits=[build_edit(path, "replicas: 2", new, line=line)])
+        assert report.preview.files
+        moved_text = f"dev:\n{blocks[0]}{text}"
+        (repository / path).write_text(moved_text)
+        with suppress(CalledProcessError):
+            run_git(repository, "apply", stdin=report.patch)
+        assert (repository / path).read_text().startswith(moved_text.partition("prod:")[0])
+        (repository / path).write_text(text)
 
 
 def test_the_stored_patch_of_a_windows_file_with_a_secret_applies(repository):

@@ -28,6 +28,8 @@ from interlock.tools.drafts.editing.lines import (
 
 _LINE_LENGTHS = ascii_uppercase + ascii_lowercase
 _HUNK_HEADER_PATTERN = re.compile(r"^@@ .*\n", re.MULTILINE)
+_USUAL_CONTEXT = 3
+_MIN_CONTEXT_LINES = 2
 _MAX_INSERTED_BYTES = 0x7F
 _MAX_COPIED_BYTES = 0xFFFFFF
 
@@ -44,12 +46,13 @@ def format_file_patch(
         return header
     before = change.before or b""
     after = change.after or b""
-    for context in (3, 1):
+    for context in (_USUAL_CONTEXT, 1):
         diff = change.build_diff(context).diff
         if (
             diff
             and diff == format_unified_diff(before.decode(), after.decode(), context)
             and redact(diff) == diff
+            and (context == _USUAL_CONTEXT or _has_clear_places(diff, split_lines(before.decode())))
         ):
             return header + _format_file_names(file) + diff
     if any(
@@ -75,11 +78,15 @@ def _format_visible_hunks(change: ChangedFile, redact: RedactText) -> str | None
     for start, end, new_start, new_end in changes:
         if old_hidden_indexes & {*range(start, end)} or new_hidden_indexes & {*range(new_start, new_end)}:
             return None
-    hunks = format_hunks(old_lines, new_lines, changes, 3, old_hidden_indexes)
+    hunks = format_hunks(old_lines, new_lines, changes, _USUAL_CONTEXT, old_hidden_indexes)
     if redact(hunks) != hunks:
         hunks = format_hunks(old_lines, new_lines, changes, 1, old_hidden_indexes)
+    return hunks if _has_clear_places(hunks, old_lines) else None
+
+
+def _has_clear_places(hunks: str, old_lines: list[str]) -> bool:
     _, *hunk_bodies = _HUNK_HEADER_PATTERN.split(hunks)
-    return hunks if all(_has_one_place(body, old_lines) for body in hunk_bodies) else None
+    return all(_has_one_place(body, old_lines) for body in hunk_bodies)
 
 
 def _has_one_place(hunk_body: str, old_lines: list[str]) -> bool:
@@ -92,7 +99,7 @@ def _has_one_place(hunk_body: str, old_lines: list[str]) -> bool:
         for start in range(len(file_lines))
         if file_lines[start : start + len(expected_lines)] == expected_lines
     ]
-    has_context = any(line.startswith(" ") for line in hunk_lines)
+    has_context = sum(line.startswith(" ") for line in hunk_lines) >= _MIN_CONTEXT_LINES
     is_at_file_start = starts == [0]  # Git does not move such a hunk.
     return is_at_file_start or (len(starts) == 1 and has_context)
 
