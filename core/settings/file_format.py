@@ -65,10 +65,11 @@ def _combine_editable_fields(earlier: object, later: object) -> object:
 def _combine_choices(earlier: Any, later: Any) -> object:  # noqa: ANN401 - values of a document
     # A request is withheld until it has its choices, so an earlier list adds no parameter.
     earlier_lists = dict(earlier)
-    return {
-        name: choices and intersect_filters(earlier_lists.get(name), choices)
-        for name, choices in dict(later).items()
-    }
+    return {name: _narrow_choices(earlier_lists.get(name), choices) for name, choices in dict(later).items()}
+
+
+def _narrow_choices(earlier: object, later: object) -> object:
+    return later and intersect_filters(earlier, later)
 
 
 def _combine_search_rights(earlier: object, later: object) -> object:
@@ -90,7 +91,7 @@ _RESTRICTIONS: dict[str, Combine] = {
     "approvals.edits.protected_namespaces": join_lists,
     "approvals.tasks.*.clusters": intersect_filters,
     "approvals.tasks.*.request.choices": _combine_choices,
-    "approvals.tasks.*.request.choices.*": intersect_filters,
+    "approvals.tasks.*.request.choices.*": _narrow_choices,
     "cloud.sources.*.resource_groups": intersect_filters,
     "history.clusters": intersect_filters,
     "history.namespaces": intersect_filters,

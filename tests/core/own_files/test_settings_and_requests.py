@@ -169,7 +169,13 @@ def test_a_body_keeps_its_text_and_a_condition_admits_nothing_new(load_text, tmp
 
 
 @pytest.mark.parametrize(
-    ("later", "choices"), [("{}", {}), ("{job: []}", {"job": []}), ("{job: [b, c]}", {"job": ["b"]})]
+    ("later", "choices"),
+    [
+        ("{}", {}),
+        ("{job: []}", {"job": []}),
+        ("{job: [a], job: []}", {"job": []}),
+        ("{job: [b, c]}", {"job": ["b"]}),
+    ],
 )
 def test_earlier_choices_narrow_a_request_and_never_complete_it(load_text, tmp_path, later, choices):
     text = render_request_settings(tmp_path, is_inline=False)
