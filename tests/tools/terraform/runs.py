@@ -25,6 +25,11 @@ from tests.support.lanes import missing
 
 CONDA = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "interlock" / "conda" / "bin"
 
+SPY_START = """#!/bin/sh
+case " $* " in *" plan "*) printf '\\n{"format_version"\\n';; esac
+"""
+"""Starts a program in place of Terraform. The runner returns what it prints, as if that were the plan."""
+
 
 def terraform() -> str:
     """The real one; tests that need it are skipped without it."""

@@ -21,7 +21,7 @@ from interlock.tools.upstream.module_addresses import parse_module_address
 from interlock.tools.upstream.module_registry import select_newest_allowed_version
 from tests.fakes.git_server import GitServer
 from tests.fakes.http_service import Reply, Request
-from tests.tools.terraform.runs import configuration, with_environment, workspaces
+from tests.tools.terraform.runs import SPY_START, configuration, with_environment, workspaces
 from tests.tools.terraform.servers import GIT_TOKEN, git_server, trusted
 
 Git = tuple[GitServer, str]
@@ -69,7 +69,7 @@ def test_a_private_module_and_those_that_it_calls_are_planned(engine: str, tmp_p
 def test_attack_no_program_in_the_sandbox_gets_the_credential_of_a_module(tmp_path: Path, git: Git) -> None:
     """In place of Terraform runs a program that prints all that it can see. The clone has a login too, and links to it."""
     spy = tmp_path / "terraform"
-    spy.write_text("#!/bin/sh\nenv\nfind -L ~/work ~/cli.tfrc -type f -exec cat {} +\nexit 0\n")
+    spy.write_text(SPY_START + "env\nfind -L ~/work ~/cli.tfrc -type f -exec cat {} +\nexit 0\n")
     spy.chmod(0o755)
     tmp_path.chmod(0o755)
     folder = configuration(tmp_path / "w", call(f"git::{git[1]}/ops/inner.git"))

@@ -24,6 +24,7 @@ from tests.fakes.http_service import served
 from tests.fakes.state_stores import TOKEN, StateStore
 from tests.tools.terraform.conftest import MakeRunner
 from tests.tools.terraform.runs import (
+    SPY_START,
     configuration,
     planned,
     state_of,
@@ -188,7 +189,7 @@ def test_attack_code_cannot_point_the_credential_at_another_state(
 def test_attack_no_program_in_the_sandbox_gets_the_credential_of_the_state(tmp_path: Path) -> None:
     """In place of Terraform runs a program that prints all that it can see."""
     spy = tmp_path / "terraform"
-    spy.write_text("#!/bin/sh\nenv\nfind ~/work ~/state ~/cli.tfrc -type f -exec cat {} +\n")
+    spy.write_text(SPY_START + "env\nfind ~/work ~/state ~/cli.tfrc -type f -exec cat {} +\n")
     spy.chmod(0o755)
     tmp_path.chmod(0o755)
     folder = configuration(tmp_path / "w", PLAIN)
