@@ -232,8 +232,23 @@ def _create_database_engine(url: str) -> Engine:
 def _configure_sqlite_connection(connection: sqlite3.Connection, _: object) -> None:
     # pysqlite would open transactions by itself, and too late for a read followed by a write.
     connection.isolation_level = None
-    for pragma in ("journal_mode=WAL", "synchronous=FULL", "busy_timeout=10000", "foreign_keys=ON"):
+    for pragma in ("busy_timeout=10000", "synchronous=FULL", "foreign_keys=ON"):
         connection.execute(f"PRAGMA {pragma}")
+    _enable_write_ahead_log(connection)
+
+
+def _enable_write_ahead_log(connection: sqlite3.Connection) -> None:
+    """If two connections switch a new file at once, SQLite refuses one without waiting, to avoid a deadlock."""
+    deadline = time.monotonic() + _WRITER_QUEUE_SECONDS
+    while True:
+        try:
+            connection.execute("PRAGMA journal_mode=WAL")
+        except sqlite3.OperationalError as error:
+            if error.sqlite_errorcode != sqlite3.SQLITE_BUSY or time.monotonic() >= deadline:
+                raise
+            time.sleep(_RETRY_DELAY_SECONDS)
+        else:
+            return
 
 
 def _configure_postgres_connection(connection: DBAPIConnection, _: object) -> None:

@@ -5,13 +5,15 @@ from __future__ import annotations
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from threading import Barrier
 
 import pytest
-from sqlalchemy import text
+from sqlalchemy import make_url, text
 
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
-from interlock.core.store import Store, open_store
+from interlock.core.store import Store, connect_to_database, open_store
 from interlock.core.store.tables import HEAD_REVISION
 from tests.support.database.postgres import Postgres
 
@@ -71,6 +73,20 @@ def check(stores: list[Store]) -> None:
 @pytest.mark.system
 def test_replicas_that_start_on_one_empty_database_all_start(store_url: str) -> None:
     check(opened_together(store_url))
+
+
+def test_connections_that_reach_a_new_sqlite_file_at_once_all_open_it(tmp_path):
+    barrier = Barrier(4)
+
+    def read_journal_mode(path):
+        with closing(connect_to_database(make_url(f"sqlite:///{path}"))) as store:
+            barrier.wait(timeout=120)
+            with store.read() as connection:
+                return connection.exec_driver_sql("PRAGMA journal_mode").scalar()
+
+    paths = [tmp_path / f"{number}.db" for number in range(20) for _ in range(barrier.parties)]
+    with ThreadPoolExecutor(barrier.parties) as pool:
+        assert set(pool.map(read_journal_mode, paths)) == {"wal"}
 
 
 def test_a_higher_default_isolation_of_postgresql_changes_nothing(
