@@ -12,7 +12,7 @@ import random
 import pytest
 
 from interlock.tools.registry import build_tool_schema, load_all_tools
-from tests.system.two_worlds.invented_secrets import draw_planted_guesses
+from tests.system.two_worlds.invented_secrets import FIRST_SECRETS, draw_planted_guesses
 from tests.system.two_worlds.plain_calls import PLAIN_CALLS
 from tests.system.two_worlds.schema_guesses import generate_calls_by_argument
 from tests.system.two_worlds.shaped_guesses import SHAPERS
@@ -50,7 +50,12 @@ def list_guessing_calls(tool, seed, *, is_sampled):
         for guess in draw_planted_guesses(generator):
             calls += SHAPERS[tool](guess)
     calls_by_text = {json.dumps(arguments): arguments for arguments in calls}
-    return list(calls_by_text.values())
+    return [arguments for arguments in calls_by_text.values() if not drafts_whole_password(arguments)]
+
+
+def drafts_whole_password(arguments):
+    """The manual lists this limit: a draft may write no secret of its file, so its refusal confirms the guess."""
+    return any(edit.get("new") == FIRST_SECRETS.password for edit in arguments.get("edits", ()))
 
 
 def check_tool(pair, tool, guessing_calls):
