@@ -1,10 +1,11 @@
 """The gate against everything that can happen to it, in any order: 57,000 steps on each store, and seeded faults.
 
-    python -m evals run prove-approvals [--steps 57000] [--store sqlite] [--bugs-only | --no-bugs]
+    python -m evals run prove-approvals [--steps 57000] [--property-cases 200] [--store sqlite] [--no-bugs]
 
 The machine lies with the tests (tests/approvals/gate/machine*.py), its faults in tests/approvals/gate/bugs.py: this needs a checkout. Shows
 that no invariant breaks, that each transition was passed often enough, and that each seeded fault is found. A second run
-has a night rule, under which requesters approve alone (machine_night.py).
+has a night rule, under which requesters approve alone (machine_night.py). Three properties compare runs with each other
+(tests/approvals/gate/properties): parallel with serial, split with whole, and one effect on several routes.
 """
 
 from __future__ import annotations
@@ -38,6 +39,9 @@ TESTS = Path(__file__).resolve().parents[2] / "tests"
     "--steps", default=57_000, show_default=True, help="Steps a store; each transition wants its hundred."
 )
 @click.option("--night-steps", default=10_000, show_default=True, help="Steps a store under a night rule.")
+@click.option(
+    "--property-cases", default=200, show_default=True, help="Cases of each property on each store."
+)
 @click.option("--store", "stores", multiple=True, type=click.Choice(STORES), help="One store alone.")
 @click.option("--number", default=1, show_default=True, help="The first seed.")
 @click.option("--workers", default=2, show_default=True, help="Processes.")
@@ -59,6 +63,7 @@ def main(
     *,
     steps: int,
     night_steps: int,
+    property_cases: int,
     stores: Sequence[str],
     number: int,
     workers: int,
@@ -73,10 +78,11 @@ def main(
             figures += _proved(store, steps, number, workers, minutes)
         if night_steps:
             figures += _prove_night_rule(store, night_steps, number, minutes)
+        if property_cases:
+            figures += _prove_properties(store, range(number, number + property_cases))
         figures += _prove_interruptions(store, stride)
     if bugs:
         figures += _found(number, workers)
-    "".join(f" --store {store}" for store in stores) + ("" if bugs else " --no-bugs")
     report(figures)
     sys.exit(0 if all(figure.holds for figure in figures) else 1)
 
@@ -133,6 +139,35 @@ def _prove_night_rule(store: str, steps: int, number: int, minutes: float) -> li
             approval_count >= min_approval_count,
         ),
     ]
+
+
+def _prove_properties(store: str, seeds: range) -> list[Figure]:
+    """Check each property. Half of its cases must compare runs, so that a gate that refuses everything fails."""
+    figures = []
+    min_count = len(seeds) // 2
+    peer = f"{store}: {len(seeds)} cases, seeds from {seeds.start}"
+    with _served(store) as server, tempfile.TemporaryDirectory(dir=_fast()) as folder:
+        open_store = _machinery().opener(server, Path(folder))
+        runs = import_module("tests.approvals.gate.properties.runs")
+        for name in runs.PROPERTIES:
+            compared_count, violations = runs.check_property(name, open_store, seeds)
+            for violation in violations:
+                click.echo(f"{store}: {violation}")
+            has_enough_cases = compared_count >= min_count
+            figures += [
+                Figure(
+                    f"{store}_{name}_violations", len(violations), "violations", "0", peer, not violations
+                ),
+                Figure(
+                    f"{store}_{name}_compared",
+                    compared_count,
+                    "cases",
+                    f">={min_count}",
+                    peer,
+                    has_enough_cases,
+                ),
+            ]
+    return figures
 
 
 def _prove_interruptions(store: str, stride: int) -> list[Figure]:

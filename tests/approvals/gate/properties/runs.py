@@ -1,0 +1,25 @@
+"""Runs the gate's properties. A case compares runs with each other, and depends only on its seed."""
+
+from __future__ import annotations
+
+from tests.approvals.gate.properties.equal_effects import check_equal_effects
+from tests.approvals.gate.properties.parallel_runs import check_parallel_run
+from tests.approvals.gate.properties.split_changes import check_split_change
+
+PROPERTIES = {
+    "parallel_runs": check_parallel_run,
+    "split_changes": check_split_change,
+    "equal_effects": check_equal_effects,
+}
+
+
+def check_property(name, open_store, seeds):
+    """Return the number of cases that compared runs, and the violations."""
+    compared_count = 0
+    violations = []
+    for seed in seeds:
+        result = PROPERTIES[name](open_store, seed)
+        compared_count += result.is_compared
+        if result.violation:
+            violations.append(f"{name}, seed {seed}: {result.violation}")
+    return compared_count, violations
