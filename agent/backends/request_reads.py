@@ -19,7 +19,9 @@ from interlock.approvals.tasks.requests.bound_request import (
     FetchJson,
     SeenTarget,
     compute_address_digest,
+    shorten_fields,
 )
+from interlock.approvals.tasks.requests.hidden_fields import FieldDigest
 from interlock.approvals.tasks.settings import TYPED_VALUE_HINT
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed, PolicyDenied
 from interlock.core.formats.json_view import parse_json_or_none
@@ -56,10 +58,15 @@ def read_request_target(
     values = request.validate_parameters(parameters)
     with open_request_source(runtime, principal, request) as (fetch_json, access):
         fields = request.read_target(fetch_json, values)
+    shown_fields = _select_shown_fields(runtime.redactor, request, shorten_fields(fields))
+    field_digest = None
+    if shown_fields != fields:
+        field_digest = FieldDigest.from_fields(fields, runtime.environment)
     seen_target = SeenTarget(
         declaration=request.digest,
         source_address=compute_source_address_digest(runtime, request),
-        fields=_select_shown_fields(runtime.redactor, request, fields),
+        fields=shown_fields,
+        field_digest=field_digest,
     )
     _require_identified_target(runtime.redactor, request, values, seen_target)
     return seen_target, access

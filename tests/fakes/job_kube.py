@@ -35,6 +35,7 @@ class JobKube:
     pods: list[Json] = field(default_factory=list)
     events: dict[str, Request] = field(default_factory=dict)
     log: str = ""
+    secret: dict[str, str] = field(default_factory=dict)
 
     def build_pod_environment(self, job: Json, pod_suffix: str = "aaaaa") -> dict[str, str]:
         (container,) = job["spec"]["template"]["spec"]["containers"]
@@ -43,6 +44,7 @@ class JobKube:
             "KUBERNETES_SERVICE_HOST": "127.0.0.1",
             "KUBERNETES_SERVICE_PORT": self.tls_port,
             "TOKEN": WRITE_TOKEN,
+            **self.secret,
         }
 
     def run_pod(self, job: Json, pod_suffix: str = "aaaaa") -> tuple[int, str]:

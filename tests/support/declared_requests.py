@@ -94,7 +94,7 @@ def open_desk(tmp_path) -> Iterator[Callable[..., RequestDesk]]:
     with ExitStack() as stack:
 
         def open_with_settings(
-            edit_settings=lambda _: None, model=None, extra_policy="", changes=""
+            edit_settings=lambda _: None, model=None, extra_policy="", changes="", environment=None
         ) -> RequestDesk:
             airflow = stack.enter_context(SmallAirflow())
             kube = stack.enter_context(run_job_kube(tmp_path / "account"))
@@ -109,7 +109,7 @@ def open_desk(tmp_path) -> Iterator[Callable[..., RequestDesk]]:
                 principal=Principal(ANA),
                 state_dir=migrated(tmp_path / "state"),
                 cache_dir=tmp_path / "cache",
-                environment={"READER": "invented-read-token"},
+                environment={"READER": "invented-read-token", **(environment or {})},
                 model=model,
             )
             return RequestDesk(stack.enter_context(runtime), airflow, kube)

@@ -21,13 +21,16 @@ import httpx  # noqa: TID251 - this program runs in a Job, outside Interlock's s
 from pydantic import JsonValue, ValidationError
 
 from interlock.approvals.tasks.requests.bound_request import (
+    KEYED_SUFFIX,
     NOT_MADE_EXIT_CODE,
     BoundRequest,
     FilledCall,
     SeenTarget,
     bind_request,
     build_seen_values,
+    shorten_fields,
 )
+from interlock.approvals.tasks.requests.hidden_fields import require_unchanged_fields
 from interlock.approvals.tasks.requests.settings import RequestSettings
 from interlock.approvals.tasks.template import format_variable_name
 from interlock.core.errors import BadInput, InterlockError, NotFound
@@ -67,7 +70,7 @@ def _parse_argument(argument: str, environment: Mapping[str, str]) -> BoundReque
         request = bind_request(RequestSettings.model_validate_json(argument))
     except ValidationError:
         request = None
-    if request is None or request.digest != environment["PARAM_SEEN_DECLARATION"]:
+    if request is None or request.digest != environment["PARAM_SEEN_DECLARATION"].removesuffix(KEYED_SUFFIX):
         raise BadInput("this image has another version of the request; update approvals.task_image")
     return request
 
@@ -131,12 +134,14 @@ def _check_target(client: httpx.Client, request: BoundRequest, environment: Mapp
     """Return the call, if the target is still as the card showed it."""
     given_values = {name: environment.get(format_variable_name(name)) for name in request.parameters}
     parameters = request.validate_parameters(given_values)
-    fields = request.read_target(partial(_fetch_json, client, request.settings.url), parameters)
+    whole_fields = request.read_target(partial(_fetch_json, client, request.settings.url), parameters)
+    fields = shorten_fields(whole_fields)
     marked_names = zip(sorted(fields), environment["PARAM_SEEN_MASK"], strict=True)
     shown_fields = {name: fields[name] if mark == "1" else None for name, mark in marked_names}
     seen_values = build_seen_values(SeenTarget(declaration=request.digest, fields=shown_fields))
     if seen_values["seen_fields"] != environment["PARAM_SEEN_FIELDS"]:
         raise BadInput("the target is no longer as the card showed it; request it again")
+    require_unchanged_fields(whole_fields, environment)
     return request.fill_call({**shown_fields, **parameters})
 
 

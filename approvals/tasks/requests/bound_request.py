@@ -23,6 +23,7 @@ from interlock.approvals.tasks.requests.declaration import (
     Read,
     RequestDeclaration,
 )
+from interlock.approvals.tasks.requests.hidden_fields import FieldDigest
 from interlock.approvals.tasks.requests.placeholders import (
     PLACEHOLDER_PATTERN,
     Values,
@@ -49,6 +50,8 @@ from interlock.core.strict_model import StrictModel
 SEND_PROGRAM = "send-request"
 NOT_MADE_EXIT_CODE = 3
 """The Job sent nothing, or the server refused the call. After any other failure, the outcome is unknown."""
+KEYED_SUFFIX = ".keyed"
+"""Makes an older image, which would ignore the keyed digest, refuse the request as one of another version."""
 _MAX_FIELD_LENGTH = 200
 _MAX_FILE_BYTES = 64_000
 _DECLARATION_FORMAT = FileFormat(
@@ -67,6 +70,7 @@ class SeenTarget(StrictModel):
     """The target as the requester's side read it. A field that must be hidden is None.
 
     `declaration` is the request's digest, and `source_address` that of the address at which the target was read.
+    `field_digest` is set if a field is hidden or shortened.
     """
 
     declaration: str = Field(pattern=r"^[0-9a-f]{64}$")
@@ -74,6 +78,7 @@ class SeenTarget(StrictModel):
     fields: dict[ParameterName, Annotated[str, StringConstraints(max_length=300)] | None] = Field(
         max_length=MAX_FIELDS
     )
+    field_digest: FieldDigest | None = Field(default=None, exclude_if=lambda digest: digest is None)
 
 
 @dataclass(frozen=True)
@@ -127,9 +132,10 @@ class BoundRequest:
         return FilledCall(call.method, self.settings.url.rstrip("/") + address, body)
 
     def read_target(self, fetch_json: FetchJson, parameters: Mapping[str, str]) -> dict[str, str]:
-        """Return the target's fields. Raises BadInput if the call must not be sent in this state."""
+        """Return the target's whole fields. Raises BadInput if the call must not be sent in this state."""
         target = self.declaration.target
-        fields = self._read_fields(target.reads, fetch_json, parameters)
+        whole_fields = self._read_fields(target.reads, fetch_json, parameters)
+        fields = shorten_fields(whole_fields)
         if refusal := _find_case(target.refuse, fields, parameters):
             raise BadInput(refusal.text)
         if wrong_names := _list_wrong_names(target.require, fields, parameters):
@@ -140,7 +146,7 @@ class BoundRequest:
                 f"the target is not in the state that the request needs: {'; '.join(requirements)}"
             )
         self._require_no_outcome(fetch_json, parameters, fields)
-        return fields
+        return whole_fields
 
     def read_outcome(
         self, fetch_json: FetchJson, parameters: Mapping[str, str], earlier_fields: Values
@@ -153,7 +159,7 @@ class BoundRequest:
                 f"{outcome.changed} holds a secret or personal data, so it cannot tell attempts apart"
             )
         try:
-            fields = self._read_fields(self.declaration.outcome_reads, fetch_json, values)
+            fields = shorten_fields(self._read_fields(self.declaration.outcome_reads, fetch_json, values))
         except NotFound:
             return OutcomeReading("running", "a read was answered with status 404")
         is_new = not outcome.changed or fields[outcome.changed] not in ("", earlier_fields[outcome.changed])
@@ -201,7 +207,7 @@ class BoundRequest:
         for read in reads:
             document = fetch_json(fill_address(read.path, read.query, values, self._list_chosen_names()))
             for name, field_path in read.fields.items():
-                fields[name] = _shorten_field(find_field(document, field_path, values))
+                fields[name] = find_field(document, field_path, values)
         return fields
 
     def _list_chosen_names(self) -> list[str]:
@@ -230,11 +236,19 @@ def compute_address_digest(url: str) -> str:
 def build_seen_values(seen_target: SeenTarget) -> dict[str, str]:
     """Return the variables with which the Job compares the target with the card, without holding its fields."""
     names = sorted(seen_target.fields)
-    return {
+    values = {
         "seen_declaration": seen_target.declaration,
         "seen_mask": "".join("0" if seen_target.fields[name] is None else "1" for name in names) or "0",
         "seen_fields": _compute_digest(dict(seen_target.fields)),
     }
+    if seen_target.field_digest:
+        values["seen_declaration"] += KEYED_SUFFIX
+        values |= seen_target.field_digest.build_job_values()
+    return values
+
+
+def shorten_fields(fields: Mapping[str, str]) -> dict[str, str]:
+    return {name: _shorten_field(text) for name, text in fields.items()}
 
 
 def _narrow_parameter(name: str, declaration: RequestDeclaration, choices: list[str]) -> TaskParameter:

@@ -91,7 +91,7 @@ def test_the_card_warns_if_the_source_has_another_address_than_the_call(open_des
     )
 
 
-def test_a_field_with_a_secret_is_neither_stored_nor_compared(open_desk):
+def test_a_field_with_a_secret_is_not_stored(open_desk):
     desk = open_desk()
     desk.airflow.ended = "postgres://shop:Xk3vPq9LmZ27@db/shop"
     change = desk.run_change(desk.request_retry())
