@@ -197,6 +197,7 @@ PROOFS = (
         "prove-actions",
         "Every action through the whole gate and back, on a real API server",
         "pytest",
+        fetch=needs.current_kubernetes,
         servers=True,
         arguments=(
             "-m",

@@ -1,8 +1,9 @@
 """The Helm task. It signs in as its pod's ServiceAccount.
 
-Threat: a rollback discards a revision that nobody saw, stops halfway, or prints values. Mechanism: the newest
-revision is compared with the request, and every write is first sent as a dry run. Guarantee: the output holds only
-names, numbers, times and statuses. Messages of Helm and of the API server can quote values, so they are left out.
+Threat: a rollback discards a revision that nobody saw, stops halfway, loses data or prints values. Mechanism: the
+newest revision is compared with the request, and every write is first sent as a dry run and assessed. Guarantee: the
+output holds only names, numbers, times and statuses. Findings and the messages of Helm and of the API server can quote
+values, so their texts are left out.
 """
 
 from __future__ import annotations
@@ -66,7 +67,7 @@ def _roll_back_release(account_folder: Path) -> str:
             to_revision=get_parameter("to_revision"),
         )
         current = revisions[-1]
-        _require_possible_rollback(client, namespace, current, target)
+        harms = _check_rollback(client, namespace, current, target)
         if read_revisions(client, namespace, release)[-1] != current:
             raise TaskFailed(f"{release} changed during the checks, so nothing was changed")
         command = ["helm", *_build_helm_arguments(release, current, target)]
@@ -77,16 +78,25 @@ def _roll_back_release(account_folder: Path) -> str:
     lines = [
         f"rolled {release} back from revision {current.number} to {target.number}, as the new revision {newest.number}",
         "Helm did not wait for the pods. Correct the chart or its values before the next upgrade.",
+        *(f"check this effect: {harm}" for harm in harms),
+        "not checked: the effects on objects outside the release",
     ]
     if current.status == "deployed":
         lines.append(format_undo_line(from_revision=str(newest.number), to_revision=str(current.number)))
     return "\n".join(lines)
 
 
-def _require_possible_rollback(
-    client: httpx.Client, namespace: str, current: Revision, target: Revision
-) -> None:
-    problems = list_refused_writes(client, namespace, current.list_objects(), target.list_objects())
+def _check_rollback(client: httpx.Client, namespace: str, current: Revision, target: Revision) -> list[str]:
+    """Raise TaskFailed if the rollback must not start. Return the harms that its high risk already allows for."""
+    harms: list[str] = []
+    problems = list_refused_writes(
+        client,
+        namespace,
+        current.list_objects(),
+        target.list_objects(),
+        is_server_side=current.uses_server_side_apply(),
+        report_harm=harms.append,
+    )
     if target.has_rollback_hooks():
         problems.append("the chart has rollback hooks, which this task does not run")
     if problems:
@@ -94,6 +104,7 @@ def _require_possible_rollback(
             f"nothing was changed, because {'; '.join(problems)}. "
             f"A person with more rights can run `helm rollback` to revision {target.number}."
         )
+    return list(dict.fromkeys(harms))
 
 
 def _build_helm_arguments(release: str, current: Revision, target: Revision) -> list[str]:

@@ -62,17 +62,22 @@ def test_a_second_rollback_does_not_return_to_the_bad_revision():
 
 def test_refused_writes_are_named_without_their_values():
     def build_manifest(kind, name):
-        return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name}}
+        return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "namespace": "shop"}}
 
     def answer_request(request):
         if request.path == "/api/v1":
             kinds = {"Secret": True, "PersistentVolume": False}
             resources = [{"kind": kind, "name": "things", "namespaced": kinds[kind]} for kind in kinds]
             return Reply.of({"resources": resources})
+        live_object = build_manifest("Secret", request.path.rpartition("/")[2])
+        if request.method == "GET":
+            return Reply.of(live_object)
         assert "All" in str(request.query)
         if request.path.endswith("/invalid"):
             return Reply.of({"details": {"causes": [{"field": "data", "message": "hunter2"}]}}, 422)
-        return Reply.of({"message": "hunter2"}, 403 if request.method == "DELETE" else 200)
+        if request.method == "DELETE":
+            return Reply.of({"message": "hunter2"}, 403)
+        return Reply.of(live_object)
 
     kept_secret = build_manifest("Secret", "fine")
     current_objects = [kept_secret, build_manifest("Secret", "new")]

@@ -37,6 +37,7 @@ class Programs:
     apiserver: Path
     controller_manager: Path
     scheduler: Path
+    is_current: bool = False
 
     @property
     def hold_custom_resources(self) -> bool:
@@ -68,7 +69,7 @@ def current_programs(environ: Mapping[str, str]) -> Programs:
     if not _complete(folder):
         why = f"not run: no kube-apiserver in {folder}; `python -m evals run prove-checks` installs it with micromamba"
         raise NotHere(why, must_be_here=False)
-    return Programs(Path(etcd), *(folder / name for name in PROGRAMS))
+    return Programs(Path(etcd), *(folder / name for name in PROGRAMS), is_current=True)
 
 
 def cache_folder(environ: Mapping[str, str]) -> Path:

@@ -113,7 +113,8 @@ class ControlPlane:
         self._spawn("controller-manager", self._controller_manager())
         self._spawn("scheduler", self._scheduler())
         account = "/api/v1/namespaces/default/serviceaccounts/default"
-        self._wait(lambda: b'"secrets"' in _answer(self.ports.api, self.pki, account), "controller-manager")
+        ready_field = b'"uid"' if self.programs.is_current else b'"secrets"'
+        self._wait(lambda: ready_field in _answer(self.ports.api, self.pki, account), "controller-manager")
 
     def _wait(self, ready: Callable[[], bool], name: str) -> None:
         end = time.monotonic() + READY_SECONDS
@@ -210,7 +211,8 @@ class ControlPlane:
 
     def _component(self, name: str) -> list[str]:
         config = f"--kubeconfig={self.root / f'{name}.kubeconfig'}"
-        return [config, "--port=0", "--secure-port=0", "--leader-elect=false", "--profiling=false"]
+        old_flags = [] if self.programs.is_current else ["--port=0"]
+        return [config, *old_flags, "--secure-port=0", "--leader-elect=false", "--profiling=false"]
 
 
 def die_with_parent() -> None:

@@ -62,7 +62,14 @@ def running(root: Path, *, nodes: int = 1) -> Iterator[KubeCluster]:
 @contextmanager
 def as_written(root: Path) -> Iterator[KubeCluster]:
     """A present-day API server without controllers and nodes: what is written to it stays as it is."""
-    with started(root, current_programs(os.environ), controllers=False) as plane:
+    with run_current_cluster(root, controllers=False) as cluster:
+        yield cluster
+
+
+@contextmanager
+def run_current_cluster(root: Path, *, controllers: bool = True) -> Iterator[KubeCluster]:
+    """Start a present-day control plane without nodes."""
+    with started(root, current_programs(os.environ), controllers=controllers) as plane:
         (root / "cluster.json").write_text(json.dumps(asdict(plane.ports)))
         with closing(KubeCluster(root)) as cluster:
             yield cluster
