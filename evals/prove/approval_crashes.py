@@ -1,6 +1,6 @@
 """kill -9 at every point of an approved change's execution, of the executor and of PostgreSQL, before a real API server.
 
-    python -m evals run prove-approval-crashes [--each 25] [--seed 1]
+    python -m evals run prove-approval-crashes [--each 25] [--seed 1] [--workers 3]
 
 Shows that a change is made once or not at all, is on record before it is sent, and that what died is told as it is. The trials are those of `tests/system/crash/approvals`; this counts them by the dozen.
 """
@@ -14,8 +14,11 @@ import tempfile
 import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager
-from dataclasses import dataclass, field
+from concurrent.futures import ProcessPoolExecutor
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from dataclasses import dataclass, field, replace
+from itertools import chain, product
+from multiprocessing import get_context
 from pathlib import Path
 from typing import Protocol, cast
 
@@ -107,19 +110,43 @@ class Choice:
         ]
 
 
-def prove(lane: Lane, chosen: Choice) -> CrashTally:
-    """Kill so many times at each point; what came of it."""
-    seen, rng = CrashTally(), random.Random(chosen.seed)
-    with _cluster() as cluster, _postgres() as server:
-        for store in chosen.stores:
-            with lane.bench(cluster, server if store == "postgresql" else None) as held:
-                for victim, point in chosen.ways(lane, store):
-                    began = time.monotonic()
-                    for report in lane.deaths(held, point, victim, chosen.each, rng):
-                        seen.add((store, victim, point), report)
-                    took, died = time.monotonic() - began, seen.deaths[store, victim, point]
-                    click.echo(f"{store} {victim} {point}: {died} deaths, {took:.0f} s", err=True)
-    return seen
+def run_all_trials(choice: Choice, worker_count: int) -> CrashTally:
+    """Run the trials of each store and victim side by side, each before servers of its own."""
+    shares = [
+        replace(choice, stores=[store], victims=[victim], seed=choice.seed + 1000 * index)
+        for index, (store, victim) in enumerate(product(choice.stores, choice.victims))
+    ]
+    shares = [share for share in shares if share.ways(_load_lane(), share.stores[0])]
+    tally = CrashTally()
+    with ProcessPoolExecutor(worker_count, mp_context=get_context("spawn")) as pool:
+        for place, result in chain.from_iterable(pool.map(_run_share, shares)):
+            tally.add(place, result)
+    return tally
+
+
+def _run_share(share: Choice) -> list[tuple[tuple[str, str, str], TrialResult]]:
+    lane = _load_lane()
+    [store] = share.stores
+    rng = random.Random(share.seed)
+    placed_results = []
+    database = _postgres() if store == "postgresql" else nullcontext()
+    with _cluster() as cluster, database as server, lane.bench(cluster, server) as bench:
+        for victim, point in share.ways(lane, store):
+            started_at = time.monotonic()
+            results = list(lane.deaths(bench, point, victim, share.each, rng))
+            seconds = time.monotonic() - started_at
+            death_count = sum(result.died for result in results)
+            fault_count = sum(len(result.faults) for result in results)
+            click.echo(
+                f"{store} {victim} {point}: {death_count} deaths, {fault_count} faults, {seconds:.0f} s",
+                err=True,
+            )
+            placed_results += [((store, victim, point), result) for result in results]
+    return placed_results
+
+
+def _load_lane() -> Lane:
+    return cast("Lane", importlib.import_module("tests.system.crash.approvals.lane"))
 
 
 def figures(seen: CrashTally, each: int) -> list[Figure]:
@@ -163,11 +190,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--victim", action="append", choices=["executor", "postgres"])
     parser.add_argument("--point", action="append", help="only this one of the points")
     parser.add_argument("--store", action="append", choices=STORES)
+    parser.add_argument("--workers", type=int, default=3, help="processes, each with an API server")
     said = parser.parse_args(arguments)
-    lane = cast("Lane", importlib.import_module("tests.system.crash.approvals.lane"))
-    victims = said.victim or list(lane.BY_VICTIM)
+    victims = said.victim or list(_load_lane().BY_VICTIM)
     chosen = Choice(said.each, said.seed, victims, said.store or STORES, said.point or ())
-    seen = prove(lane, chosen)
+    seen = run_all_trials(chosen, said.workers)
     results = figures(seen, said.each)
     report(results)
     return 0 if all(figure.holds for figure in results) else 1

@@ -29,6 +29,10 @@ LOADED = (
     "cryptography.hazmat.primitives.asymmetric.ed25519",
     "cryptography.hazmat.primitives.serialization",
     "interlock.core.policy.cedar",
+    "interlock.approvals.forges.endpoints",
+    "interlock.approvals.forges.reads",
+    "interlock.core.assessment.objects",
+    "tests.system.crash.approvals.preload",
 )
 """What every process needs, loaded once: each of them is forked from one that has it."""
 FORKED.set_forkserver_preload([*LOADED])
