@@ -27,7 +27,7 @@ GRANT INSERT, UPDATE, DELETE ON history_record, history_period TO interlock_chat
 GRANT INSERT ON audit, checkpoint, change, change_event, halt TO interlock_chat;
 
 GRANT INSERT, UPDATE, DELETE ON job, cursor, noted, outbox, person, change_step, signin TO interlock_approvals;
-GRANT INSERT, UPDATE ON change, halt, night_approval TO interlock_approvals;
+GRANT INSERT, UPDATE ON change, change_lock, halt, night_approval TO interlock_approvals;
 GRANT INSERT ON audit, checkpoint, change_event, decision, execution, policy_version, signin_name TO interlock_approvals;
 -- SELECT ... FOR UPDATE on a change needs UPDATE, which it has; retention is the owner's.
 

@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0024"
+HEAD_REVISION = "r0025"
 metadata = MetaData()
 
 evidence = Table(
@@ -191,6 +191,13 @@ night_approval = Table(
     Column("at", String(40), nullable=False),
     Column("review_due_at", String(40), nullable=False),
     Column("review", JSON(none_as_null=True)),
+)
+change_lock = Table(
+    "change_lock",
+    metadata,
+    Column("name", String(64), primary_key=True),
+    Column("change", String(32), nullable=False),
+    Column("use_count", Integer, nullable=False),
 )
 change_step = Table(
     "change_step",
