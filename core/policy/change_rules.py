@@ -284,6 +284,12 @@ class ChangeSwitches(StrictModel):
         "change is routine if it raises a size, limit or count at most four times, or restores a state of "
         "the last seven days.",
     )
+    rate_by_effect: bool = Field(
+        default=False,
+        exclude_if=operator.not_,
+        description="An edit or a `restore-version` has the risk of the named action with the same effect, "
+        "such as `set-resources` or `rollout-undo`. Taking back routine growth of the last day is routine too.",
+    )
     bystanders_may_approve: bool = Field(
         default=False,
         exclude_if=operator.not_,
@@ -305,7 +311,7 @@ class ChangeSwitches(StrictModel):
         return [name for name in ChangeSwitches.model_fields if getattr(self, name)]
 
 
-STARTING_SWITCHES = {"one_approver_for_routine": True, "bystanders_may_approve": True}
+STARTING_SWITCHES = {"one_approver_for_routine": True, "bystanders_may_approve": True, "rate_by_effect": True}
 """What `interlock init` writes for a new team."""
 
 

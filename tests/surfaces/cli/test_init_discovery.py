@@ -143,7 +143,11 @@ def test_only_a_new_team_gets_the_starting_policy(interlock, tmp_path):
     for is_new in (True, False):
         interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--force")
         values = yaml.safe_load(values_file.read_text())
-        assert values["changes"] == {"one_approver_for_routine": is_new, "bystanders_may_approve": is_new}
+        assert values["changes"] == {
+            "one_approver_for_routine": is_new,
+            "bystanders_may_approve": is_new,
+            "rate_by_effect": is_new,
+        }
         assert values["approvals"]["steps"] is is_new
         assert values["approvals"].get("edits") == ({"startingSet": True} if is_new else None)
         values_file.write_text("access: {approve: [sre]}")
