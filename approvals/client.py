@@ -38,6 +38,7 @@ from interlock.approvals.policy.change_readers import (
     select_change_view,
 )
 from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoader, authorize_change_request
+from interlock.approvals.policy.recent_bounds import add_recent_changes
 from interlock.approvals.policy.source_readers import (
     SourceFinder,
     TargetReader,
@@ -49,6 +50,7 @@ from interlock.approvals.state.prediction import Prediction
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
+from interlock.approvals.state.targets import list_requested_operations, read_recent_record
 from interlock.approvals.viewer import ChangeViewer, is_private_view
 from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
@@ -124,6 +126,8 @@ class ChangeClient(ChangeViewer):
         alias_ids: Sequence[str] = (),
     ) -> Change:
         """Submit a request for a change on behalf of `principal`, and return the change.
+
+        If an equal change is open, the request joins it, and that change is returned.
 
         `action` names a catalogue action, and `args` are its arguments. `reason` is the requester's own
         explanation. The outcome is reported in `conversation`. `co_requester_ids` lists everyone else who
@@ -247,13 +251,16 @@ class ChangeClient(ChangeViewer):
         find_version = self._open_history(principal) if self._open_history else _refuse_version_lookup
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         typed_args, target_sources = self._add_seen_target(principal, typed_args)
+        effective_policy = self._get_policy()
+        context = replace(context, rates_by_effect=effective_policy.changes.rate_by_effect)
         preview = known_action.preview_offline(
             typed_args, context, allow_owned=self.can_bypass_gitops(target.cluster)
         )
         if target_sources:  # A prediction goes to a model, which may not be allowed to see the source.
             preview = replace(preview, diff=preview.public_diff)
+        record = read_recent_record(self._change_store, "", list_requested_operations(action, typed_args))
+        preview = add_recent_changes(preview, record, effective_policy)
         scope = scope.apply_assessment(preview.assessment)
-        effective_policy = self._get_policy()
         attributes = effective_policy.build_change_attributes(
             scope, automated=False, break_glass=False, pods=preview.radius.pod_count
         )
@@ -277,7 +284,7 @@ class ChangeClient(ChangeViewer):
         `request_change`.
         """
         change = self.get(principal, change_id)
-        row, _ = self._change_store.get(change_id)
+        row, _ = self._change_store.get(change.id)
         if not change.outcome or not change.outcome.changed or row.intent is None:
             raise BadInput(f"{change_id} changed nothing that is known: there is nothing to undo")
         undo_request = _load_bound_undo_request(row, parse_write_intent(row.intent))

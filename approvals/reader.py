@@ -34,7 +34,7 @@ class ChangeReader:
 
     def get_redacted_change(self, change_id: str) -> Change:
         """Return a change, redacted for display."""
-        return self._build_redacted_change(*self._change_store.get(change_id))
+        return self._build_redacted_change(*self._change_store.follow_join(change_id))
 
     def _build_redacted_change(
         self,

@@ -18,6 +18,7 @@ from interlock.approvals.policy.change_readers import (
     can_read_namespaces,
     list_read_requests,
 )
+from interlock.approvals.policy.checks import collect_counted_approvers
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, PolicyLoader
 from interlock.approvals.policy.owners import is_owner
 from interlock.approvals.policy.remaining_approvers import describe_missing_owner, find_remaining_approvers
@@ -54,7 +55,7 @@ class ChangeViewer(ChangeReader):
         Raises NotFound if it does not exist. Raises PolicyDenied if the principal may not read changes in its
         cluster and namespace, or the repository or source that it shows.
         """
-        row, decisions = self._change_store.get(change_id)
+        row, decisions = self._change_store.follow_join(change_id)
         effective_policy = self._get_policy()
         for authz_request in list_read_requests(row.cluster, _list_row_namespaces(row)):
             enforce(effective_policy.policy, principal, authz_request)
@@ -72,7 +73,7 @@ class ChangeViewer(ChangeReader):
     ) -> Sequence[Change]:
         """Return those of the newest `limit` changes that the principal may see, newest first.
 
-        `conversation`, if given, selects the changes that were requested in it. Invalid rows are skipped.
+        `conversation`, if given, selects the changes that were requested or joined in it. Invalid rows are skipped.
         """
         effective_policy = self._get_policy()
 
@@ -88,20 +89,20 @@ class ChangeViewer(ChangeReader):
         rows = self._change_store.list_changes_in_states(
             states, limit=max(limit, 1), accept=is_visible, conversation=conversation
         )
-        changes: list[Change] = []
+        read_change = self._change_store.follow_join if conversation else self._change_store.get
+        changes: dict[str, Change] = {}
         for row in rows:
             # One invalid row must not hide the other rows.
-            with suppress(BadInput, UnknownName):
-                current_row, decisions = self._change_store.get(row.id)
-                changes.append(
-                    self._build_redacted_change(
+            with suppress(BadInput, UnknownName, NotFound):
+                current_row, decisions = read_change(row.id)
+                if current_row.id == row.id or is_visible(current_row):
+                    changes[current_row.id] = self._build_redacted_change(
                         current_row,
                         decisions,
                         partial(_can_read_card_source, effective_policy, principal),
                         shows_addresses=is_private_view(principal),
                     )
-                )
-        return changes
+        return list(changes.values())
 
     def list_unreviewed_changes(self, principal: Principal) -> Sequence[Change]:
         """Return the visible changes that were approved under the night rule and await a review, oldest first."""
@@ -118,8 +119,8 @@ class ChangeViewer(ChangeReader):
 
         Raises NotFound or PolicyDenied as `get` does.
         """
-        self.get(principal, change_id)
-        return [{**vars(event)} for event in self._change_store.read_history(change_id)]
+        change = self.get(principal, change_id)
+        return [{**vars(event)} for event in self._change_store.read_history(change.id)]
 
     def can_all_read_sources(self, readers: Sequence[Principal], change: Change) -> bool:
         """Return whether all may read the repository or source that the change shows, if it shows one."""
@@ -190,8 +191,9 @@ class ChangeViewer(ChangeReader):
         try:
             effective_policy = self._get_policy()
             row, _ = self._change_store.get(change.id)
-            proposal = parse_and_verify_proposal(row.proposal, row.digest)
-            voter_ids = [decision.principal for decision in change.decisions]
+            proposal = row.load_proposal()
+            voter_ids = list(collect_counted_approvers(proposal, change.decisions, effective_policy))
+            proposal = replace(proposal, requesters=(*proposal.requesters, *proposal.joiners))
             can_read = partial(_can_read_sources, effective_policy, row=row)
             approvers = find_remaining_approvers(proposal, voter_ids, effective_policy, can_read)
             notice = describe_missing_owner(proposal, change.card.owner_groups, effective_policy, can_read)

@@ -63,6 +63,9 @@ class DeleteObject(DeletionAction[EditArgs]):
         if not reason and not context.edits.find_grant("create", args.resource):
             reason = f"create of {args.resource} is not enabled"
         assessment = assess_deletion(args.target)
+        has_ended = any(map(observed.object.has_condition, ("Complete", "Failed")))
+        if context.rates_by_effect and args.resource == "jobs.batch" and has_ended:  # as `delete-job`
+            assessment = replace(assessment, risk="low", replaces_action_risk=True)
         if reason:
             return replace(assessment, reasons=(f"this cannot be undone: {reason}",), is_removal_final=True)
         if args.resource in WORKLOADS:

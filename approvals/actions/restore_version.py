@@ -12,15 +12,18 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Literal, Self
 
 from pydantic import Field, JsonValue, model_validator
 from typing_extensions import override
 
+from interlock.approvals.edits.effect_risk import assess_effect
 from interlock.approvals.framework.action import Action, VersionFinder
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.model import (
+    Assessment,
     EffectStatus,
     ObjectArgs,
     Risk,
@@ -39,10 +42,12 @@ from interlock.approvals.framework.workloads import (
     WORKLOAD_RESOURCES,
     compute_rollout_blast_radius,
     list_replaced_pods,
+    list_revision_objects,
     reject_paused_rollout,
 )
 from interlock.approvals.framework.writes import Patch
 from interlock.core.clusters.history_records import RESOURCE_BY_VERSIONED_KIND
+from interlock.core.clusters.object_diff import Diff
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
@@ -145,7 +150,18 @@ class RestoreVersion(Action[RestoreVersionArgs]):
             ) from None
         if args.kind in WORKLOAD_RESOURCES:
             reject_paused_rollout(live_object)
-        return ObservedState(live_object, _read_restored_fields(live_object, args))
+        observed = ObservedState(live_object, _read_restored_fields(live_object, args))
+        if args.kind in WORKLOAD_RESOURCES and context.rates_by_effect:
+            return replace(observed, related_objects=list_revision_objects(context, live_object))
+        return observed
+
+    @override
+    def assess_preview(
+        self, args: RestoreVersionArgs, observed: ObservedState, diff: Diff, context: ActionContext
+    ) -> Assessment:
+        if not context.rates_by_effect:
+            return Assessment()
+        return assess_effect(self.resolve_target(args), diff, observed.related_objects)
 
     @override
     def write(self, args: RestoreVersionArgs, observed: ObservedState) -> Patch:

@@ -28,7 +28,7 @@ from interlock.approvals.framework.model import (
     WriteOutcome,
     build_effect_status,
 )
-from interlock.approvals.framework.workloads import list_pods_controlled_by_workload
+from interlock.approvals.framework.workloads import WORKLOAD_RESOURCES, list_pods_controlled_by_workload
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import Create
 from interlock.approvals.tasks.catalogue import Task
@@ -150,6 +150,15 @@ class RunTask(Action[RunTaskArgs]):
     ) -> Assessment:
         assert isinstance(observed, _ObservedTask)
         return Assessment(observed.task.template.risk)
+
+    @override
+    def list_other_targets(self, args: RunTaskArgs, observed: ObservedState) -> tuple[Target, ...]:
+        assert isinstance(observed, _ObservedTask)
+        resource_by_kind = {**WORKLOAD_RESOURCES, "CronJob": "cronjobs.batch"}
+        return tuple(
+            Target(args.cluster, resource_by_kind[workload.kind], workload.namespace, workload.name)
+            for workload in observed.release_workloads
+        )
 
     @override
     def warnings(self, args: RunTaskArgs, observed: ObservedState) -> tuple[str, ...]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Protocol
 
 from pydantic import JsonValue
@@ -35,6 +35,7 @@ from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.errors import BadInput, UnknownName, Unreachable
 from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.http.outbound import OutboundClient, build_bearer_header, format_url_for_display
+from interlock.core.policy.change_rules import ChangeSwitches
 
 ObjectRelationsFactory = Callable[[Callable[[str], ClusterReads]], ObjectRelations]
 """Builds `ObjectRelations` from a function that returns the reader for a cluster name."""
@@ -51,6 +52,10 @@ class ClusterConnection:
     access_reviewer: AccessReviewer
     previewer: Previewer | None
     alert_confirmation: AlertConfirmation | None = None
+
+    def apply_switches(self, switches: ChangeSwitches) -> ClusterConnection:
+        """Return the connection with a context that rates changes as the policy says."""
+        return replace(self, context=replace(self.context, rates_by_effect=switches.rate_by_effect))
 
 
 class ClusterConnector(Protocol):

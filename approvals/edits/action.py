@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from interlock.approvals.edits.arguments import EditArgs
 from interlock.approvals.edits.content import build_readable_diff
+from interlock.approvals.edits.effect_risk import assess_effect
 from interlock.approvals.edits.field_rules import assess_changed_fields, run_field_checks
 from interlock.approvals.edits.grants import reject_gitops_setting, reject_own_object
 from interlock.approvals.edits.privileges import reject_new_privileges
@@ -45,6 +46,8 @@ class ContentEdit(Action[EditArgsT]):
         # A default or a mutating webhook may have added a right that the request does not name.
         if objects := diff.changes[0].objects:
             reject_new_privileges(args.target, *objects, context.edits)
+        if context.rates_by_effect and observed.object.uid:  # An object to create has none.
+            return assess_effect(args.target, diff, observed.related_objects)
         return assess_changed_fields(args.target, diff)
 
     @override

@@ -74,7 +74,7 @@ def assess_changed_fields(target: Target, diff: Diff) -> Assessment:
         for change in diff.changes
         for action, risk in _iter_implied_actions(target.kind, change)
     }
-    is_routine = all(_is_medium_risk(target.kind, change) for change in diff.changes)
+    is_routine = all(is_medium_risk(target.kind, change) for change in diff.changes)
     return Assessment("medium" if is_routine else "high", tuple(sorted(implied_actions)))
 
 
@@ -133,7 +133,7 @@ def _require_known_images(observed: ObservedState, after: KubeObject, context: A
             ) from None
 
 
-def _is_medium_risk(resource: str, change: FieldChange) -> bool:
+def is_medium_risk(resource: str, change: FieldChange) -> bool:
     path = change.dotted_path
     if resource == "configmaps" and (change.before is None or change.after is None):
         return False  # A key of a ConfigMap may be a variable, through envFrom.

@@ -2,7 +2,7 @@
 
 Threat: a change is made that nobody signed, that differs from the signed one, or that was already made.
 Mechanism: the executor does not trust the state in the row. It checks the digest, signatures, quorum, policy,
-permissions, preconditions and diff again. It claims the digest once, stores the write intent (a record of
+permissions, preconditions and diff again. It claims the digest once and in its turn, stores the write intent (a record of
 what it will send) before it sends anything, and never sends a write again. An action gets only a sender, which
 refuses every write that the proposal does not sign. Guarantee: if an executor dies in between, the outcome is
 determined by reading. Until then, the change is in the state OUTCOME_UNKNOWN.
@@ -22,6 +22,7 @@ from typing import Any, Protocol
 from interlock.approvals.clusters.connector import ClusterConnector
 from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.execution.journal import LEASE_DURATION, SqlStepJournal
+from interlock.approvals.execution.locks import Overtaken, read_free_locks, release_locks, take_locks
 from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.execution.preflight import ExecutionResult, PreflightValidator, ValidatedProposal
 from interlock.approvals.execution.recorder import NO_EVIDENCE, ExecutionRecorder
@@ -37,7 +38,7 @@ from interlock.approvals.framework.errors import (
     RunInterrupted,
     Stale,
 )
-from interlock.approvals.framework.model import ActionArgs, EffectStatus, WriteIntent
+from interlock.approvals.framework.model import ActionArgs, EffectStatus, Target, WriteIntent
 from interlock.approvals.framework.pull_requests import PullRequestAction
 from interlock.approvals.framework.steps import RunContext, StepsAction
 from interlock.approvals.framework.verification import verify_change_effect
@@ -59,6 +60,8 @@ from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction import Redactor
 from interlock.core.text.untrusted import Untrusted
+
+_TURN_POLL_SECONDS = 0.5
 
 
 @dataclass(frozen=True)
@@ -143,8 +146,7 @@ class Executor:
         try:
             if halt_reason := self._change_store.read_halt_reason():
                 raise RetryLater(f"changes are halted: {halt_reason}")
-            validated = self._preflight.validate_for_execution(row, signed_decisions)
-            self._claim_change(id, validated)
+            validated = self._check_and_claim_change(row, signed_decisions)
         except RetryLater as error:
             self._recorder.record_waiting_reason(id, error.message)
             raise
@@ -167,6 +169,18 @@ class Executor:
                 recovered_count += self._resolve_unknown_outcome(row.id)
         return recovered_count
 
+    def _check_and_claim_change(
+        self, row: ChangeRow, signed_decisions: Sequence[SignedDecision]
+    ) -> ValidatedProposal:
+        """Check once more if another change took its turn during the first check."""
+        validated = self._preflight.validate_for_execution(row, signed_decisions)
+        try:
+            self._claim_change(row.id, validated)
+        except Overtaken:
+            validated = self._preflight.validate_for_execution(row, signed_decisions)
+            self._claim_change(row.id, validated)
+        return validated
+
     def _claim_change(self, id: str, validated: ValidatedProposal) -> None:
         proposal, effective_policy = validated.proposal, validated.effective_policy
         with self._change_store.open_transaction(id) as transaction:
@@ -187,6 +201,7 @@ class Executor:
             enforce_freezes_and_caps(
                 proposal, effective_policy, now, transaction.list_execution_times_since(now - HOUR)
             )
+            take_locks(transaction, validated.lock_use_counts)
 
     def _execute_claimed_change(self, id: str, validated: ValidatedProposal) -> State:
         journal = self._open_journal(id)
@@ -249,12 +264,29 @@ class Executor:
     def _run_sequence(
         self, id: str, validated: ValidatedProposal, sender: SignedSender, journal: SqlStepJournal
     ) -> State:
-        execution_result = SequenceRun(validated, journal).run_remaining_steps(
-            sender, partial(self._verify_effect, id, validated), self._recorder.prepare_evidence
+        run = SequenceRun(validated, journal, wait_for_turn=partial(self._wait_for_turn, id, journal))
+        verify_effect = partial(
+            self._verify_effect, id, validated, list_unwritten_targets=run.list_unwritten_targets
         )
+        execution_result = run.run_remaining_steps(sender, verify_effect, self._recorder.prepare_evidence)
         return self._recorder.record_run_result(
             id, execution_result, "succeed" if execution_result.verified else "fail"
         )
+
+    def _wait_for_turn(self, id: str, journal: SqlStepJournal, targets: Sequence[Target]) -> None:
+        """Take the locks for the next step. Raises RunInterrupted if the run is stopped meanwhile."""
+        while True:
+            try:
+                use_counts = read_free_locks(self._change_store, id, targets)
+                journal.write_under_claim(partial(take_locks, use_counts=use_counts))
+            except RetryLater as error:
+                self._recorder.record_running_status(id, f"waits: {error.message}")
+            else:
+                return
+            release_locks(journal, kept_targets=targets)
+            journal.renew_lease()
+            if self._stop.wait(_TURN_POLL_SECONDS):
+                raise RunInterrupted("this process ends")
 
     def _run_action_steps(
         self,
@@ -371,6 +403,8 @@ class Executor:
         args: ActionArgs,
         intent: WriteIntent,
         subject: str = "the change",
+        *,
+        list_unwritten_targets: Callable[[], Sequence[Target]] = tuple,
     ) -> EffectStatus:
         journal = self._open_journal(id)
         waiting_text = action.waiting_template.format(subject)
@@ -378,7 +412,7 @@ class Executor:
         def renew_lease_and_wait(seconds: float) -> bool:
             # A halt stops writes, but verification continues.
             with suppress(PolicyDenied):
-                journal.renew_lease(stoppable=False)
+                release_locks(journal, kept_targets=(*validated.task_targets, *list_unwritten_targets()))
             return self._stop.wait(seconds)
 
         return verify_change_effect(

@@ -33,7 +33,11 @@ LEASE_DURATION = timedelta(minutes=3)
 """
 LEASE_SAFETY_MARGIN = timedelta(seconds=30)
 """Nothing is sent within this time before a claim expires, because connecting also takes time."""
+MAX_IN_FLIGHT_TIME = timedelta(seconds=75)
+"""How long a lost request may still be in flight.
 
+It allows for the client's deadline (20 s) and the server's (60 s by default).
+"""
 
 _STEP_STATE_ADAPTER: TypeAdapter[StepState | None] = defer_type_adapter(StepState | None)
 _PROGRESS_ADAPTER: TypeAdapter[list[StepProgress]] = defer_type_adapter(list[StepProgress])
@@ -70,7 +74,7 @@ class SqlStepJournal:
                 "change.intend", {"change": self._change_id, "digest": intent.digest, "verb": intent.verb}
             )
 
-        self._write_under_claim(store_intent)
+        self.write_under_claim(store_intent)
 
     def load_plan(self) -> Sequence[ActionStep] | None:
         """Return the stored plan, or None if there is none yet.
@@ -96,7 +100,7 @@ class SqlStepJournal:
                 "change.intend", {"change": self._change_id, "digest": intent.digest, "steps": len(steps)}
             )
 
-        self._write_under_claim(store_intent_and_plan)
+        self.write_under_claim(store_intent_and_plan)
 
     def load_progress(self, proposal: Proposal) -> list[StepProgress]:
         """Return the progress of the action `steps`, which is empty before the first step.
@@ -134,7 +138,7 @@ class SqlStepJournal:
                 {"change": self._change_id, "digest": intent.digest, "step": step_number, "state": stage},
             )
 
-        self._write_under_claim(store_records, stoppable=is_sending)
+        self.write_under_claim(store_records, stoppable=is_sending)
 
     def load_step_state(self, key: str) -> StepState | None:
         return _STEP_STATE_ADAPTER.validate_python(
@@ -157,18 +161,19 @@ class SqlStepJournal:
                 "change.step", {"change": self._change_id, "step": key, "state": state, "note": note}
             )
 
-        self._write_under_claim(upsert_step_state, stoppable=state == "started")
+        self.write_under_claim(upsert_step_state, stoppable=state == "started")
 
     def renew_lease(self, *, stoppable: bool = True) -> None:
         """Extend the claim. If `stoppable` is false, extend it even after a halt or a cancellation.
 
         Raises PolicyDenied or RunInterrupted in the same cases as `record_write_intent`.
         """
-        self._write_under_claim(lambda transaction: None, stoppable=stoppable)
+        self.write_under_claim(lambda transaction: None, stoppable=stoppable)
 
-    def _write_under_claim(
+    def write_under_claim(
         self, write: Callable[[ChangeTransaction], None], *, stoppable: bool = True
     ) -> None:
+        """Renew the claim, and call `write` in the same transaction. Raises as `record_write_intent` does."""
         now = self._change_store.clock.now()
         with self._change_store.open_transaction(self._change_id) as transaction:
             row = transaction.row

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from pydantic import JsonValue
@@ -15,9 +15,11 @@ from pydantic import JsonValue
 from interlock.approvals.clusters.access_review import list_required_permissions
 from interlock.approvals.clusters.connector import ClusterConnection, ClusterConnector
 from interlock.approvals.execution.audit_lookup import has_claim_record, has_final_event_record
+from interlock.approvals.execution.locks import UseCounts, read_free_locks
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import ApiStatusError, Conflict, NotSent, Stale
-from interlock.approvals.framework.model import ActionArgs, Preview, WriteIntent
+from interlock.approvals.framework.model import ActionArgs, Preview, Target, WriteIntent
+from interlock.approvals.framework.pull_requests import PullRequestAction
 from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.framework.steps import StepsAction
 from interlock.approvals.framework.writers import Previewer
@@ -26,23 +28,28 @@ from interlock.approvals.policy.checks import (
     NoAnswer,
     ProposalInvalid,
     RetryLater,
-    describe_missing_approvals,
     enforce_freezes_and_caps,
-    require_requester_still_authorized,
     require_unexpired_proposal,
     require_valid_proposal,
 )
+from interlock.approvals.policy.decision import decide_who_must_sign
 from interlock.approvals.policy.effective_policy import EffectivePolicy, PolicyLoader, build_action_scope
 from interlock.approvals.policy.night_gate import NightGate, judge_night_effect
-from interlock.approvals.policy.remaining_readers import (
-    omit_approvals_of_former_readers,
-    require_requester_still_reader,
-)
+from interlock.approvals.policy.recent_bounds import add_recent_changes
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
 from interlock.approvals.state.decisions import Decision, SignedDecision, Signer
 from interlock.approvals.state.proposal import Proposal, parse_and_verify_proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.approvals.state.targets import (
+    RECORD_PERIOD,
+    TASK_KIND,
+    Operation,
+    RecordEntry,
+    list_requested_operations,
+    read_recent_record,
+    read_target_record,
+)
 from interlock.core.errors import (
     BadInput,
     Forbidden,
@@ -71,6 +78,25 @@ class ValidatedProposal:
     allow_owned: bool
     write_digests: tuple[Digest, ...]
     """The digests of the writes that the run may send."""
+    lock_use_counts: UseCounts = field(default_factory=dict)
+    """What the locks of its targets showed before the cluster was checked."""
+
+    @property
+    def operations(self) -> tuple[Operation, ...]:
+        return list_requested_operations(self.action.name, self.args)
+
+    @property
+    def locked_targets(self) -> list[Target]:
+        """The targets that the change writes in the cluster. The forge itself orders pull requests."""
+        if isinstance(self.action, PullRequestAction):
+            return []
+        return [*(operation.target for operation in self.operations), *self.proposal.other_targets]
+
+    @property
+    def task_targets(self) -> list[Target]:
+        """The targets that stay locked while the change waits, because its Jobs act on them."""
+        calls = [target for target in self.locked_targets if target.kind == TASK_KIND]
+        return [*calls, *self.proposal.other_targets]
 
 
 @dataclass(frozen=True)
@@ -105,7 +131,10 @@ class PreflightValidator:
                 raise RetryLater(cap_delay.text)
             if any(decision.night_alert for decision in decisions):
                 self._require_still_approved(row, proposal, decisions, effective_policy, reads_alerts=True)
-            preview = _check_access_and_target_state(validated)
+            use_counts = read_free_locks(self.change_store, row.id, validated.locked_targets)
+            self._require_no_repetition(validated)
+            record = read_recent_record(self.change_store, row.id, validated.operations)
+            preview = _check_access_and_target_state(validated, record)
             write_digests = self._require_signed_writes(proposal, preview)
             # The night rule must also hold for the change as it is assessed now.
             reassessed_proposal = replace(proposal, night_effect=judge_night_effect(preview))
@@ -114,7 +143,12 @@ class PreflightValidator:
             effective_policy = self._validate_against_current_policy(
                 row, reassessed_proposal, decisions, reads_alerts=True
             )
-            return replace(validated, effective_policy=effective_policy, write_digests=write_digests)
+            return replace(
+                validated,
+                effective_policy=effective_policy,
+                write_digests=write_digests,
+                lock_use_counts=use_counts,
+            )
         except Unreachable as error:
             raise NoAnswer(error.message) from None
 
@@ -168,6 +202,22 @@ class PreflightValidator:
         except PolicyDenied:
             return "progress" in (row.plan or {})
 
+    def _require_no_repetition(self, validated: ValidatedProposal) -> None:
+        """Raise ProposalInvalid if the same Job was started after the card that the approvers read."""
+        proposal = validated.proposal
+        job_starts = tuple(operation for operation in validated.operations if operation.starts_job)
+        if not job_starts:
+            return
+        with self.change_store.store.read() as connection:
+            since = proposal.made_at - RECORD_PERIOD  # The audit log gives the order, because clocks differ.
+            record = read_target_record(connection, proposal.id, job_starts, since=since)
+        for entry in record:
+            is_same_job = entry.ran_at and not set(job_starts).isdisjoint(entry.operations)
+            if is_same_job and has_claim_record(
+                self.change_store.audit, entry.proposal.digest, proposal.record
+            ):
+                raise ProposalInvalid(f"{entry.proposal.id} did the same after this was proposed", "stale")
+
     def _require_signed_writes(self, proposal: Proposal, preview: Preview) -> tuple[Digest, ...]:
         """Return the digests of the preview's writes. Raises ProposalInvalid if others were signed.
 
@@ -197,10 +247,7 @@ class PreflightValidator:
         *,
         reads_alerts: bool,
     ) -> None:
-        require_requester_still_authorized(proposal, effective_policy)
-        require_requester_still_reader(row, effective_policy)
-        valid_decisions = omit_approvals_of_former_readers(row, decisions, effective_policy)
-        shortfall = describe_missing_approvals(proposal, valid_decisions, effective_policy)
+        shortfall = decide_who_must_sign(row, proposal, decisions, effective_policy)
         if not shortfall:
             return
         night_decision = next((decision for decision in decisions if decision.night_alert), None)
@@ -222,7 +269,7 @@ class PreflightValidator:
     ) -> tuple[Proposal, tuple[Decision, ...]]:
         try:
             self.signer.verify_card_seal(row.id, row.digest, row.card)
-            proposal = parse_and_verify_proposal(row.proposal, row.digest)
+            proposal = row.load_proposal()
             decisions = self.signer.verify_all_decisions(signed_decisions, row.id, row.digest)
         except PolicyDenied as error:
             raise ProposalInvalid(error.message, "revoke") from None
@@ -257,7 +304,7 @@ class PreflightValidator:
             proposal,
             action,
             args,
-            connection,
+            connection.apply_switches(effective_policy.changes),
             connection.previewer,
             effective_policy,
             allow_owned=allow_owned,
@@ -265,7 +312,7 @@ class PreflightValidator:
         )
 
 
-def _check_access_and_target_state(validated: ValidatedProposal) -> Preview:
+def _check_access_and_target_state(validated: ValidatedProposal, record: Sequence[RecordEntry]) -> Preview:
     """Check that the requester has the cluster permissions and that the change is still the approved one.
 
     The object, the fields that were read and the diff must all be the same as at approval. Return the new preview.
@@ -307,10 +354,13 @@ def _check_access_and_target_state(validated: ValidatedProposal) -> Preview:
         )
     if preview.diff.digest != proposal.diff:
         raise ProposalInvalid("the same change would change something else now", "stale")
+    preview = add_recent_changes(preview, record, effective_policy)
     assessment = preview.assessment.omit_measured_findings()
     if not set(assessment.list_harm_digests()).issubset(proposal.harms):
         raise ProposalInvalid("the same change would do harm now that its approvers did not see", "stale")
     signed_scope = build_action_scope(proposal)
+    current_risk = assessment.raise_risk(action.assess_risk(args))
+    assessment = replace(assessment, risk=current_risk, replaces_action_risk=False)
     if signed_scope.apply_assessment(assessment) != signed_scope:
         raise ProposalInvalid("the same change falls under stricter rules now", "stale")
     _require_bearable_load(validated, preview)

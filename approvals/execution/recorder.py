@@ -5,12 +5,12 @@ All text is redacted before it is stored.
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from pydantic import JsonValue, TypeAdapter
 
 from interlock.approvals.execution.audit_lookup import has_write_intent_record
-from interlock.approvals.execution.journal import LEASE_DURATION, load_step_states
+from interlock.approvals.execution.journal import LEASE_DURATION, MAX_IN_FLIGHT_TIME, load_step_states
 from interlock.approvals.execution.preflight import ExecutionResult
 from interlock.approvals.policy.checks import ProposalInvalid
 from interlock.approvals.state.changes import Outcome
@@ -28,11 +28,6 @@ from interlock.core.strict_model import defer_type_adapter
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import format_time_of_day
 
-MAX_IN_FLIGHT_TIME = timedelta(seconds=75)
-"""How long a lost request may still be in flight.
-
-It allows for the client's deadline (20 s) and the server's (60 s by default).
-"""
 _EVIDENCE_EDGE_LENGTH = 1_000
 NO_EVIDENCE = Untrusted("")
 _OUTCOME_ADAPTER: TypeAdapter[Outcome] = defer_type_adapter(Outcome)

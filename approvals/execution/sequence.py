@@ -29,6 +29,7 @@ from interlock.approvals.framework.model import (
     ActionArgs,
     EffectStatus,
     Preconditions,
+    Target,
     WriteIntent,
     require_unchanged_preconditions,
 )
@@ -59,12 +60,19 @@ EffectVerifier = Callable[[Action[Any], ActionArgs, WriteIntent, str], EffectSta
 class SequenceRun:
     """One executor's run of the action `steps`. Raises PolicyDenied if the stored progress was altered."""
 
-    def __init__(self, validated: ValidatedProposal, journal: SqlStepJournal) -> None:
+    def __init__(
+        self,
+        validated: ValidatedProposal,
+        journal: SqlStepJournal,
+        *,
+        wait_for_turn: Callable[[Sequence[Target]], None] = lambda _: None,
+    ) -> None:
         assert isinstance(validated.args, SequenceArgs)
         self._validated = validated
         self._args = validated.args
         self._context = validated.connection.context
         self._journal = journal
+        self._wait_for_turn = wait_for_turn
         self._steps = parse_steps(validated.args)
         self._records = journal.load_progress(validated.proposal)
 
@@ -105,6 +113,10 @@ class SequenceRun:
             note=note,
             intent=intent,
         )
+
+    def list_unwritten_targets(self) -> list[Target]:
+        pairs = zip(self._validated.operations, self._records, strict=True)
+        return [operation.target for operation, record in pairs if record.stage == "not started"]
 
     def _build_stopped_result(self, step: SequenceStep) -> ExecutionResult:
         return self.build_result(f"stopped at step {step.number} of {len(self._steps)}")
@@ -211,6 +223,8 @@ class SequenceRun:
         index = step.number - 1
         planned_record = self._records[index]
         try:
+            if index:  # The claim took the locks for the first step.
+                self._wait_for_turn(self.list_unwritten_targets())
             preconditions = self._require_step_as_signed(step)
 
             def store_intent(intent: WriteIntent) -> None:
@@ -250,6 +264,9 @@ class SequenceRun:
         require_unchanged_preconditions(step.target, record.preconditions, current)
         if preview.diff.digest != record.diff:
             raise Stale("it would change something else now", changed_fields=("diff",))
+        harm_digests = preview.assessment.omit_measured_findings().list_harm_digests()
+        if not set(harm_digests).issubset(self._validated.proposal.harms):
+            raise Stale("it would do harm now that its approvers did not see", changed_fields=("harms",))
         return preview.preconditions
 
     def _settle_lost_write(self, step: SequenceStep) -> StepProgress:

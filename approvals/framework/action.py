@@ -68,6 +68,7 @@ from interlock.approvals.framework.writes import (
     send_cluster_write,
     stamp_write_with_digest,
 )
+from interlock.core.assessment.bounds import list_bound_changes
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.relations import ManagedBy
@@ -137,6 +138,10 @@ class Action(ABC, Generic[ArgsT]):
 
     def list_owner_groups(self, args: ArgsT, context: ActionContext) -> Sequence[str]:
         """Return the groups that own the target. They are asked first, and gain no right to approve."""
+        return ()
+
+    def list_other_targets(self, args: ArgsT, observed: ObservedState) -> tuple[Target, ...]:
+        """Return the objects that the change writes through a Job."""
         return ()
 
     def reduce_diff(self, args: ArgsT, diff: Diff) -> Diff:
@@ -444,11 +449,13 @@ class Action(ABC, Generic[ArgsT]):
             raise NothingToDo(f"{self.resolve_target(args)} is already as asked")
         assessment = self.assess_preview(args, observed, diff, context)
         write_findings = WriteFindings()
+        bounds = []
         if versions := self._find_object_versions(args, observed, diff):
             write_findings = assess_written_objects([versions], context, observed.related_objects)
             assessment = add_findings(assessment, write_findings.findings)
             assessment = replace(assessment, has_gaps=assessment.has_gaps or bool(write_findings.warnings))
             warnings += write_findings.warnings
+            bounds = list_bound_changes(*versions, running_count=_count_autoscaled_pods(observed.object))
         radius = self.compute_blast_radius(args, observed, context)
         warnings += list_upgrade_warnings(observed.object, owner, self.write(args, observed), diff, context)
         all_warnings = (*assessment.reasons, *self.warnings(args, observed), *warnings)
@@ -467,6 +474,8 @@ class Action(ABC, Generic[ArgsT]):
             ownership_caveat,
             writes=writes,
             assessment=assessment,
+            other_targets=self.list_other_targets(args, observed),
+            bounds=tuple(bounds),
             versions=(versions,) if versions else (),
             has_unread_neighbours=write_findings.has_unread_neighbours,
         )
@@ -525,6 +534,12 @@ class Action(ABC, Generic[ArgsT]):
             ),
             None,
         )
+
+
+def _count_autoscaled_pods(subject: KubeObject) -> int:
+    if subject.kind != "HorizontalPodAutoscaler":
+        return 0
+    return subject.get_int("status", "currentReplicas") or 0
 
 
 def retry_on_conflict(attempt: Callable[[], T]) -> T:

@@ -42,6 +42,12 @@ class _Neighbours(LiveObjects):
         objects = super().list_objects(kind, namespace)
         if was_reachable and self.reader is None:
             raise Unreachable(f"cluster {self.name} does not answer")
+        if objects and kind == "NetworkPolicy":  # One that only a finalizer keeps will protect nothing.
+            return {
+                ref: policy
+                for ref, policy in objects.items()
+                if not policy.get_text("metadata", "deletionTimestamp")
+            }
         return objects
 
 

@@ -52,6 +52,8 @@ class ActionContext:
     tasks: TaskCatalogue = field(default_factory=TaskCatalogue)
     allows_steps: bool = False
     edits: EditSettings = field(default_factory=EditSettings)
+    rates_by_effect: bool = False
+    """The policy's switch `rate_by_effect`."""
 
     def with_grants(self, settings: ApprovalsSettings) -> ActionContext:
         """Return the context with the edits, tasks and steps that the settings enable."""

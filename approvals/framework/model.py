@@ -5,7 +5,7 @@ Nothing here has side effects.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Annotated, Literal, TypeVar
 
@@ -15,8 +15,10 @@ from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.errors import Stale
 from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.framework.writes import OutgoingWrite, Verb
+from interlock.core.assessment.bounds import BoundChange, FieldPath
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import Diff, FieldChange, Object
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.drafts.preview import AddressChange, ChangePreview
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
@@ -109,7 +111,7 @@ def find_highest_risk(*risks: Risk) -> Risk:
 
 @dataclass(frozen=True)
 class Assessment:
-    """What only the preview shows about the rules for a change. It can tighten them, never loosen them.
+    """What only the preview shows about the rules for a change. Only `replaces_action_risk` can loosen them.
 
     `reasons` explain the risk to the approver. No policy can lower the quorum below `min_quorum`.
     Hourly caps count the change `step_count` times.
@@ -126,6 +128,12 @@ class Assessment:
     """Whether no undo brings back the object that the change deletes. The finding of the removal then says so."""
     has_gaps: bool = False
     """Whether a neighbouring object could not be read, so that a finding may be missing."""
+    replaces_action_risk: bool = False
+    """Whether `risk` follows from the whole effect, so that the action's name adds nothing."""
+    minor_paths: frozenset[FieldPath] = frozenset()
+    """With `replaces_action_risk`, the changed fields that are not high risk."""
+    exceeds_routine_growth: bool = False
+    """Whether a bound grows too much for a routine change, together with its recent changes."""
 
     def list_harm_digests(self) -> tuple[Digest, ...]:
         """Return what a proposal signs of the findings that set the risk."""
@@ -141,6 +149,8 @@ class Assessment:
         """Return the highest of `risk`, the assessed risk and the risks of the implied actions."""
         if any(finding.is_harm for finding in self.findings):
             return "high"
+        if self.replaces_action_risk:
+            risk = self.risk
         return find_highest_risk(risk, self.risk, *(implied.risk for implied in self.implied_actions))
 
 
@@ -181,6 +191,14 @@ class Preview:
     """Whether the findings lack objects that could not be read."""
     high_risk_steps: tuple[Preview, ...] = field(default=(), repr=False)
     """Of several steps, the previews of those that would be high risk alone."""
+    bounds: tuple[BoundChange, ...] = ()
+    """The sizes, limits and counts that change, step by step."""
+    other_targets: tuple[Target, ...] = ()
+    """The objects that a task is known to write."""
+
+    @property
+    def net_versions(self) -> list[ObjectVersions]:
+        return list_net_versions(self.versions)
 
     @property
     def public_diff(self) -> Diff:
@@ -253,6 +271,16 @@ class ApplyResult:
 
 PreviewSource = Literal["dry run", "reckoned", "replay"]
 WriteOutcome = Literal["applied", "not applied", "unknown"]
+
+
+def list_net_versions(versions: Iterable[ObjectVersions]) -> list[ObjectVersions]:
+    """Return each written object as it is now, and as the last write leaves it."""
+    versions_by_ref: dict[ObjectRef, ObjectVersions] = {}
+    for before, after in versions:
+        ref = build_ref(KubeObject(before or after))
+        original, _ = versions_by_ref.get(ref, (before, after))
+        versions_by_ref[ref] = (original, after)
+    return list(versions_by_ref.values())
 
 
 def require_unchanged_preconditions(target: Target, approved: Preconditions, current: Preconditions) -> None:

@@ -20,7 +20,14 @@ from interlock.approvals.state.proposal import Proposal
 from interlock.core.authorization import Act
 from interlock.core.errors import InterlockError, PolicyDenied, Unauthenticated, Unreachable
 from interlock.core.identity import PrincipalKind
-from interlock.core.policy.changes import ApprovalRequirements, frozen, need, over_cap, unmet_requirements
+from interlock.core.policy.changes import (
+    ApprovalRequirements,
+    compute_terms_digest,
+    frozen,
+    need,
+    over_cap,
+    unmet_requirements,
+)
 from interlock.core.policy.night_rule import MAX_CLOCK_SKEW
 
 HOUR = timedelta(hours=1)
@@ -51,10 +58,28 @@ def require_unexpired_proposal(proposal: Proposal, now: datetime) -> None:
 
 
 def require_valid_proposal(proposal: Proposal, effective_policy: EffectivePolicy, now: datetime) -> None:
-    """Raise `ProposalInvalid` if the proposal has expired or was made under a different policy."""
+    """Raise `ProposalInvalid` if the proposal has expired, or the policy now says something else about it."""
     require_unexpired_proposal(proposal, now)
-    if (proposal.policy, proposal.solo) != (effective_policy.version, effective_policy.solo):
+    if not has_same_terms(proposal, effective_policy):
         raise ProposalInvalid("the policy changed after this was proposed", "revoke")
+
+
+def has_same_terms(proposal: Proposal, effective_policy: EffectivePolicy) -> bool:
+    if proposal.solo != effective_policy.solo:
+        return False
+    if proposal.policy == effective_policy.version:
+        return True
+    return proposal.terms == compute_proposal_terms(proposal, effective_policy)
+
+
+def compute_proposal_terms(proposal: Proposal, effective_policy: EffectivePolicy) -> str:
+    """Return the digest of the rules that apply to the proposal. The people are always checked anew."""
+    return compute_terms_digest(
+        effective_policy.changes,
+        effective_policy.build_attributes_from_proposal(proposal),
+        lifetime=proposal.expires_at - proposal.made_at,
+        decider_rules=effective_policy.decider_rules,
+    )
 
 
 def require_requester_still_authorized(proposal: Proposal, effective_policy: EffectivePolicy) -> None:
@@ -84,13 +109,25 @@ def describe_missing_approvals(
     denial = next((decision for decision in decisions if decision.verdict == "deny"), None)
     if denial:
         raise ProposalInvalid(f"it was denied: {denial.reason}", "deny")
+    approvers = collect_counted_approvers(proposal, decisions, effective_policy)
+    return unmet_requirements(get_proposal_approval_requirements(proposal, effective_policy), approvers)
+
+
+def collect_counted_approvers(
+    proposal: Proposal, decisions: Sequence[Decision], effective_policy: EffectivePolicy
+) -> dict[str, frozenset[str]]:
+    """Return the people whose approval counts now, with their groups. Raises as `describe_missing_approvals` does."""
     requester_ids, scope = effective_policy.collect_requester_ids(proposal), build_action_scope(proposal)
     signed_groups_by_approver = {
-        effective_policy.resolve_canonical_id(decision.alias or decision.principal): decision.groups
+        effective_policy.resolve_canonical_id(decision.alias or decision.principal): _list_remaining_groups(
+            decision, effective_policy
+        )
         for decision in decisions
     }
     try:
-        effective_policy.require_linkable_ids((*proposal.requesters, *signed_groups_by_approver))
+        effective_policy.require_linkable_ids(
+            (*proposal.requesters, *proposal.joiners, *signed_groups_by_approver)
+        )
     except PolicyDenied as error:
         raise ProposalInvalid(f"{error.message}: {error.hint}", "revoke") from None
     excluded_ids = frozenset() if proposal.solo else requester_ids
@@ -101,9 +138,18 @@ def describe_missing_approvals(
         ):
             eligible_approvers[approver_id] = effective_policy.get_groups(approver_id)
             excluded_ids |= effective_policy.collect_linked_ids(approver_id)
-    return unmet_requirements(
-        get_proposal_approval_requirements(proposal, effective_policy), eligible_approvers
+    return eligible_approvers
+
+
+def _list_remaining_groups(decision: Decision, effective_policy: EffectivePolicy) -> tuple[str, ...]:
+    """A newer sign-in can only take a signed group away, because the chat service records sign-ins too."""
+    if not decision.groups:
+        return ()
+    person_id = effective_policy.resolve_canonical_id(decision.alias or decision.principal)
+    newest_groups = effective_policy.update_login_groups(
+        person_id, decision.groups, decision.login_at or decision.at
     )
+    return tuple(group for group in decision.groups if group in newest_groups)
 
 
 def get_proposal_approval_requirements(

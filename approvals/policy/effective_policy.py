@@ -1,8 +1,7 @@
 """Provides the policy that is in force now, with the change rules, group memberships and identities.
 
 Each step of a change asks for the policy again. The bundle (the folder of policy files) is reloaded when its
-files change. A policy change therefore invalidates the proposals that were made under the old policy, in
-every process.
+files change. A policy change therefore applies to the waiting proposals at once, in every process.
 
 Loading fails closed: a bundle that cannot be read, or was not signed off, provides no rules at all.
 """
@@ -67,6 +66,8 @@ class EffectivePolicy:
 
     `find_current_rule` gives the rule that a stored source has now. `update_login_groups` takes a person's id,
     the groups of an earlier login and its time, and returns the groups of the newest known login.
+
+    `decider_rules` are the rules that say which groups and people may decide, without the members of the groups.
     """
 
     policy: Policy
@@ -86,6 +87,7 @@ class EffectivePolicy:
     update_login_groups: Callable[[str, tuple[str, ...], datetime], tuple[str, ...]] = (
         lambda _id, groups, _at: groups
     )
+    decider_rules: tuple[str, ...] = ()
 
     def require_readable_sources(self, principal: Principal, stored_rules: Sequence[SourceAccess]) -> None:
         """Raise PolicyDenied unless the principal meets the current rules of these sources and the stored ones.
@@ -125,7 +127,7 @@ class EffectivePolicy:
 
     def collect_requester_ids(self, proposal: Proposal) -> frozenset[str]:
         """Return every canonical id that counts as a requester of the proposal."""
-        return self.collect_linked_ids(*proposal.requesters)
+        return self.collect_linked_ids(*proposal.requesters, *proposal.joiners)
 
     def require_linkable_ids(self, ids: Iterable[str]) -> None:
         """Raise PolicyDenied if one of these people could act under a second id unnoticed."""
@@ -219,15 +221,16 @@ class ActionScope:
         return [scope.build_authz_request(act) for scope in (self, *implied_scopes)]
 
     def apply_assessment(self, assessment: Assessment) -> ActionScope:
-        """Return the scope tightened by what a preview found."""
+        """Return the scope with what a preview found."""
         implied_actions = tuple(sorted({*self.implied_actions, *assessment.implied_actions}))
+        excludes_routine = assessment.exceeds_routine_growth or has_excluding_finding(assessment.findings)
         return replace(
             self,
             risk=assessment.raise_risk(self.risk),
             implied_actions=implied_actions,
             min_quorum=max(self.min_quorum, assessment.min_quorum),
             step_count=max(self.step_count, assessment.step_count),
-            is_routine=self.is_routine and not has_excluding_finding(assessment.findings),
+            is_routine=self.is_routine and not excludes_routine,
         )
 
     def build_authz_request(self, act: Act) -> AuthzRequest:
@@ -335,9 +338,10 @@ class PolicyReloader:
             self._settings, self._store, self._audit, self._clock, load_all_actions
         ).policy
         if isinstance(policy, CedarPolicy):
-            return self._build_effective_policy(
+            bundle_policy = self._build_effective_policy(
                 policy, policy.bundle.header, policy.bundle.digest, policy.get_groups_for_deciding
             )
+            return replace(bundle_policy, decider_rules=policy.list_rule_digests("decide"))
         if isinstance(policy, AccessPolicy):
             links = IdentityLinks(self._store, self._clock, self._people)
             return replace(
@@ -345,6 +349,7 @@ class PolicyReloader:
                 changes=ChangePolicy.model_validate(policy.switches.model_dump()),
                 is_confirmed_by_provider=lambda id: id.startswith("oidc:"),
                 login_groups=frozenset(policy.access.approve),
+                decider_rules=tuple(policy.access.approve),
                 find_linked_ids=links.find_linked_ids,
                 lacks_address=links.lacks_address,
             )

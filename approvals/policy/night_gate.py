@@ -20,6 +20,7 @@ from interlock.approvals.state.decisions import Approver, Decision
 from interlock.approvals.state.night_approvals import list_alert_deliveries, list_night_approvals
 from interlock.approvals.state.proposal import Proposal
 from interlock.approvals.state.store import ChangeStore
+from interlock.approvals.state.targets import RECORD_PERIOD, list_operations, read_target_record
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.policy.change_rules import Channel, NightRule
@@ -101,7 +102,7 @@ def require_night_permission(
         change=effective_policy.build_attributes_from_proposal(proposal),
         effect=proposal.night_effect,
         requirements=get_proposal_approval_requirements(proposal, effective_policy),
-        is_only_requester=_is_only_requester(person_id, proposal, effective_policy),
+        is_only_requester=is_only_requester(person_id, proposal, effective_policy),
         may_decide=effective_policy.is_allowed(person_id, "decide", build_action_scope(proposal)),
         groups=effective_policy.get_groups(person_id),
         channel=attempt.channel,
@@ -109,6 +110,7 @@ def require_night_permission(
         alerts=alerts,
         other_uses=_list_other_uses(attempt, effective_policy, rule, connection, now),
         now=now,
+        denied_change=_find_denied_change(attempt, effective_policy, connection, now),
     )
     verdict = decide_night_approval(rule, case)
     if not isinstance(verdict, NightRefusal):
@@ -168,8 +170,10 @@ class NightGate:
             raise ProposalInvalid(error.message, "revoke") from None
 
 
-def _is_only_requester(person_id: str, proposal: Proposal, effective_policy: EffectivePolicy) -> bool:
-    first_id, *other_ids = map(effective_policy.resolve_canonical_id, proposal.requesters)
+def is_only_requester(person_id: str, proposal: Proposal, effective_policy: EffectivePolicy) -> bool:
+    first_id, *other_ids = map(
+        effective_policy.resolve_canonical_id, (*proposal.requesters, *proposal.joiners)
+    )
     # The service that triages an alert takes part in its thread, but is no person.
     other_person_ids = {other_id for other_id in other_ids if not other_id.startswith(_SERVICE_PREFIX)}
     # The chat side could as well have left an unlisted id out. It cannot pass off a listed person as an alias.
@@ -177,6 +181,19 @@ def _is_only_requester(person_id: str, proposal: Proposal, effective_policy: Eff
         alias for alias in proposal.own_aliases if not effective_policy.is_known_person(alias)
     }
     return first_id == person_id and other_person_ids <= {person_id, *unlisted_aliases}
+
+
+def _find_denied_change(
+    attempt: NightAttempt, effective_policy: EffectivePolicy, connection: Connection, now: datetime
+) -> str:
+    operations = list_operations(attempt.proposal)
+    for entry in read_target_record(connection, attempt.proposal.id, operations, since=now - RECORD_PERIOD):
+        denial = entry.denial
+        if denial and attempt.person_id != effective_policy.resolve_canonical_id(
+            denial.alias or denial.principal
+        ):
+            return entry.proposal.id
+    return ""
 
 
 def _list_other_uses(

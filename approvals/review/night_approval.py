@@ -10,6 +10,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from pydantic import JsonValue
+
 from interlock.approvals.policy.checks import (
     get_proposal_approval_requirements,
     require_authorized_approver,
@@ -31,10 +33,11 @@ from interlock.approvals.state.night_approvals import (
     list_night_approvals,
     store_night_review,
 )
-from interlock.approvals.state.proposal import Proposal, parse_and_verify_proposal
+from interlock.approvals.state.proposal import Proposal
 from interlock.approvals.state.store import ChangeStore, ChangeTransaction
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.night_rule import FiringAlert
 from interlock.core.redaction import Redactor
 from interlock.core.text.invisible_chars import escape_invisible_chars
@@ -65,6 +68,12 @@ def add_night_offer(
     except InterlockError:
         return card
     return replace(card, quorum=f"{card.quorum}; {_NIGHT_OFFER}", need={**card.need, "night_rule": True})
+
+
+def remove_night_offer(stored_card: dict[str, JsonValue]) -> dict[str, JsonValue]:
+    card = JsonView(stored_card)
+    need = {name: value for name, value in card.get_child("need").raw.items() if name != "night_rule"}
+    return stored_card | {"quorum": card.get_text("quorum").removesuffix(f"; {_NIGHT_OFFER}"), "need": need}
 
 
 def record_night_approval(
@@ -125,7 +134,7 @@ def record_night_review(
         raise BadInput(f"{row.id} has been reviewed already")
     if row.state in ("APPROVED", "CLAIMED"):
         raise BadInput(f"{row.id} has not ended yet", hint="review it afterwards, or cancel it now")
-    proposal = parse_and_verify_proposal(row.proposal, row.digest)
+    proposal = row.load_proposal()
     if review.principal in effective_policy.collect_requester_ids(proposal):
         raise PolicyDenied("nobody reviews their own approval", rule=NIGHT_RULE, hint="ask another approver")
     require_authorized_approver(reviewer, proposal, effective_policy, "review", review.at)

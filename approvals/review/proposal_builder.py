@@ -9,17 +9,21 @@ from __future__ import annotations
 
 import json
 import secrets
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from interlock.approvals.clusters.access_review import list_required_permissions
 from interlock.approvals.clusters.connector import ClusterConnection, ClusterConnector
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.model import ArgsT, Preview
-from interlock.approvals.policy.checks import get_proposal_approval_requirements
+from interlock.approvals.policy.checks import compute_proposal_terms, get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, authorize_change_request
 from interlock.approvals.policy.night_gate import judge_night_effect
+from interlock.approvals.policy.recent_bounds import add_recent_changes, list_small_changes
 from interlock.approvals.registry import find_action
+from interlock.approvals.review.record_lines import list_record_lines
 from interlock.approvals.review.related_fields import read_related_lines
 from interlock.approvals.review.routine import describe_routine_change
 from interlock.approvals.state.card import Card, build_approval_card
@@ -28,6 +32,7 @@ from interlock.approvals.state.decisions import Signer
 from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.approvals.state.targets import RecordEntry, list_requested_operations, read_recent_record
 from interlock.core.clusters.object_diff import escape_invisible_chars
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import encode_canonical_json
@@ -38,11 +43,12 @@ from interlock.core.redaction import Redactor
 
 @dataclass(frozen=True)
 class ProposalDraft:
-    """A proposal and its approval card."""
+    """A proposal, its approval card, and the other changes of its target."""
 
     proposal: Proposal
     card: Card
     restriction: CardRestriction | None = None
+    record: Sequence[RecordEntry] = ()
 
 
 class ProposalBuilder:
@@ -76,7 +82,7 @@ class ProposalBuilder:
             surface=request.surface,
         )
         authorize_change_request(effective_policy, requester, scope, break_glass=request.break_glass)
-        connection = self._connector.open_connection(target.cluster)
+        connection = self._connector.open_connection(target.cluster).apply_switches(effective_policy.changes)
         attributes = effective_policy.build_change_attributes(
             scope, automated=request.automated, break_glass=request.break_glass
         )
@@ -88,6 +94,9 @@ class ProposalBuilder:
             list_required_permissions(action, args, observed),
         )
         preview = _preview_change(action, args, connection, allow_owned=allow_owned)
+        audit_size = self._change_store.audit.size()  # The record must show every claim up to here.
+        record = read_recent_record(self._change_store, row.id, list_requested_operations(action.name, args))
+        preview = add_recent_changes(preview, record, effective_policy)
         scope = scope.apply_assessment(preview.assessment)
         authorize_change_request(effective_policy, requester, scope, break_glass=request.break_glass)
         pod_count = preview.radius.pod_count
@@ -113,6 +122,8 @@ class ProposalBuilder:
             preconditions=preview.preconditions,
             diff=preview.diff.digest,
             writes=tuple(self._signer.compute_write_digest(nonce, write) for write in preview.writes),
+            other_targets=preview.other_targets,
+            bounds=preview.bounds,
             pods=pod_count,
             requesters=(*request.requesters, *request.aliases),
             own_aliases=request.own_aliases,
@@ -121,23 +132,32 @@ class ProposalBuilder:
             owned=bool(preview.owner and preview.owner.reverts),
             solo=effective_policy.solo,
             policy=effective_policy.version,
-            record=self._change_store.audit.size(),
+            record=audit_size,
             made_at=now,
             expires_at=now,
             nonce=nonce,
         )
         routine_reason = ""
         if _would_routine_lower_quorum(proposal, effective_policy):
-            routine_reason = describe_routine_change(args, preview, scope, connection.context)
+            routine_reason = describe_routine_change(
+                args,
+                preview,
+                scope,
+                connection.context,
+                list_small_changes=partial(
+                    list_small_changes, record=record, effective_policy=effective_policy
+                ),
+            )
             proposal = replace(proposal, routine=bool(routine_reason))
         requirements = get_proposal_approval_requirements(proposal, effective_policy)
         lifetime = requirements.max_age
         if action.can_wait_for_days(args):
             lifetime = compute_long_lifetime(effective_policy.changes, attributes)
         proposal = replace(proposal, expires_at=now + lifetime)
+        proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
         if freeze := frozen(effective_policy.changes, attributes, now):
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))
-        preview = replace(preview, warnings=(*self._list_repeat_warnings(row, request), *preview.warnings))
+        preview = replace(preview, warnings=(*list_record_lines(record), *preview.warnings))
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
         owner_groups = map(escape_invisible_chars, action.list_owner_groups(args, connection.context))
         card = replace(card, owner_groups=tuple(map(self._redactor.clean_text, owner_groups)))
@@ -149,7 +169,7 @@ class ProposalBuilder:
             card = replace(
                 card, related=read_related_lines(preview.versions, connection.context, self._redactor)
             )
-        return ProposalDraft(proposal, card, self._build_restriction(request, preview, card))
+        return ProposalDraft(proposal, card, self._build_restriction(request, preview, card), record)
 
     def _build_restriction(
         self, request: ChangeRequest, preview: Preview, card: Card
@@ -172,32 +192,6 @@ class ProposalBuilder:
             public_diff=public_diff,
             diff_with_addresses=() if diff_with_addresses == card.diff else diff_with_addresses,
         )
-
-    def _list_repeat_warnings(self, row: ChangeRow, request: ChangeRequest) -> list[str]:
-        """Name the unfinished changes that ask for the same declared request."""
-        if not request.args.get("seen_target"):
-            return []
-        unfinished_rows = self._change_store.list_changes_in_states(
-            {"PROPOSED", "APPROVED", "CLAIMED", "OUTCOME_UNKNOWN"}
-        )
-        return [
-            _describe_same_call(other_row)
-            for other_row in unfinished_rows
-            if (other_row.cluster, other_row.namespace) == (row.cluster, row.namespace)
-            and _identify_call(other_row.request.get("args")) == _identify_call(dict(request.args))
-        ]
-
-
-def _describe_same_call(row: ChangeRow) -> str:
-    if row.state == "OUTCOME_UNKNOWN":
-        return f"{row.id} may already have sent the same call, and was not settled when this was requested"
-    return f"{row.id} asks for the same call, and was not finished when this was requested"
-
-
-def _identify_call(args: object) -> tuple[object, dict[str, str]] | None:
-    if not isinstance(args, dict) or not isinstance(parameters := args.get("parameters", {}), dict):
-        return None
-    return args.get("task"), {name: str(value) for name, value in parameters.items()}
 
 
 def _would_routine_lower_quorum(proposal: Proposal, effective_policy: EffectivePolicy) -> bool:

@@ -28,7 +28,7 @@ from interlock.approvals.framework.model import Risk
 from interlock.approvals.policy.change_readers import select_change_view
 from interlock.approvals.policy.checks import (
     ProposalInvalid,
-    describe_missing_approvals,
+    has_same_terms,
     require_authorized_approver,
     require_first_vote,
     require_known_person,
@@ -36,13 +36,14 @@ from interlock.approvals.policy.checks import (
     require_requester_still_authorized,
     require_valid_proposal,
 )
+from interlock.approvals.policy.decision import decide_who_must_sign
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, PolicyLoader
 from interlock.approvals.policy.night_gate import NightGate, find_night_attempt
 from interlock.approvals.policy.remaining_readers import (
-    omit_approvals_of_former_readers,
     require_requester_still_reader,
 )
 from interlock.approvals.registry import find_action
+from interlock.approvals.review.joining import JoiningRequest
 from interlock.approvals.review.night_approval import (
     add_night_offer,
     record_night_approval,
@@ -63,7 +64,15 @@ from interlock.approvals.state.proposal import (
 from interlock.approvals.state.states import OPEN_STATES, Event, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, ChangeTransaction
 from interlock.core.clock import format_stored_time
-from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, PolicyDenied
+from interlock.core.errors import (
+    BadInput,
+    Forbidden,
+    InterlockError,
+    NotFound,
+    NotServed,
+    PolicyDenied,
+    Unreachable,
+)
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.policy.halt import HALT_RULE
@@ -109,6 +118,7 @@ class ApprovalWorkflow:
     def create_proposal(self, id: str) -> Change:
         """Preview a request and turn it into a proposal, or refuse it. Either result goes into the audit log.
 
+        If an equal proposal is open, the request joins it, and that change is returned.
         If changes are halted, a request that passes the preview is revoked instead.
 
         Raises TransitionNotAllowed if the change is not an open request. Raises Unreachable if the cluster
@@ -124,6 +134,9 @@ class ApprovalWorkflow:
             effective_policy.require_linkable_ids(draft.proposal.requesters)
         except _REFUSAL_ERRORS as error:
             self._record_refusal(id, error)
+            return self._reader.get_redacted_change(id)
+        joining_request = JoiningRequest(request, draft.proposal, effective_policy)
+        if joining_request.join_equal_proposal(draft.record, self._change_store, self._signer):
             return self._reader.get_redacted_change(id)
         card = add_night_offer(draft.card, draft.proposal, effective_policy, self._night_gate)
         stored_card = card.to_json()
@@ -167,6 +180,7 @@ class ApprovalWorkflow:
         """
         redacted_reason = self._redactor.clean_text(reason.strip()[:1_000])
         effective_policy, now, invalid_reason = self._load_policy(), self._change_store.clock.now(), ""
+        id = self._follow_join(id)
         # Check before locking the row. The check may query a directory, and other people should not wait for
         # that.
         alerts = self._require_decision_allowed(approver, id, digest, verdict, effective_policy)
@@ -195,7 +209,7 @@ class ApprovalWorkflow:
 
         The age of the login is checked last. Nothing is stored.
         """
-        row, signed_decisions = self._change_store.get(id)
+        row, signed_decisions = self._change_store.follow_join(id)
         effective_policy, now = self._load_policy(), self._change_store.clock.now()
         try:
             if row.state != "PROPOSED":
@@ -203,7 +217,7 @@ class ApprovalWorkflow:
             if halt_reason := self._change_store.read_halt_reason():
                 raise PolicyDenied(f"changes are halted: {halt_reason}", rule=HALT_RULE)
             self._signer.verify_card_seal(id, row.digest, row.card)
-            proposal = parse_and_verify_proposal(row.proposal, row.digest)
+            proposal = row.load_proposal()
             require_valid_proposal(proposal, effective_policy, now)
             decisions = self._signer.verify_all_decisions(signed_decisions, row.id, row.digest)
             require_first_vote(approver, decisions, effective_policy)
@@ -223,13 +237,14 @@ class ApprovalWorkflow:
         """
         effective_policy = self._load_policy()
         redacted_reason = self._redactor.clean_text(reason.strip()[:1_000])
-        with self._change_store.open_transaction(id) as transaction:
+        with self._change_store.open_transaction(self._follow_join(id)) as transaction:
             self._require_permission_to_revoke(transaction.row, revoker, effective_policy)
             _require_readable_sources(transaction.row, revoker, effective_policy)
             if transaction.row.state == "CLAIMED" and transaction.row.plan is not None:
                 transaction.update_columns(cancelled_by=revoker.principal.id)
                 transaction.append_audit_record(
-                    "change.cancel", {"change": id, "by": revoker.principal.id, "reason": redacted_reason}
+                    "change.cancel",
+                    {"change": transaction.row.id, "by": revoker.principal.id, "reason": redacted_reason},
                 )
             else:
                 transaction.apply_transition(
@@ -248,7 +263,7 @@ class ApprovalWorkflow:
         """
         effective_policy = self._load_policy()
         redacted_reason = self._redactor.clean_text(reason.strip()[:1_000])
-        with self._change_store.open_transaction(id) as transaction:
+        with self._change_store.open_transaction(self._follow_join(id)) as transaction:
             event: Event = "succeed" if applied else "fail"
             if transaction.row.state != "OUTCOME_UNKNOWN":
                 raise TransitionNotAllowed(transaction.row.state, event)
@@ -267,6 +282,7 @@ class ApprovalWorkflow:
                 event,
                 actor=approver.principal.principal.id,
                 note=f"settled by hand: {redacted_reason}",
+                audit_fields={"changed": applied},
                 outcome=outcome,
             )
         change = self._reader.get_redacted_change(id)
@@ -288,7 +304,7 @@ class ApprovalWorkflow:
         review = NightReview(
             principal=principal.id, verdict=verdict, reason=redacted_reason, at=self._change_store.clock.now()
         )
-        with self._change_store.open_transaction(id) as transaction:
+        with self._change_store.open_transaction(self._follow_join(id)) as transaction:
             record_night_review(transaction, reviewer, review, effective_policy)
         return select_change_view(effective_policy.policy, principal, self._reader.get_redacted_change(id))
 
@@ -340,7 +356,7 @@ class ApprovalWorkflow:
             raise PolicyDenied(f"changes were halted again meanwhile: {new_halt_reason}", rule=HALT_RULE)
 
     def close_invalid_changes(self) -> int:
-        """Close the changes that have expired, were proposed under an older policy, or are revoked by a halt.
+        """Close the changes that have expired, fall under other rules now, or are revoked by a halt.
 
         Return their number.
         """
@@ -352,12 +368,16 @@ class ApprovalWorkflow:
         return closed_count + self._close_matching_changes(
             "revoke",
             self._change_store.add_restart_advice("the policy changed after this was proposed"),
-            lambda row: bool(row.proposal) and _read_proposal_policy_version(row) != effective_policy.version,
+            lambda row: bool(row.proposal) and _is_ended_by_policy(row, effective_policy),
         )
 
     def list_pending_request_ids(self) -> list[str]:
         """Return the ids of the requests that have no proposal yet, oldest first."""
         return [row.id for row in reversed(self._change_store.list_changes_in_states({"REQUESTED"}))]
+
+    def _follow_join(self, change_id: str) -> str:
+        row, _ = self._change_store.follow_join(change_id)
+        return row.id
 
     def _revoke_replaced_proposals(self, proposal: Proposal) -> None:
         """Cancel the open proposals that this one corrects, if the two have a requester in common."""
@@ -484,13 +504,8 @@ class ApprovalWorkflow:
                 "deny", actor=approver_id, note=f"denied: {reason}" if reason else "denied"
             )
             return
-        require_requester_still_authorized(proposal, effective_policy)
-        require_requester_still_reader(row, effective_policy)
         decisions = self._signer.verify_all_decisions(transaction.list_decisions(), row.id, row.digest)
-        valid_decisions = omit_approvals_of_former_readers(row, decisions, effective_policy)
-        shortfall = describe_missing_approvals(proposal, valid_decisions, effective_policy)
-        if shortfall and len(valid_decisions) < len(decisions):
-            shortfall += "; the approval of somebody who may no longer read the source does not count"
+        shortfall = decide_who_must_sign(row, proposal, decisions, effective_policy)
         audit_details: dict[str, JsonValue] = {
             "channel": approver.channel,
             "acr": approver.acr,
@@ -547,7 +562,7 @@ def _require_proposal_open_for_voting(row: ChangeRow, digest: str, halt_reason: 
         raise PolicyDenied(
             "this is not the proposal that you were shown", rule="digest", hint="look at it again"
         )
-    return parse_and_verify_proposal(row.proposal, row.digest)
+    return row.load_proposal()
 
 
 def _require_readable_sources(
@@ -569,8 +584,13 @@ def _assess_request_risk(request: ChangeRequest) -> Risk:
         return "high"
 
 
-def _read_proposal_policy_version(row: ChangeRow) -> str:
+def _is_ended_by_policy(row: ChangeRow, effective_policy: EffectivePolicy) -> bool:
     try:
-        return parse_and_verify_proposal(row.proposal, row.digest).policy
-    except PolicyDenied:
-        return ""
+        proposal = row.load_proposal()
+        if proposal.policy == effective_policy.version:
+            return False
+        with suppress(Unreachable):  # The next pass asks again, and so does every vote.
+            require_requester_still_authorized(proposal, effective_policy)
+    except (PolicyDenied, ProposalInvalid):
+        return True
+    return not has_same_terms(proposal, effective_policy)

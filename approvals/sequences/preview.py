@@ -15,7 +15,13 @@ from pydantic import JsonValue
 from interlock.approvals.framework.assessment import assess_written_objects
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
-from interlock.approvals.framework.model import Assessment, ObjectVersions, Preconditions, Preview, Target
+from interlock.approvals.framework.model import (
+    Assessment,
+    Preconditions,
+    Preview,
+    Target,
+    list_net_versions,
+)
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.sequences.arguments import (
     SequenceArgs,
@@ -26,7 +32,6 @@ from interlock.approvals.sequences.arguments import (
 from interlock.approvals.sequences.simulation import CumulativePreviewer, SimulatedCluster
 from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.clusters.object_diff import Diff
-from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.policy.change_rules import ImpliedAction
@@ -148,6 +153,8 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
         writes=tuple(write for entry in previews for write in entry.preview.writes),
         assessment=_combine_assessments(previews),
         versions=tuple(pair for entry in previews for pair in entry.preview.versions),
+        bounds=tuple(bound for entry in previews for bound in entry.preview.bounds),
+        other_targets=tuple(target for entry in previews for target in entry.preview.other_targets),
         high_risk_steps=tuple(entry.preview for entry in previews if entry.is_high_risk),
     )
 
@@ -157,7 +164,8 @@ def _mark_passing_findings(previews: list[StepPreview], context: ActionContext) 
     earlier_findings = [finding for entry in previews[:-1] for finding in entry.preview.assessment.findings]
     if not any(finding.rule in _STATE_RULES for finding in earlier_findings):
         return previews
-    final_findings = assess_written_objects(_list_net_versions(previews), context).findings
+    net_versions = list_net_versions(pair for entry in previews for pair in entry.preview.versions)
+    final_findings = assess_written_objects(net_versions, context).findings
     lasting_texts = {finding.text for finding in final_findings}
     marked_previews = []
     for entry in previews[:-1]:
@@ -178,17 +186,6 @@ def _mark_finding(finding: ChangeFinding, step_number: int) -> ChangeFinding:
     return finding.model_copy(update={"text": text})
 
 
-def _list_net_versions(previews: Sequence[StepPreview]) -> list[ObjectVersions]:
-    """Return each written object as it is now, and as the last step leaves it."""
-    versions_by_ref: dict[ObjectRef, ObjectVersions] = {}
-    for entry in previews:
-        for before, after in entry.preview.versions:
-            ref = build_ref(KubeObject(before or after))
-            original, _ = versions_by_ref.get(ref, (before, after))
-            versions_by_ref[ref] = (original, after)
-    return list(versions_by_ref.values())
-
-
 def _require_steps_enabled(context: ActionContext) -> None:
     if not context.allows_steps:
         raise PolicyDenied(
@@ -205,6 +202,8 @@ def _combine_assessments(previews: Sequence[StepPreview]) -> Assessment:
         # Live figures must not change the signed rules. Their findings still raise the risk of the whole.
         assessment = entry.preview.assessment.omit_measured_findings()
         requested_risk = step.action.assess_risk(step.args)
+        if assessment.replaces_action_risk:
+            requested_risk = assessment.risk
         # Alone, the step would be checked at both risks: before and after its preview.
         for risk in (requested_risk, assessment.raise_risk(requested_risk)):
             implied_actions.add(ImpliedAction(step.action.name, risk, step.target.namespace))
@@ -213,6 +212,7 @@ def _combine_assessments(previews: Sequence[StepPreview]) -> Assessment:
         implied_actions=tuple(sorted(implied_actions)),
         min_quorum=max(entry.preview.assessment.min_quorum for entry in previews),
         step_count=len(previews),
+        replaces_action_risk=True,  # The implied actions hold the risk of every step.
         has_gaps=any(entry.preview.assessment.has_gaps or not entry.preview.versions for entry in previews),
         findings=sort_findings(
             finding for entry in previews for finding in entry.preview.assessment.findings

@@ -146,7 +146,7 @@ class Change:
     @property
     def awaits_review(self) -> bool:
         """Whether its requester approved it alone, and nobody has reviewed that yet."""
-        return self.night_approval is not None and self.night_approval.review is None
+        return self.night_approval is not None and self.night_approval.awaits_review
 
     @property
     def is_running(self) -> bool:

@@ -14,12 +14,16 @@ from typing import Any, Literal
 from pydantic import JsonValue
 from sqlalchemy import Connection, Row, insert, or_, select, update
 
+from interlock.approvals.state.states import has_ended_without_write
 from interlock.core.clock import format_stored_time, parse_time
-from interlock.core.store.tables import firing_alert, night_approval
+from interlock.core.store.tables import change, firing_alert, night_approval
 from interlock.core.strict_model import StrictModel
 
 ReviewVerdict = Literal["agree", "object"]
 _MAX_ALERTS = 1_000
+_SELECT_APPROVALS = select(night_approval, change.c.state, change.c.outcome).outerjoin(
+    change, change.c.id == night_approval.c.change
+)
 
 
 class NightReview(StrictModel):
@@ -43,9 +47,15 @@ class NightApproval:
     review: NightReview | None = None
     is_overdue: bool = False
     """Whether the review was overdue when the change was read."""
+    wrote_nothing: bool = False
+    """Whether the change ended without a write. It then needs no review, and does not count toward the cap."""
+
+    @property
+    def awaits_review(self) -> bool:
+        return self.review is None and not self.wrote_nothing
 
     def is_overdue_at(self, now: datetime) -> bool:
-        return self.review is None and self.review_due_at <= now
+        return self.awaits_review and self.review_due_at <= now
 
     def format_status(self) -> str:
         """Say in one line that the rule was used, and where its review stands."""
@@ -54,6 +64,8 @@ class NightApproval:
                 f"Its review was due at {self.review_due_at:%Y-%m-%d %H:%M} UTC. "
                 "The rule is suspended for the requester until another person reviews it."
             )
+        elif self.review is None and self.wrote_nothing:
+            review_text = "It changed nothing, so it needs no review."
         elif self.review is None:
             review_text = f"Another person must review it by {self.review_due_at:%Y-%m-%d %H:%M} UTC."
         elif self.review.verdict == "agree":
@@ -90,17 +102,16 @@ def store_night_review(connection: Connection, change_id: str, review: NightRevi
 
 
 def find_night_approval(connection: Connection, change_id: str) -> NightApproval | None:
-    row = connection.execute(select(night_approval).where(night_approval.c.change == change_id)).first()
+    row = connection.execute(_SELECT_APPROVALS.where(night_approval.c.change == change_id)).first()
     return _parse_night_approval(row) if row else None
 
 
 def list_night_approvals(connection: Connection, *, since: datetime) -> list[NightApproval]:
     """Return everybody's uses that are newer than `since` or have no review, oldest first."""
     columns = night_approval.c
-    query = select(night_approval).where(
-        or_(columns.at > format_stored_time(since), columns.review.is_(None))
-    )
-    return [_parse_night_approval(row) for row in connection.execute(query.order_by(columns.at))]
+    query = _SELECT_APPROVALS.where(or_(columns.at > format_stored_time(since), columns.review.is_(None)))
+    approvals = map(_parse_night_approval, connection.execute(query.order_by(columns.at)))
+    return [approval for approval in approvals if not approval.wrote_nothing]
 
 
 def list_alert_deliveries(connection: Connection, cluster: str, namespace: str) -> list[tuple[str, datetime]]:
@@ -122,4 +133,5 @@ def _parse_night_approval(row: Row[Any]) -> NightApproval:
         at=parse_time(row.at),
         review_due_at=parse_time(row.review_due_at),
         review=NightReview.model_validate(row.review) if row.review else None,
+        wrote_nothing=has_ended_without_write(row.state, row.outcome),
     )

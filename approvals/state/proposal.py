@@ -21,6 +21,7 @@ from datetime import datetime
 from pydantic import JsonValue, TypeAdapter
 
 from interlock.approvals.framework.model import Preconditions, PreviewSource, Risk, Target
+from interlock.core.assessment.bounds import BoundChange
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import Digest, compute_json_digest, encode_canonical_json
@@ -64,6 +65,10 @@ class ChangeRequest:
     """The requester may not read the change, so their conversation gets only its states."""
     own_aliases: tuple[str, ...] = ()
     """The further `requesters` that the surface knows as ids of the first, such as a Slack id found by e-mail address."""
+    joined_change: str = ""
+    """The equal change that this request joined."""
+    joined_conversations: Mapping[str, str] = field(default_factory=dict)
+    """The other conversations from which a request joined this one, each with the id of that request."""
 
     @property
     def requester(self) -> str:
@@ -115,6 +120,14 @@ class Proposal:
     """As in `ChangeRequest`. Only the night rule reads them; they still cannot approve as another person."""
     writes: tuple[Digest, ...] | None = None
     """The keyed digests of the writes that may be sent; of several steps, one for each. None up to 0.4.0."""
+    bounds: tuple[BoundChange, ...] = ()
+    """The sizes, limits and counts that it changes. Later changes are judged together with them."""
+    other_targets: tuple[Target, ...] = ()
+    """The objects that its tasks write. They are locked while it runs."""
+    terms: str = ""
+    """The digest of what the policy says about this change. Without it, any other policy ends the proposal."""
+    joiners: tuple[str, ...] = ()
+    """The people who asked for the same later. They come from the sealed card, and are no part of the digest."""
 
     def to_canonical_json(self) -> bytes:
         """Return the proposal as the canonical JSON bytes that are stored and hashed."""
@@ -139,6 +152,11 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "hides_details": False,
     "own_aliases": [],
     "writes": None,
+    "bounds": [],
+    "other_targets": [],
+    "terms": "",
+    "joined_change": "",
+    "joined_conversations": {},
 }
 _REQUEST_ADAPTER: TypeAdapter[ChangeRequest] = defer_type_adapter(ChangeRequest)
 _PROPOSAL_ADAPTER: TypeAdapter[Proposal] = defer_type_adapter(Proposal)
@@ -174,6 +192,7 @@ def parse_and_verify_proposal(document: bytes, expected_digest: str) -> Proposal
 def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, JsonValue]:
     """Convert a request or proposal to a JSON object. Times are in UTC with microseconds."""
     fields = asdict(instance, dict_factory=_omit_default_tool)
+    fields.pop("joiners", None)
     document = {key: _convert_to_json_value(field_value) for key, field_value in fields.items()}
     # Earlier releases signed proposals without these fields, and their digests must stay the same.
     for name, default in _OMITTED_DEFAULTS.items():

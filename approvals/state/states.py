@@ -6,7 +6,7 @@ Guarantee: only the transitions in the table can happen. No transition leads bac
 a later state, so a digest is claimed only once.
 
 `resume` continues work that an executor left unfinished. It continues a run of steps from the run's journal,
-or verifies an effect that was found.
+or verifies an effect that was found. `reopen` follows when an approver joins the requesters.
 """
 
 from __future__ import annotations
@@ -43,6 +43,7 @@ Event = Literal[
     "fail",
     "lose",
     "resume",
+    "reopen",
 ]
 STATES: tuple[State, ...] = get_args(State)
 EVENTS: tuple[Event, ...] = get_args(Event)
@@ -58,6 +59,7 @@ TRANSITIONS: Mapping[tuple[State, Event], State] = {
     ("PROPOSED", "deny"): "DENIED",
     ("PROPOSED", "expire"): "EXPIRED",
     ("PROPOSED", "revoke"): "REVOKED",
+    ("APPROVED", "reopen"): "PROPOSED",
     ("APPROVED", "claim"): "CLAIMED",
     ("APPROVED", "deny"): "DENIED",
     ("APPROVED", "expire"): "EXPIRED",
@@ -98,6 +100,7 @@ _EVENT_PHRASES: Mapping[Event, str] = {
     "fail": "fail",
     "lose": "be lost",
     "resume": "be gone on with",
+    "reopen": "be reopened",
 }
 
 
@@ -110,3 +113,10 @@ def get_next_state(state: State, event: Event) -> State:
         return TRANSITIONS[state, event]
     except KeyError:
         raise TransitionNotAllowed(state, event) from None
+
+
+def has_ended_without_write(state: State, outcome: object) -> bool:
+    """Return whether a change with this state and stored outcome is known to have changed nothing."""
+    if state == "FAILED":
+        return isinstance(outcome, dict) and outcome.get("changed") is False
+    return state in ("DENIED", "EXPIRED", "REVOKED", "STALE")

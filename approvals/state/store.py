@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import islice
 
@@ -26,6 +26,7 @@ from interlock.approvals.framework.model import WriteIntent
 from interlock.approvals.state.decisions import Decision, SignedDecision
 from interlock.approvals.state.proposal import (
     ChangeRequest,
+    Proposal,
     convert_dataclass_to_json,
     parse_and_verify_proposal,
 )
@@ -33,6 +34,7 @@ from interlock.approvals.state.states import Event, State, TransitionNotAllowed,
 from interlock.core.audit import AuditLog, Record
 from interlock.core.clock import Clock, format_stored_time, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.policy.halt import (
     HALT_RULE,
@@ -47,6 +49,7 @@ from interlock.core.store.tables import change, change_event, decision, executio
 from interlock.core.strict_model import defer_type_adapter
 
 _PAGE_SIZE = 1_000
+_MAX_CONVERSATION_ID_LENGTH = 64
 
 
 @dataclass(frozen=True)
@@ -71,6 +74,18 @@ class ChangeRow:
     owner: str
     lease_until: datetime | None
     cancelled_by: str
+
+    def load_proposal(self) -> Proposal:
+        """Return the proposal with the people who joined it. Raises PolicyDenied if it does not match the digest."""
+        proposal = parse_and_verify_proposal(self.proposal, self.digest)
+        card = JsonView(self.card if isinstance(self.card, dict) else {})
+        joiners = [name for name in card.get_string_list("requesters") if name not in proposal.requesters]
+        return replace(proposal, joiners=tuple(joiners)) if joiners else proposal
+
+    @property
+    def request_fields(self) -> JsonView:
+        """The stored request. Anyone who can insert rows can store any content."""
+        return JsonView(self.request if isinstance(self.request, dict) else {})
 
 
 @dataclass(frozen=True)
@@ -129,6 +144,26 @@ class ChangeTransaction:
         self._write_audit_and_history(event, self.row.state, actor, note, audit_fields)
         self._notify_conversation(self.row.state, note)
 
+    def include_change(self, change_id: str) -> ChangeTransaction:
+        """Lock a second change in this transaction. Call it before anything is written to the audit log."""
+        row = _parse_change_row(self._change_store.lock_change_row(self.connection, change_id))
+        transaction = ChangeTransaction(self.connection, self._change_store, row)
+        transaction.records = self.records
+        return transaction
+
+    def end_as_joined(self, other_row: ChangeRow, request: ChangeRequest) -> None:
+        """End this request, whose id then leads to the other change. That change tells the conversation."""
+        if self.row.state != "REQUESTED":
+            raise TransitionNotAllowed(self.row.state, "propose")
+        self.row = replace(self.row, conversation="")
+        self.apply_transition(
+            "revoke",
+            actor=request.requester,
+            note=f"joined {other_row.id}, which asks for the same",
+            audit_fields={"joined": other_row.id},
+            request=replace(request, joined_change=other_row.id).to_json(),
+        )
+
     def has_event(self, event: str) -> bool:
         """Return whether the change's history has this event."""
         query = select(change_event.c.id).where(
@@ -139,7 +174,7 @@ class ChangeTransaction:
     def ensure_notifiers_are_told(self) -> None:
         """Add an event for a change without a conversation, because what has just happened concerns others too."""
         if not self.row.conversation:
-            self._insert_outbox_event(self.row.state, "")
+            self._insert_outbox_event("", ProposalEvent(change=self.row.id, state=self.row.state, text=""))
 
     def update_note(self, note: str) -> None:
         """Replace the note that says what the change waits for, and tell the conversation if it is new."""
@@ -150,6 +185,8 @@ class ChangeTransaction:
     def update_columns(self, **columns: JsonValue) -> None:
         """Update columns of the change without a state transition."""
         self.connection.execute(update(change).where(change.c.id == self.row.id).values(**columns))
+        if isinstance(request := columns.get("request"), dict):
+            self.row = replace(self.row, request=request)
 
     def append_audit_record(self, kind: str, audit_fields: Mapping[str, JsonValue]) -> None:
         """Append a record to the audit log in this transaction, without a state transition."""
@@ -180,7 +217,7 @@ class ChangeTransaction:
 
     def list_decisions(self) -> list[SignedDecision]:
         """Return the signed decisions on the change, oldest first."""
-        return _read_signed_decisions(self.connection, self.row.id)
+        return read_signed_decisions(self.connection, self.row.id)
 
     def claim_execution(
         self, *, owner: str, lease_until: datetime, audit_fields: Mapping[str, JsonValue]
@@ -253,13 +290,18 @@ class ChangeTransaction:
         if self.row.conversation:
             request = self.row.request  # Anyone who can insert rows can store any content.
             hides_details = not isinstance(request, dict) or request.get("hides_details")
-            self._insert_outbox_event(state, "" if hides_details else text)
+            event = ProposalEvent(change=self.row.id, state=state, text="" if hides_details else text)
+            self._insert_outbox_event(self.row.conversation, event)
+        for conversation, request_id in self.row.request_fields.get_string_map(
+            "joined_conversations"
+        ).items():
+            event = ProposalEvent(change=request_id, state=state, text=text)
+            self._insert_outbox_event(conversation[:_MAX_CONVERSATION_ID_LENGTH], event)
 
-    def _insert_outbox_event(self, state: State, text: str) -> None:
-        event = ProposalEvent(change=self.row.id, state=state, text=text)
+    def _insert_outbox_event(self, conversation: str, event: ProposalEvent) -> None:
         self.connection.execute(
             insert(outbox).values(
-                conversation=self.row.conversation,
+                conversation=conversation,
                 at=format_stored_time(self._change_store.clock.now()),
                 event=event.model_dump(mode="json"),
             )
@@ -384,7 +426,13 @@ class ChangeStore:
             change_row = connection.execute(select(change).where(change.c.id == change_id)).first()
             if change_row is None:
                 raise NotFound(f"there is no change {change_id}", hint="interlock proposals lists them")
-            return _parse_change_row(change_row), _read_signed_decisions(connection, change_id)
+            return _parse_change_row(change_row), read_signed_decisions(connection, change_id)
+
+    def follow_join(self, change_id: str) -> tuple[ChangeRow, list[SignedDecision]]:
+        """Return the change that a request joined, or else the request's own, as `get` does."""
+        row, decisions = self.get(change_id)
+        joined_id = row.request_fields.get_text("joined_change")
+        return self.get(joined_id) if joined_id and row.state == "REVOKED" else (row, decisions)
 
     def list_changes_in_states(
         self,
@@ -471,7 +519,7 @@ def _try_parse_change_row(row: Row[tuple[object, ...]]) -> ChangeRow | None:
         return None
 
 
-def _read_signed_decisions(connection: Connection, change_id: str) -> list[SignedDecision]:
+def read_signed_decisions(connection: Connection, change_id: str) -> list[SignedDecision]:
     query = select(decision).where(decision.c.change == change_id).order_by(decision.c.id)
     return [SignedDecision(bytes(row.body), row.signature) for row in connection.execute(query)]
 

@@ -11,11 +11,11 @@ something.
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
+from interlock.core.assessment.bounds import FieldPath, is_bound
 from interlock.core.assessment.model import ChangeFinding, ChangeRule
 from interlock.core.clusters.object_diff import FieldChange, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
@@ -25,10 +25,6 @@ from interlock.core.clusters.revisions import CHANGE_CAUSE_ANNOTATION, RESTARTED
 MAX_GROWTH_FACTOR = 4
 MAX_VERSION_AGE = timedelta(days=7)
 GROWTH_REASON = f"it raises bounds, at most {MAX_GROWTH_FACTOR} times"
-_BOUND_PATTERN = re.compile(
-    r"spec\.(?:hard\..+|replicas|m(?:in|ax)Replica(?:s|Count)|limits\[\d+\]\.max\.[\w-]+"
-    r"|(?:.+\.)?resources\.(?:limits|requests)\.[\w-]+|.+\.emptyDir\.sizeLimit)"
-)
 _EXCLUDING_RULES: tuple[ChangeRule, ...] = (
     "data-lost", "privileged", "new-access", "new-image", "public", "redirected", "weakened",
 )  # fmt: skip
@@ -71,23 +67,32 @@ def has_excluding_finding(findings: Iterable[ChangeFinding]) -> bool:
 
 
 def list_routine_reasons(
-    before: Object, after: Object, earlier_versions: Iterable[EarlierVersion], now: datetime
+    before: Object,
+    after: Object,
+    earlier_versions: Iterable[EarlierVersion],
+    now: datetime,
+    *,
+    accepted_fields: Mapping[FieldPath, str] | None = None,
 ) -> list[str]:
-    """Say why a write is routine, or return nothing. The reasons name no object and no value."""
+    """Say why a write is routine, or return nothing. The reasons name no object and no value.
+
+    `accepted_fields` are the fields that the caller knows to be routine, each with its reason.
+    """
     if not before or not after:
         return []
     changes = diff_objects(before, after).changes
-    other_changes = [change for change in changes if not _is_bounded_growth(change)]
-    reasons = [GROWTH_REASON] if len(other_changes) < len(changes) else []
+    reason_by_path = dict(accepted_fields or {})
+    reason_by_path |= {change.path: GROWTH_REASON for change in changes if _is_bounded_growth(change)}
+    other_changes = [change for change in changes if change.path not in reason_by_path]
+    reasons = sorted(set(reason_by_path.values()))
     if not other_changes:
         return reasons
     if _can_expose_without_finding(KubeObject(after)):
         return []
-    grown_paths = {change.path for change in changes if _is_bounded_growth(change)}
     for version in earlier_versions:
         if now - version.used_at > MAX_VERSION_AGE or not _is_return(other_changes, before, version.content):
             continue
-        if _collect_unrestored_paths(after, version) <= grown_paths:
+        if _collect_unrestored_paths(after, version) <= reason_by_path.keys():
             return [*reasons, f"it restores values of the last {MAX_VERSION_AGE.days} days, {version.source}"]
     return []
 
@@ -101,7 +106,7 @@ def _can_expose_without_finding(subject: KubeObject) -> bool:
 def _is_bounded_growth(change: FieldChange) -> bool:
     old_amount = parse_quantity(change.before)
     new_amount = parse_quantity(change.after)
-    if old_amount is None or new_amount is None or not _BOUND_PATTERN.fullmatch(change.dotted_path):
+    if old_amount is None or new_amount is None or not is_bound(change):
         return False
     return old_amount < new_amount <= old_amount * MAX_GROWTH_FACTOR
 

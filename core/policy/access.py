@@ -45,10 +45,7 @@ def is_in_access_list(entries: Collection[str], principal: str, groups: Iterable
 
 
 def compute_access_digest(access: AccessSettings, switches: ChangeSwitches = _NO_SWITCHES) -> str:
-    """Return the digest of the switches and the access lists, without `operate` and `connect`, which decide no change.
-
-    A proposal is void under a different digest.
-    """
+    """Return the digest of the switches and the access lists, without `operate` and `connect`, which decide no change."""
     lists = access.model_dump(mode="json", exclude={"operate", "connect"})
     return compute_json_digest(lists | switches.model_dump(mode="json"))
 

@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING, Protocol
 from pydantic import JsonValue
 
 from interlock.core.authorization import EVERY_NAMESPACE, Act, AuthzDecision, AuthzRequest
-from interlock.core.formats.json_view import iter_keyed_mappings
+from interlock.core.formats.canonical_json import compute_json_digest
+from interlock.core.formats.json_view import JsonView, iter_keyed_mappings
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
@@ -123,6 +124,19 @@ class CedarPolicy:
         Raises Unreachable if the directory does not respond.
         """
         return self._directory.get_groups(principal)
+
+    def list_rule_digests(self, act: Act) -> tuple[str, ...]:
+        """Return a digest of each policy whose scope includes this act. Its name is left out."""
+        digests = []
+        for policy in self.bundle.policies.values():
+            scope = JsonView(policy).get_child("action")
+            named_acts = [
+                entity.get_text("id")
+                for entity in (scope.get_child("entity"), *scope.get_children("entities"))
+            ]
+            if scope.get_text("op") == "All" or act in named_acts:
+                digests.append(compute_json_digest({**policy, "annotations": None}))
+        return tuple(digests)
 
     def _authorize_in_every_namespace(self, principal: Principal, request: AuthzRequest) -> AuthzDecision:
         for namespace in self._sample_namespaces:

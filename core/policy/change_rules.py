@@ -311,7 +311,7 @@ class ChangeSwitches(StrictModel):
         return [name for name in ChangeSwitches.model_fields if getattr(self, name)]
 
 
-STARTING_SWITCHES = {"one_approver_for_routine": True, "bystanders_may_approve": True, "rate_by_effect": True}
+STARTING_SWITCHES = {"one_approver_for_routine": True, "rate_by_effect": True, "bystanders_may_approve": True}
 """What `interlock init` writes for a new team."""
 
 

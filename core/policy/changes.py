@@ -18,6 +18,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import UnknownName
+from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.policy.change_rules import (
     TWO_PERSON_QUORUM,
     ApprovalRule,
@@ -50,6 +51,7 @@ __all__ = [
     "owned_allowed",
     "unmet_requirements",
 ]
+_SELECTING_FIELDS = {"name", "actions", "risks", "environments", "namespaces"}
 _HOUR = timedelta(hours=1)
 # Enough for a year of adjoining windows. The end of a longer freeze is not worth reporting.
 _MAX_ADJOINING_WINDOWS = 400
@@ -120,6 +122,33 @@ def compute_long_lifetime(changes: ChangePolicy, case: ChangeAttributes) -> time
     rule_limits = [rule.max_age for rule in changes.rules if rule.max_age and rule.matches_change(case)]
     long_lifetime = min([timedelta(days=changes.approval_days), *rule_limits])
     return max(usual_lifetime, long_lifetime)
+
+
+def compute_terms_digest(
+    changes: ChangePolicy, case: ChangeAttributes, *, lifetime: timedelta, decider_rules: Iterable[str]
+) -> str:
+    """Return a digest of all that the rules say about one change. A rule for other changes does not move it."""
+    requirements = need(changes, case)
+    allowed_lifetime = requirements.max_age
+    if lifetime > allowed_lifetime:
+        allowed_lifetime = compute_long_lifetime(changes, case)
+    limits = [part for part in (*changes.freezes, *changes.caps) if part.matches_change(case)]
+    night_rule = changes.night_rule
+    if night_rule and not any(part.action in night_rule.actions for part in case.list_parts()):
+        night_rule = None
+    return compute_json_digest(
+        {
+            "deciders": [*sorted(set(decider_rules))],
+            "quorum": requirements.quorum,
+            "groups": [*requirements.groups],
+            "channels": [*sorted(requirements.channels)],
+            "ages": [str(requirements.login_within), str(allowed_lifetime)],
+            "limits": [*sorted(part.model_dump_json(exclude=_SELECTING_FIELDS) for part in limits)],
+            "default_caps": [changes.defaults.executions_per_hour, changes.defaults.pods],
+            "night_rule": night_rule.model_dump_json(exclude={"actions"}) if night_rule else None,
+            "bystanders_may_approve": changes.bystanders_may_approve,
+        }
+    )
 
 
 def unmet_requirements(need: ApprovalRequirements, deciders: Mapping[str, frozenset[str]]) -> str | None:

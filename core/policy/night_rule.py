@@ -21,7 +21,7 @@ NightEffect = Literal["", "harmless", "loses-data", "grants-right", "has-gaps"]
 """What the assessment of a change means for the rule. It is empty if the change was proposed without the rule."""
 NightCondition = Literal[
     "group", "requester", "permission", "action", "place", "risk", "effect", "quorum", "channel", "review", "cap",
-    "alert", "login",
+    "alert", "login", "denial",
 ]  # fmt: skip
 MAX_CLOCK_SKEW = timedelta(seconds=60)
 """How far the time of a login or an alert may be ahead of Interlock's clock."""
@@ -72,6 +72,8 @@ class NightCase:
     alerts: Sequence[FiringAlert]
     other_uses: Sequence[NightUse]
     now: datetime
+    denied_change: str = ""
+    """A change of the same target that another person denied within the last day."""
 
 
 @dataclass(frozen=True)
@@ -118,6 +120,10 @@ def _iter_person_refusals(rule: NightRule, case: NightCase) -> Iterator[NightRef
         yield NightRefusal("requester", "it never covers an automated or emergency request")
     if not case.is_only_requester:
         yield NightRefusal("requester", "another person also asked for this change")
+    if case.denied_change:
+        yield NightRefusal(
+            "denial", f"another person denied {case.denied_change}, a recent change of this target"
+        )
     if not case.may_decide:
         yield NightRefusal("permission", "the policy does not let this person decide on such a change")
 

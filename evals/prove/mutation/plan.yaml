@@ -142,7 +142,7 @@ targets:
     tests:
       - tests/approvals/tasks/test_placeholders.py
 explained:
-  "_is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
+  "is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
   ": _MAX_ADJOINING_WINDOWS = 400: 400 -> 401": a bound on a search that otherwise need not end; any number near a year of days does
   "Weekly._compute_window_on_day: if end < start:: end < start -> end <= start": start and end are never the same, the validator of the model refuses it
   ": SealKind = Literal[\"card\", \"plan\"]: SealKind = None": &type a type, which annotations alone name

@@ -19,7 +19,9 @@ from interlock.approvals.execution.journal import LEASE_DURATION, SqlStepJournal
 from interlock.approvals.execution.recorder import ExecutionRecorder
 from interlock.approvals.framework.errors import RunInterrupted
 from interlock.approvals.framework.model import Preconditions
+from interlock.approvals.policy import decision
 from interlock.approvals.review import workflow
+from interlock.approvals.state import store
 from interlock.approvals.state.decisions import Signer, parse_unverified_decision
 from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.approvals.state.store import ChangeTransaction
@@ -36,7 +38,7 @@ def _set(stack: ExitStack, where: Any, name: str, value: Any) -> Any:
 
 
 def no_quorum(stack: ExitStack) -> None:
-    _set(stack, preflight, "describe_missing_approvals", lambda *_: None)
+    _set(stack, preflight, "decide_who_must_sign", lambda *_: None)
 
 
 def requester_by_alias(stack: ExitStack) -> None:
@@ -64,7 +66,8 @@ def digest_not_compared(stack: ExitStack) -> None:
         object.__setattr__(made, "_named", named)
         return made
 
-    _set(stack, preflight, "parse_and_verify_proposal", read)
+    for module in (preflight, store):
+        _set(stack, module, "parse_and_verify_proposal", read)
 
 
 def stale_by_another(stack: ExitStack) -> None:
@@ -165,7 +168,7 @@ def no_preconditions(stack: ExitStack) -> None:
 
 
 def deny_too_late(stack: ExitStack) -> None:
-    real_move, real_missing = ChangeTransaction.apply_transition, preflight.describe_missing_approvals
+    real_move, real_missing = ChangeTransaction.apply_transition, decision.describe_missing_approvals
 
     def move(self: ChangeTransaction, event: Any, **more: Any) -> None:
         if not (event == "deny" and self.row.state == "APPROVED"):
@@ -177,7 +180,7 @@ def deny_too_late(stack: ExitStack) -> None:
         )
 
     _set(stack, ChangeTransaction, "apply_transition", move)
-    _set(stack, preflight, "describe_missing_approvals", missing)
+    _set(stack, decision, "describe_missing_approvals", missing)
 
 
 def no_lock(stack: ExitStack) -> None:
@@ -232,7 +235,7 @@ def _held(stack: ExitStack, *, lapses: bool = True, cancels: bool = True) -> Non
             kept(transaction)
         self._lease_until = now + LEASE_DURATION
 
-    _set(stack, SqlStepJournal, "_write_under_claim", held)
+    _set(stack, SqlStepJournal, "write_under_claim", held)
 
 
 def lapsed_goes_on(stack: ExitStack) -> None:
@@ -288,8 +291,7 @@ def no_canonical(stack: ExitStack) -> None:
         plain = replace(effective_policy, resolve_canonical_id=lambda id: id)
         return real(proposal, decisions, plain)
 
-    _set(stack, preflight, "describe_missing_approvals", missing)
-    _set(stack, workflow, "describe_missing_approvals", missing)
+    _set(stack, decision, "describe_missing_approvals", missing)
 
 
 def success_unread(stack: ExitStack) -> None:
@@ -304,6 +306,15 @@ def success_unread(stack: ExitStack) -> None:
         return 0
 
     _set(stack, Executor, "_resolve_unknown_outcome", settled)
+
+
+def forget_joiners(stack: ExitStack) -> None:
+    _set(
+        stack,
+        store.ChangeRow,
+        "load_proposal",
+        lambda row: store.parse_and_verify_proposal(row.proposal, row.digest),
+    )
 
 
 BUGS: Mapping[str, tuple[str, Bug]] = {
@@ -330,6 +341,7 @@ BUGS: Mapping[str, tuple[str, Bug]] = {
     "cap": ("executions within the hour are not counted", uncounted),
     "freeze": ("a freeze is not looked at", no_freeze),
     "stale": ("an executor that came too late calls stale what another one is making", stale_by_another),
+    "join": ("a person who joined a request still counts as its approver", forget_joiners),
     "guess": ("a lost request is called successful unread", success_unread),
 }
 

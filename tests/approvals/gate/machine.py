@@ -101,6 +101,31 @@ class Machine(Hands):
                 asking, what, case.args, reason="it is needed", co_requester_ids=also, break_glass=case.glass
             )
 
+    @event("APPROVED", weight=2, n=which, is_approver=st.sampled_from((True, True, False)))
+    def repeat_request(self, n: int, is_approver: bool) -> None:
+        """Another person asks for a change that is open, at best one who has approved it."""
+        earlier_case = self.pick(n, "APPROVED")
+        person_id = min(earlier_case.yes) if is_approver and earlier_case.yes else f"oidc:{NAMES[n % 4]}"
+        canonical_id = self.stage.facts.canonical(person_id)
+        case = type(earlier_case)(
+            action=earlier_case.action,
+            args=earlier_case.args,
+            asked=frozenset({person_id, canonical_id}),
+            first=canonical_id,
+            automated=False,
+            glass=earlier_case.glass,
+        )
+        self.stage.waits = False
+        self.stage.clock.at += timedelta(milliseconds=1)
+        with self.stage.frame(Frame("request", asks=case)):
+            self.stage.change_client.request_change(
+                Principal(person_id, surface="web"),
+                case.action,
+                case.args,
+                reason="me too",
+                break_glass=case.glass,
+            )
+
     @event("REQUESTED", weight=2, n=which, twist=proposing)
     def propose(self, n: int, twist: Twist | None) -> None:
         case = self.pick(n, "REQUESTED")

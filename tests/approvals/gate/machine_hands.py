@@ -105,6 +105,7 @@ class Hands(RuleBasedStateMachine):
             and not (case.spoiled or case.bent)
             and len(set(case.snapshots)) == 1  # else it was edited while it was previewed
             and not stage.facts.against(case)
+            and not any(other.key[1] == case.key[1] for other in self.cases("CLAIMED", "OUTCOME_UNKNOWN"))
         )
         with self.dying(by), stage.frame(Frame("run", twist, case=case)):
             executor.executor.execute_change(case.id)

@@ -36,6 +36,19 @@ class Rulebook:
     banned: str = ""
     """Who may not decide."""
 
+    def list_terms(self, case: Case) -> list[object]:
+        """Return what these rules say about one change."""
+        quorum = {"low": 1, "medium": self.quorum, "high": 2}[case.risk]
+        needs_two = case.automated or case.glass
+        return [
+            max(quorum, 2 if needs_two else 1),
+            self.owners,
+            self.frozen,
+            self.hourly,
+            self.minutes,
+            self.banned,
+        ]
+
 
 @dataclass
 class Case:
@@ -147,7 +160,8 @@ class Facts:
             "forged": case.forged,
             "executed before": bool(case.claims),
             "expired": case.expires is None or now >= case.expires,
-            "made under other rules": case.book is None or case.book.name != self.book.name,
+            "made under other rules": case.book is None
+            or case.book.list_terms(case) != self.book.list_terms(case),
             "halted": self.halted,
             "frozen": self.freezes(case, now),
             "over the cap": self.made_lately(now) >= self.book.hourly,

@@ -42,13 +42,22 @@ MINUTE = timedelta(minutes=1)
 class Use:
     alias: str
     at: datetime
+    case: Case
     is_reviewed: bool = False
+    has_changed: bool = True
+
+    @property
+    def wrote_nothing(self) -> bool:
+        return self.case.state in ("DENIED", "EXPIRED", "REVOKED", "STALE") or (
+            self.case.state == "FAILED" and not self.has_changed
+        )
 
 
 @dataclass
 class NightFacts(Facts):
     alert_sent_at: datetime | None = None
     uses: dict[str, Use] = field(default_factory=dict)
+    denials: list[Use] = field(default_factory=list)
     has_clock_jumped: bool = False
     """The clock moved within this step, perhaps after the executor's last check."""
 
@@ -56,7 +65,9 @@ class NightFacts(Facts):
         person, now = self.canonical(alias), self.now()
         groups = self.roles.get(person, frozenset())
         other_uses = [
-            use for id, use in self.uses.items() if id != case.id and self.canonical(use.alias) == person
+            use
+            for id, use in self.uses.items()
+            if id != case.id and self.canonical(use.alias) == person and not use.wrote_nothing
         ]
         objections = {
             "not on call": "on-call" not in groups,
@@ -73,6 +84,13 @@ class NightFacts(Facts):
             alert_age = now - (self.alert_sent_at or now)
             objections["stale alert"] = not -MINUTE <= alert_age <= 20 * MINUTE
             objections["over its cap"] = sum(use.at > now - 60 * MINUTE for use in other_uses) >= 2
+            objections["denied by a colleague"] = any(
+                denial.case.key == case.key
+                and not denial.case.forged
+                and self.canonical(denial.alias) != person
+                and denial.at >= now - timedelta(days=1)
+                for denial in self.denials
+            )
             objections["overdue review"] = any(
                 not use.is_reviewed and use.at + 20 * MINUTE <= now for use in other_uses
             )
@@ -101,6 +119,8 @@ class NightStage(Stage):
         self.facts.book = book
 
     def _told(self, kind: str, body: dict[str, Any]) -> None:
+        if kind == "change.fail" and body["change"] in self.facts.uses:
+            self.facts.uses[body["change"]].has_changed = body.get("changed") is not False
         if kind != "change.review":
             super()._told(kind, body)
             return
@@ -114,6 +134,8 @@ class NightStage(Stage):
         self.tally["night reviews"] += 1
 
     def _decided(self, case: Case, event: str, frame: Frame) -> None:
+        if event == "deny":
+            self.facts.denials.append(Use(frame.alias, self.clock.now(), case))
         if event != "approve" or self.facts.canonical(frame.person) not in self.facts.requesters(case):
             super()._decided(case, event, frame)
             return
@@ -126,7 +148,7 @@ class NightStage(Stage):
         objections = self.facts.list_night_objections(case, frame.alias)
         self._hold(case, objections + [name for name, holds in problems.items() if holds])
         case.yes.add(frame.alias)
-        self.facts.uses[case.id] = Use(frame.alias, self.clock.now())
+        self.facts.uses[case.id] = Use(frame.alias, self.clock.now(), case)
         self.tally["night approvals"] += 1
 
     def _claimed(self, case: Case, frame: Frame) -> None:

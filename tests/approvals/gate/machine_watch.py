@@ -113,6 +113,8 @@ class Watch(World):
                 frame.asks.id = body["change"]
                 self.cases[frame.asks.id] = frame.asks
                 frame.snapshot = self.facts.look(frame.asks)
+            case "change.join", Case():
+                self._add_joiners(case, self.cases[body["request"]])
             case "change.cancel", Case():
                 case.stopped = True
             case "change.intend", Case():
@@ -123,6 +125,12 @@ class Watch(World):
                 frame.flight = None
             case _, Case() if kind.startswith("change."):
                 self._moved(case, kind.removeprefix("change."), body, frame)
+
+    def _add_joiners(self, case: Case, joining_case: Case) -> None:
+        if (case.action, case.args) != (joining_case.action, joining_case.args):
+            raise Violated(f"a request joined another change ({case})")
+        case.asked |= joining_case.asked
+        self.tally["joins"] += 1
 
     def _begins(self, case: Case, frame: Frame) -> None:
         if case.claims != 1 or case.state != "CLAIMED":

@@ -206,7 +206,7 @@ VOIDS: dict[str, tuple[How, str, str]] = {
     "a forged decision": (forged, "revoke", "a decision on this change was not made here"),
     "another change's": (of_another, "revoke", "the proposal is of another change"),
     "its time": (lambda s: s.world.clock.pass_by(minutes=60), "expire", "the proposal expired 2026-11-23 13:00 UTC"),
-    "another policy": (lambda s: s.under(version="x"), "revoke", "the policy changed"),
+    "another policy": (lambda s: s.under(version="x", decider_rules=()), "revoke", "the policy changed"),
     "alone no more": (lambda s: s.under(solo=True), "revoke", "the policy changed"),
     "no right to request": (lambda s: s.under(policy=But(s, "request")), "revoke", "may no longer request scale"),
     "no right to decide": (

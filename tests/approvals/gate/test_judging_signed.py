@@ -19,6 +19,7 @@ from interlock.approvals.state.follow_ups import FollowUp, Milestone, Stage
 from interlock.approvals.state.night_approvals import NightApproval, NightReview
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.remaining_approvers import RemainingApprovers
+from interlock.core.assessment.bounds import BoundChange
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.errors import BadInput, PolicyDenied
@@ -55,6 +56,9 @@ OTHER: dict[str, Any] = {
     "night_effect": "harmless",
     "routine": True,
     "writes": (),
+    "bounds": (BoundChange("web", ("spec", "replicas"), 3, 2),),
+    "terms": "a" * 64,
+    "other_targets": (PROPOSAL.target,),
     "own_aliases": ("slack:T1/U1",),
     "implied_actions": (ImpliedAction("label", "medium", "shop"),),
 }
@@ -80,7 +84,7 @@ def test_a_proposal_is_read_from_the_bytes_that_its_digest_names() -> None:
 @pytest.mark.parametrize("field", OTHER)
 def test_nothing_of_a_proposal_changes_without_its_digest(field: str) -> None:
     """Every field there is."""
-    assert OTHER.keys() == vars(PROPOSAL).keys()
+    assert OTHER.keys() == vars(PROPOSAL).keys() - {"joiners"}  # The card's seal covers those.
     made = proposal(**{field: OTHER[field]})
     assert made.digest != PROPOSAL.digest
     with pytest.raises(PolicyDenied, match="not what its digest names") as refused:

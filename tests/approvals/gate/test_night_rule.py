@@ -242,7 +242,7 @@ def request_after_renewal_by_a_person(night: NightWorld) -> Change:
 def request_over_the_cap(night: NightWorld) -> Change:
     night.approve_alone()
     night.say("ana", night.scale("ana"), alias="local:ana")
-    return night.scale("ana")
+    return night.scale("ana", 5)
 
 
 def request_with_overdue_review(night: NightWorld) -> Change:
@@ -603,7 +603,11 @@ def test_alertmanager_is_not_asked_if_no_alert_was_delivered(night):
 
 def require_valid_night_decision(night, signin_alias="", own_aliases=()):
     proposal = replace(
-        PROPOSAL, requesters=("oidc:ana", *own_aliases), own_aliases=own_aliases, night_effect="harmless"
+        PROPOSAL,
+        args={**WEB, "replicas": 2},
+        requesters=("oidc:ana", *own_aliases),
+        own_aliases=own_aliases,
+        night_effect="harmless",
     )
     night_decision = decision("oidc:ana", alias=signin_alias, night_alert=ALERT_NAME)
     gate = NightGate(night.change_store, night)

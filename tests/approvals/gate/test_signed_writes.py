@@ -260,4 +260,5 @@ def test_a_stored_write_digest_tests_no_guesses_without_the_key(gate, tmp_path):
     (stored_digest,) = proposal.writes
     assert stored_digest == gate.signer.compute_write_digest(proposal.nonce, right_guess)
     assert stored_digest != intruder.signer.compute_write_digest(proposal.nonce, right_guess)
+    gate.say("ben", change, "deny")
     assert stored_digest not in intruder.proposal(gate.request_action(build_scale_step(5))).writes

@@ -27,6 +27,7 @@ WAYS: dict[str, dict[str, str]] = {
     "expire": {"REQUESTED": "EXPIRED", "PROPOSED": "EXPIRED", "APPROVED": "EXPIRED"},
     "revoke": {"REQUESTED": "REVOKED", "PROPOSED": "REVOKED", "APPROVED": "REVOKED"},
     "stale": {"APPROVED": "STALE", "CLAIMED": "STALE"},
+    "reopen": {"APPROVED": "PROPOSED"},
     "claim": {"APPROVED": "CLAIMED"},
     "succeed": {"CLAIMED": "SUCCEEDED", "OUTCOME_UNKNOWN": "SUCCEEDED"},
     "fail": {"CLAIMED": "FAILED", "OUTCOME_UNKNOWN": "FAILED"},
@@ -44,6 +45,7 @@ SAID = {
     "expire": "expire",
     "revoke": "be revoked",
     "stale": "become stale",
+    "reopen": "be reopened",
     "claim": "be executed",
     "succeed": "succeed",
     "fail": "fail",
@@ -56,7 +58,7 @@ def test_there_are_the_states_and_events_of_the_design_and_no_more() -> None:
     assert set(STATES) == ENDS | WAITING | {"CLAIMED", "OUTCOME_UNKNOWN"}
     assert len(STATES) == 11
     assert set(EVENTS) == WAYS.keys()
-    assert len(EVENTS) == 13
+    assert len(EVENTS) == 14
 
 
 @pytest.mark.parametrize("event", EVENTS)

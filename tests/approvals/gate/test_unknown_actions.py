@@ -79,6 +79,7 @@ def test_a_run_whose_arguments_this_version_refuses_keeps_no_other_from_being_ta
         with pytest.raises(KeyboardInterrupt):
             world.another(mutator=lambda _: Dying()).execute_change(change.id)
         lost.append(change)
+        world.clock.pass_by(minutes=5)  # Until then, its write may still arrive.
         if number == 1:
             steps = {"plan": {"steps": []}, "state": "OUTCOME_UNKNOWN", "lease_until": None}
             args = {"cluster": "prod", "name": "n1", "depth": 3}

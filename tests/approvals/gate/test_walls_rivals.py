@@ -173,10 +173,11 @@ def test_a_yes_is_used_once_and_not_for_thirty_days(world: World) -> None:
 
 
 def test_a_yes_to_one_is_no_yes_to_the_next_of_the_same_kind(world: World) -> None:
-    first, second = world.scale("ana"), world.scale("ana")
+    first = world.approved("ana")
+    world.workflow.revoke_change(world.decider("ana").principal, first.id, "later")
+    second = world.scale("ana")
     assert first.args == second.args
     assert first.digest != second.digest
-    world.say("ben", first)
     assert world.state(second) == "PROPOSED"
     with pytest.raises(PolicyDenied, match="not the proposal"):
         world.workflow.submit_decision(world.decider("ben"), second.id, first.digest, "approve", "same thing")
@@ -197,9 +198,9 @@ def test_what_waits_for_people_survives_a_restart_and_is_answered_after_it(world
     assert after.say("ben", after.change_client.get_redacted_change(asked.id)).state == "APPROVED"
 
 
-def test_somebody_who_repeats_the_request_gets_another_one_to_be_decided(world: World) -> None:
+def test_somebody_who_repeats_the_request_gets_no_second_run(world: World) -> None:
     changes = [world.scale("ana") for _ in range(10)]
-    assert len({change.digest for change in changes}) == 10
+    assert len({change.digest for change in changes}) == 1
     world.say("ben", changes[0])
     for change in changes:
         if world.state(change) == "APPROVED":

@@ -47,9 +47,9 @@ def store_request(gate, change_id, request, namespace="ops-tasks"):
     )
 
 
-def build_draft(gate, request, **changes):
-    store_request(gate, "chg-new", request)
-    row, _ = gate.change_store.get("chg-new")
+def build_draft(gate, request, change_id="chg-new", **changes):
+    store_request(gate, change_id, request)
+    row, _ = gate.change_store.get(change_id)
     builder = ProposalBuilder(gate.change_store, gate, gate.signer, gate.redactor)
     return builder.build_proposal(row, request, effective_policy(changes=changes))
 
@@ -83,14 +83,17 @@ def test_a_card_names_only_unfinished_requests_for_the_same_call(gate):
         "unsettled": {"state": "OUTCOME_UNKNOWN"},
         "finished": {"state": "SUCCEEDED"},
         "other-namespace": {"namespace": "shop"},
-        "other-task": {"request": {"args": ARGS | {"task": "cancel"}}},
-        "other-run": {"request": {"args": ARGS | {"parameters": PARAMETERS | {"run": "other"}}}},
-        "broken-args": {"request": {"args": 1}},
-        "broken-parameters": {"request": {"args": ARGS | {"parameters": 1}}},
-        "broken-request": {"request": []},
+        "other-task": {"args": {"task": "cancel"}},
+        "other-run": {"args": {"parameters": PARAMETERS | {"run": "other"}}},
+        "broken-parameters": {"args": {"parameters": 1}},
+        "broken-proposal": {"proposal": b"[]"},
     }
+    proposal = build_draft(gate, request, "chg-first").proposal
     for change_id, columns in other_requests.items():
         store_request(gate, change_id, request)
+        other_proposal = replace(proposal, id=change_id, args=proposal.args | columns.pop("args", {}))
+        columns.setdefault("proposal", other_proposal.to_canonical_json())
+        columns["digest"] = other_proposal.digest
         statement = update(tables.change).where(tables.change.c.id == change_id)
         with gate.store.write() as connection:
             connection.execute(statement.values({"state": "PROPOSED", **columns}))

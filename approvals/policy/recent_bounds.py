@@ -1,0 +1,100 @@
+"""Judges a change together with the last day's changes of the same bounds.
+
+Threat: a change that needs a full quorum is made in small parts, which each need fewer people.
+Mechanism: each proposal signs the bounds that it changes. A new change is assessed again from the farthest value
+that a bound had since a full quorum last approved it, within the record's period.
+Guarantee: the result is never milder than the assessment against the present.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from interlock.approvals.framework.assessment import add_findings
+from interlock.approvals.framework.model import Preview
+from interlock.approvals.policy.checks import get_proposal_approval_requirements
+from interlock.approvals.policy.effective_policy import EffectivePolicy
+from interlock.approvals.state.targets import RecordEntry
+from interlock.core.assessment.bounds import BoundChange, list_bound_changes, list_harms_of_bounds
+from interlock.core.assessment.model import ChangeFinding
+from interlock.core.assessment.routine import MAX_GROWTH_FACTOR
+
+_SUM_PREFIX = "Together with the changes of the last 24 hours"
+
+
+def add_recent_changes(
+    preview: Preview, record: Sequence[RecordEntry], effective_policy: EffectivePolicy
+) -> Preview:
+    """Return the preview with what the change and the record's small changes do together."""
+    assessment = preview.assessment
+    warnings = preview.warnings
+    for before, after in preview.net_versions:
+        total_changes = []
+        for bound in list_bound_changes(before, after):
+            earlier_changes = list_small_changes(bound, record, effective_policy)
+            if total_change := _extend_to_farthest_value(bound, earlier_changes):
+                total_changes.append(total_change)
+        if not total_changes:
+            continue
+        known_identities = {finding.identity for finding in assessment.findings if finding.is_harm}
+        harms = list_harms_of_bounds(after, total_changes)
+        new_harms = [_mark_as_sum(harm) for harm in harms if harm.identity not in known_identities]
+        assessment = add_findings(assessment, new_harms)
+        for bound in filter(_exceeds_routine_growth, total_changes):
+            assessment = replace(assessment, exceeds_routine_growth=True)
+            warnings += (f"{_SUM_PREFIX}, {bound.path[-1]} grows from {bound.before} to {bound.after}.",)
+    return replace(preview, assessment=assessment, warnings=warnings)
+
+
+def list_small_changes(
+    bound: BoundChange, record: Sequence[RecordEntry], effective_policy: EffectivePolicy
+) -> list[BoundChange]:
+    """Follow a bound back from its present value, through the changes that had less than a full quorum.
+
+    A change that did not lead to that value is passed over. It was not made, or somebody else overwrote it.
+    """
+    small_changes: list[BoundChange] = []
+    amount = bound.old_amount
+    for entry in record:
+        for earlier in reversed(entry.proposal.bounds if entry.ran_at else ()):
+            if (earlier.subject, earlier.path, earlier.new_amount) != (bound.subject, bound.path, amount):
+                continue
+            if _had_full_quorum(entry, effective_policy):
+                return small_changes
+            small_changes.append(earlier)
+            amount = earlier.old_amount
+    return small_changes
+
+
+def _had_full_quorum(entry: RecordEntry, effective_policy: EffectivePolicy) -> bool:
+    """Return whether a change had the approvers that it would need today at high risk."""
+    if any(decision.night_alert for decision in entry.decisions):
+        return False
+    high_risk_proposal = replace(entry.proposal, risk="high", routine=False)
+    requirements = get_proposal_approval_requirements(high_risk_proposal, effective_policy)
+    has_groups = set(requirements.groups).issubset(entry.need.get_string_list("groups"))
+    return has_groups and (entry.need.get_int("quorum") or 0) >= requirements.quorum
+
+
+def _extend_to_farthest_value(
+    bound: BoundChange, earlier_changes: Sequence[BoundChange]
+) -> BoundChange | None:
+    """Return the change from the earlier value that it moves farthest away from, or None if that is the present."""
+    starts = [start for start in (bound, *earlier_changes) if start.old_amount]
+    if not starts or bound.new_amount is None:
+        return None
+    is_growth = bound.new_amount > (starts[0].old_amount or 0)
+    select_farthest = min if is_growth else max
+    farthest = select_farthest(starts, key=lambda start: start.old_amount or 0)
+    if farthest is bound:
+        return None
+    return replace(farthest, after=bound.after, running_count=max(start.running_count for start in starts))
+
+
+def _exceeds_routine_growth(bound: BoundChange) -> bool:
+    return (bound.new_amount or 0) > (bound.old_amount or 0) * MAX_GROWTH_FACTOR
+
+
+def _mark_as_sum(finding: ChangeFinding) -> ChangeFinding:
+    return finding.model_copy(update={"text": f"{_SUM_PREFIX}: {finding.text}"})

@@ -1,0 +1,150 @@
+"""Reads the record of a target: the other changes of an object or a call that wait, were denied or ran.
+
+Nothing is stored twice. The record follows from the proposals, their decisions and their executions. The chat
+service can write neither a decision nor an execution.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+from typing import Any
+
+from sqlalchemy import Connection, Row, select
+
+from interlock.approvals.framework.model import ActionArgs, Target
+from interlock.approvals.registry import find_action
+from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
+from interlock.approvals.state.decisions import Decision, parse_unverified_decision
+from interlock.approvals.state.proposal import Proposal, parse_and_verify_proposal
+from interlock.approvals.state.states import State, has_ended_without_write
+from interlock.approvals.state.store import ChangeStore, read_signed_decisions
+from interlock.core.clock import format_stored_time, parse_time
+from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.formats.canonical_json import compute_json_digest
+from interlock.core.formats.json_view import JsonView
+from interlock.core.store.tables import change, execution
+
+RECORD_PERIOD = timedelta(hours=24)
+TASK_KIND = "tasks"
+_UNFINISHED_STATES: tuple[State, ...] = ("PROPOSED", "APPROVED", "CLAIMED", "OUTCOME_UNKNOWN")
+
+
+@dataclass(frozen=True)
+class Operation:
+    """A change, or one of its steps. A task's target is one call: the task with its parameters."""
+
+    action: str
+    target: Target
+
+    @property
+    def starts_job(self) -> bool:
+        """Whether it starts a Job. No precondition then shows that an equal operation has run."""
+        return self.action in ("run-task", "cronjob-run")
+
+
+@dataclass(frozen=True)
+class RecordEntry:
+    """Another change of the same target. `ran_at` is set if it wrote something, or may have."""
+
+    proposal: Proposal
+    state: State
+    operations: tuple[Operation, ...]
+    decisions: tuple[Decision, ...]
+    need: JsonView
+    """The approvals that its card asked for."""
+    ran_at: datetime | None
+
+    @property
+    def denial(self) -> Decision | None:
+        return next((decision for decision in self.decisions if decision.verdict == "deny"), None)
+
+    @property
+    def happened_at(self) -> datetime:
+        if self.denial:
+            return self.denial.at
+        return self.ran_at or self.proposal.made_at
+
+
+def list_operations(proposal: Proposal) -> tuple[Operation, ...]:
+    """Return one operation for each step. Raises BadInput if this version does not know the action."""
+    return list_requested_operations(proposal.action, find_action(proposal.action).parse_args(proposal.args))
+
+
+def list_requested_operations(action_name: str, args: ActionArgs) -> tuple[Operation, ...]:
+    if isinstance(args, SequenceArgs):
+        return tuple(_build_operation(step.action.name, step.args) for step in parse_steps(args))
+    return (_build_operation(action_name, args),)
+
+
+def read_recent_record(
+    change_store: ChangeStore, change_id: str, operations: tuple[Operation, ...]
+) -> list[RecordEntry]:
+    """Read the record of the last day, outside a transaction."""
+    since = change_store.clock.now() - RECORD_PERIOD
+    with change_store.store.read() as connection:
+        return read_target_record(connection, change_id, operations, since=since)
+
+
+def read_target_record(
+    connection: Connection, change_id: str, operations: tuple[Operation, ...], *, since: datetime
+) -> list[RecordEntry]:
+    """Return the other changes of these targets, newest first. Unfinished ones count however old they are."""
+    targets = {operation.target for operation in operations}
+    cluster = operations[0].target.cluster
+    namespaces = {"", *(target.namespace for target in targets)}  # Steps in several namespaces have none.
+    start = format_stored_time(since)
+    columns = change.c["id", "state", "digest", "proposal", "card", "outcome"]
+    candidates = (
+        select(*columns, execution.c.at)
+        .outerjoin(execution, execution.c.digest == change.c.digest)
+        .where(change.c.cluster == cluster, change.c.namespace.in_(namespaces), change.c.id != change_id)
+    )
+    conditions = (
+        (execution.c.cluster == cluster) & (execution.c.at >= start),
+        change.c.state.in_(_UNFINISHED_STATES)
+        | ((change.c.state == "DENIED") & (change.c.expires_at >= start)),
+    )
+    rows = {
+        row.id: row for condition in conditions for row in connection.execute(candidates.where(condition))
+    }
+    entries = []
+    for row in rows.values():
+        # Anyone who can insert rows can store any content.
+        with suppress(PolicyDenied, BadInput, ValueError):
+            entry = _read_entry(connection, row, targets)
+            if entry and _belongs_to_record(entry, since):
+                entries.append(entry)
+    return sorted(entries, key=lambda entry: (entry.happened_at, entry.proposal.record), reverse=True)
+
+
+def _build_operation(action_name: str, args: ActionArgs) -> Operation:
+    target = find_action(action_name).resolve_target(args)
+    if target.kind == TASK_KIND:
+        parameters = args.model_dump()["parameters"]
+        call_digest = compute_json_digest({name: str(value) for name, value in parameters.items()})
+        target = replace(target, name=f"{target.name} {call_digest}")
+    return Operation(action_name, target)
+
+
+def _read_entry(connection: Connection, row: Row[Any], targets: set[Target]) -> RecordEntry | None:
+    proposal = parse_and_verify_proposal(bytes(row.proposal or b""), row.digest)
+    operations = list_operations(proposal)
+    if proposal.id != row.id or targets.isdisjoint(operation.target for operation in operations):
+        return None
+    has_run = row.at and not has_ended_without_write(row.state, row.outcome)
+    return RecordEntry(
+        proposal=proposal,
+        state=row.state,
+        operations=operations,
+        decisions=tuple(map(parse_unverified_decision, read_signed_decisions(connection, row.id))),
+        need=JsonView({"card": row.card}).get_child("card", "need"),
+        ran_at=parse_time(row.at) if has_run else None,
+    )
+
+
+def _belongs_to_record(entry: RecordEntry, since: datetime) -> bool:
+    if entry.state in _UNFINISHED_STATES:
+        return True
+    return bool(entry.denial or entry.ran_at) and entry.happened_at >= since
