@@ -5,11 +5,10 @@ import pytest
 from tests.approvals.gate.machine_stores import on_sqlite
 from tests.approvals.gate.properties.runs import PROPERTIES, check_property
 
+_SYSTEM_CASES = [pytest.param(name, range(1, 9), marks=pytest.mark.system) for name in PROPERTIES]
 
-@pytest.mark.parametrize("name", PROPERTIES)
-@pytest.mark.parametrize(
-    "seeds", [[8], pytest.param(range(1, 8), marks=pytest.mark.system)], ids=["one", "several"]
-)
+
+@pytest.mark.parametrize(("name", "seeds"), [("split_changes", [8]), ("equal_effects", [8]), *_SYSTEM_CASES])
 def test_runs_that_must_agree_do_agree(name, seeds, tmp_path):
     compared_count, violations = check_property(name, on_sqlite(tmp_path / "runs"), seeds)
     assert not violations

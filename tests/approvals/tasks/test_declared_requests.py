@@ -69,12 +69,13 @@ def test_of_a_refusal_only_the_status_is_kept(open_desk):
     assert "merger" not in repr([desk.kube.log, change.to_json()])
 
 
-def test_the_card_names_an_open_request_for_the_same_call(open_desk):
+def test_requests_for_the_same_call_join_although_their_digest_keys_differ(open_desk):
     desk = open_desk()
+    desk.airflow.ended = "finance@corp.example"
     first_change = desk.request_retry()
-    assert f"{first_change.id} asks for the same call" in desk.request_retry(BO).card.render_text()
+    assert desk.request_retry(BO).id == first_change.id
     other_change = desk.request_retry(parameters=PARAMETERS | {"task": "publish"})
-    assert "the same call" not in other_change.card.render_text()
+    assert other_change.id != first_change.id
     assert "another address" not in other_change.card.render_text()
 
 
