@@ -68,11 +68,6 @@ _READER_AND_LIMIT_BY_SUFFIX: dict[str, tuple[Reader, int]] = {
     ".ipynb": (notebook.convert_notebook_to_markdown, notebook.MAX_BYTES),
 }
 
-# State files and key files exist to hold secrets. They are never read, so that redaction is not their only
-# protection.
-_KEY_FILE_SUFFIXES = frozenset({".pem", ".key", ".p12", ".pfx", ".jks", ".keystore", ".kubeconfig"})
-_TERRAFORM_STATE_SUFFIXES = (".tfstate", ".tfstate.backup")
-
 
 def select_kind_and_splitter(path: str) -> tuple[ContentKind, Splitter]:
     """Return the kind of a file (`runbook` for prose, `iac` for code) and its splitter, based on its name.
@@ -98,13 +93,3 @@ def is_markdown_file(path: str) -> bool:
     """Return whether a file is written in Markdown, and not only converted to it."""
     is_split_as_markdown = select_kind_and_splitter(path)[1] is markdown.split_markdown_sections
     return is_split_as_markdown and select_file_reader(path)[0] is decode_plain_text
-
-
-def find_file_refusal_reason(path: str) -> str | None:
-    """Return the reason why a file with this name is never read, or None if it may be read."""
-    name = PurePosixPath(path).name.lower()
-    if name.endswith(_TERRAFORM_STATE_SUFFIXES):
-        return "not read: Terraform state holds secrets"
-    if PurePosixPath(name).suffix in _KEY_FILE_SUFFIXES:
-        return "not read: key material by its name"
-    return None

@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
 
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.redaction.syntax import restore_syntax
 from interlock.index import folder as folders
 from interlock.index import formats
@@ -59,7 +60,7 @@ def exclude_files_with_secret_names(
 
 def read_supported_file(root: Path, file: SourceFile) -> bytes | FileWarning:
     """Return the bytes of a file, or a warning that says why it was not read."""
-    if refusal_reason := formats.find_file_refusal_reason(file.path):
+    if refusal_reason := find_file_refusal_reason(file.path):
         return FileWarning(file.path, refusal_reason)
     return folders.read_file_bytes(root, file, formats.select_file_reader(file.path)[1])
 

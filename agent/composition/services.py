@@ -272,7 +272,8 @@ def _open_approval_components(services: Services) -> Approvals | None:
     from interlock.agent.backends.recorded_versions import find_recorded_version
     from interlock.approvals.bootstrap import open_approval_services
     from interlock.tools.drafts.source_editor import PreviewingEditor
-    from interlock.tools.relations import ClusterRelations, build_code_owner_lookup
+    from interlock.tools.relations import ClusterRelations
+    from interlock.tools.relations.code_owners import build_code_owner_lookup
 
     def get_code_index() -> CodeSnapshot:
         return services.knowledge.code.read_current_snapshot()

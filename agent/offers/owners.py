@@ -24,7 +24,8 @@ from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import SystemClock
 from interlock.tools.edits.fields import require_scalar_replacements
 from interlock.tools.registry import ToolRunner
-from interlock.tools.relations import ClusterRelations, build_code_owner_lookup
+from interlock.tools.relations import ClusterRelations
+from interlock.tools.relations.code_owners import build_code_owner_lookup
 
 if TYPE_CHECKING:
     from interlock.approvals.client import ChangeClient

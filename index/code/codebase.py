@@ -18,10 +18,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from posixpath import basename
 
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES
 from interlock.core.text.path_patterns import build_path_filter
 from interlock.index import folder as folders
-from interlock.index import formats, sources
+from interlock.index import sources
 from interlock.index.chunks import FileWarning, RedactText
 from interlock.index.code import documents, kube, pipelines, terraform
 from interlock.index.code.cache_file import read_cache_json, write_cache_json
@@ -188,7 +189,7 @@ class CodeReader:
 
 def _iter_code_files(root: Path, folder: CodeFolder) -> Iterator[SourceFile]:
     for file in folders.walk_source_files(root, [], build_path_filter(folder.include, folder.exclude)):
-        if select_parser_for_path(file.path) and not formats.find_file_refusal_reason(file.path):
+        if select_parser_for_path(file.path) and not find_file_refusal_reason(file.path):
             yield file
 
 

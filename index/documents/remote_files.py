@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from interlock.index.formats import find_file_refusal_reason, select_file_reader
+from interlock.core.formats.secret_files import find_file_refusal_reason
+from interlock.index.formats import select_file_reader
 from interlock.index.readers import REFLOW_NOTE
 
 

@@ -10,8 +10,9 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
 
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.index.chunks import FileWarning, RedactText
-from interlock.index.formats import MAX_FILE_BYTES, find_file_refusal_reason
+from interlock.index.formats import MAX_FILE_BYTES
 from interlock.index.git.history import Line
 from interlock.index.git.repository import Repository
 from interlock.index.git.revisions import FileChange, read_blobs

@@ -14,9 +14,10 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.formats.text_file import decode_text
 from interlock.core.policy.refused_paths import find_path_refusal, list_path_and_folders
-from interlock.index.formats import find_file_refusal_reason, select_file_reader
+from interlock.index.formats import select_file_reader
 from interlock.index.readers import decode_plain_text
 from interlock.tools.edits.code_sources import (
     KnownSources,

@@ -85,3 +85,11 @@ def require_scalar_replacements(changes: Sequence[FieldChange], location: str) -
             raise EditRefused(
                 f"{change.dotted_path} would have to be added to or removed from {location}: only values are replaced"
             )
+
+
+def build_shared_value_error(location: str, shared_with: str) -> EditRefused:
+    """Build the refusal for a value that is shared with something else."""
+    return EditRefused(
+        f"the value at {location} is shared with {shared_with}",
+        hint="set the value for this environment alone, by hand; from then on it can be changed here",
+    )

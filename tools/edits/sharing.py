@@ -18,7 +18,7 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.text_file import decode_text
-from interlock.tools.edits.fields import EditRefused
+from interlock.tools.edits.fields import build_shared_value_error
 from interlock.tools.edits.rendering import DeliverySource
 from interlock.tools.edits.search import FileEdit, RenderBaseline
 from interlock.tools.rendering.basis.manifests import parse_manifests
@@ -35,7 +35,6 @@ from interlock.tools.rendering.kubernetes.kustomizations import (
 MAX_OTHER_ENVIRONMENTS = 8
 """Maximum number of other environments that are rendered. If more of them read the file, it counts as shared.
 """
-_SHARED_VALUE_HINT = "set the value for this environment alone, by hand; from then on it can be changed here"
 _BASE_FOLDER_NAMES = frozenset({"base", "bases"})
 _ARGO_API_GROUP, _FLUX_API_GROUP = "argoproj.io", "kustomize.toolkit.fluxcd.io"
 
@@ -83,11 +82,6 @@ def require_no_symlink_to_file(snapshot: Snapshot, path: str, location: str) -> 
     for link, target in snapshot.links.items():
         if f"{path}/".startswith(f"{target}/"):
             raise build_shared_value_error(location, f"the link {link}")
-
-
-def build_shared_value_error(location: str, shared_with: str) -> EditRefused:
-    """Build the refusal for a value that is shared with something else."""
-    return EditRefused(f"the value at {location} is shared with {shared_with}", hint=_SHARED_VALUE_HINT)
 
 
 def _has_custom_values_file(source: DeliverySource) -> bool:

@@ -29,6 +29,7 @@ from interlock.index.code.owner_terraform import parse_kubernetes_kind_from_addr
 from interlock.tools.edits.chart_values import NOT_RENDERED_NOTE, map_change_to_helm_value
 from interlock.tools.edits.fields import (
     EditRefused,
+    build_shared_value_error,
     compute_literal_replacement,
     is_same_field_value,
     require_scalar_replacements,
@@ -42,7 +43,7 @@ from interlock.tools.edits.hcl_values import (
 from interlock.tools.edits.literals import decode_text_file
 from interlock.tools.edits.manifests import CheckedEdit
 from interlock.tools.edits.search import FileEdit
-from interlock.tools.edits.sharing import build_shared_value_error, require_no_symlink_to_file
+from interlock.tools.edits.sharing import require_no_symlink_to_file
 from interlock.tools.rendering.kubernetes.helm_values import expand_dotted_key
 
 _CHECKED_NOTE = "the value was evaluated before and after, and nothing else in the code reads it"

@@ -32,8 +32,12 @@ from interlock.tools.edits.chart_values import (
     normalize_name,
 )
 from interlock.tools.edits.embedded_values import get_embedded_value, parse_values_text
-from interlock.tools.edits.fields import EditRefused, get_value_at_path, require_scalar_replacements
-from interlock.tools.edits.sharing import build_shared_value_error
+from interlock.tools.edits.fields import (
+    EditRefused,
+    build_shared_value_error,
+    get_value_at_path,
+    require_scalar_replacements,
+)
 
 OPERATOR_NOTE = (
     "the operator was not run: the field of its resource was chosen by its keys and its live value"

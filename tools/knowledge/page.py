@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 from interlock.core.errors import NotFound, find_similar_names
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.tools.knowledge.folders import KnowledgeSource
 
 if TYPE_CHECKING:
@@ -126,7 +127,8 @@ def iter_page_paths(sources: Sequence[KnowledgeSource], kind: ContentKind) -> It
 
     The file names are untrusted input.
     """
-    from interlock.index.formats import find_file_refusal_reason, select_kind_and_splitter
+    from interlock.core.formats.secret_files import find_file_refusal_reason
+    from interlock.index.formats import select_kind_and_splitter
 
     for source in sources:
         for _, file in _iter_source_files(source):
@@ -146,10 +148,10 @@ def _iter_source_files(source: KnowledgeSource) -> Iterator[tuple[Path, SourceFi
 
 
 def _read_redacted_lines(root: Path, file: SourceFile, path: str, clean: RedactText) -> tuple[str, ...]:
-    from interlock.index import formats, sources
+    from interlock.index import sources
     from interlock.index.chunks import FileWarning
 
-    if refusal_reason := formats.find_file_refusal_reason(file.path):
+    if refusal_reason := find_file_refusal_reason(file.path):
         raise NotFound(f"{path} is {refusal_reason}")
     file_bytes = sources.read_supported_file(root, file)
     text = (

@@ -11,25 +11,22 @@ from typing import Literal
 from pydantic import Field, JsonValue
 
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.pod_template import Usage, get_pod_spec, list_pod_spec_references
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import QueryLocator
 from interlock.tools.kubernetes.names import build_object_not_found_error
+from interlock.tools.kubernetes.object_usage import (
+    POD_TEMPLATE_KINDS,
+    describe_object_usage,
+    has_listed_owner,
+)
 from interlock.tools.kubernetes.objects import build_object_locator
 from interlock.tools.kubernetes.select import PARTIAL_COUNT_SUFFIX
 from interlock.tools.tool import Args, Context, Result, Tool
 
 ReferencedKind = Literal["configmap", "secret", "persistentvolumeclaim", "serviceaccount"]
-POD_TEMPLATE_KINDS = (
-    "deployments.apps",
-    "statefulsets.apps",
-    "daemonsets.apps",
-    "cronjobs.batch",
-    "jobs.batch",
-)
 _KIND_NAMES = {
     "configmap": "ConfigMap",
     "secret": "Secret",
@@ -41,12 +38,6 @@ _EXTRA_REFERRING_KINDS = {"secret": ("ingresses.networking.k8s.io",)}
 
 No other such kinds are read.
 """
-_USAGE_PHRASES: dict[Usage, str] = {
-    "service_account": "to run under",
-    "volume": "as a volume",
-    "image_pull": "to pull images",
-    "environment": "in the environment",
-}
 
 
 class UsesArgs(Args):
@@ -158,26 +149,12 @@ def _find_referring_objects(
     referrer_keys: set[tuple[str, str]] = set()
     for kind in kinds:
         for kube_object in _list_objects_or_record_failure(cluster, kind, namespace, failures):
-            usage = describe_object_usage(kube_object, args)
+            usage = describe_object_usage(kube_object, _KIND_NAMES[args.kind], args.name)
             if not usage:
                 continue
             referrer_keys.add((kube_object.kind, kube_object.name))
             if args.by == "pods" or not has_listed_owner(kube_object, referrer_keys):
                 yield kube_object, usage
-
-
-def has_listed_owner(kube_object: KubeObject, listed_keys: set[tuple[str, str]]) -> bool:
-    """Return whether the object's owner is in `listed_keys`, a set of (kind, name) pairs.
-
-    If the owner is a ReplicaSet, its Deployment counts too.
-    """
-    owner = kube_object.controller
-    if owner is None:
-        return False
-    kind, name = owner
-    return owner in listed_keys or (
-        kind == "ReplicaSet" and ("Deployment", name.rpartition("-")[0]) in listed_keys
-    )
 
 
 def _list_objects_or_record_failure(
@@ -188,32 +165,6 @@ def _list_objects_or_record_failure(
     except (NotServed, Forbidden) as error:
         failures.append(error)
         return ()
-
-
-def describe_object_usage(referrer: KubeObject, args: UsesArgs) -> str:
-    """Describe how a pod spec or an Ingress refers to the requested object. Return '' if it does not."""
-    if referrer.resource.startswith("ingresses"):
-        tls_secret_names = [
-            tls_config.get_text("secretName") for tls_config in referrer.get_children("spec", "tls")
-        ]
-        return "for TLS" if args.kind == "secret" and args.name in tls_secret_names else ""
-    pod_spec = referrer.get_child("spec") if referrer.resource == "pods" else get_pod_spec(referrer)
-    usages = {
-        reference.usage
-        for reference in list_pod_spec_references(pod_spec)
-        if (reference.kind, reference.name) == (_KIND_NAMES[args.kind], args.name)
-    }
-    if args.kind == "persistentvolumeclaim" and _is_claim_from_template(referrer, args.name):
-        usages.add("volume")
-    return " and ".join(phrase for usage, phrase in _USAGE_PHRASES.items() if usage in usages)
-
-
-def _is_claim_from_template(stateful_set: KubeObject, claim_name: str) -> bool:
-    prefix, _, ordinal = claim_name.rpartition("-")
-    return ordinal.isdigit() and any(
-        prefix == f"{template.get_text('metadata', 'name')}-{stateful_set.name}"
-        for template in stateful_set.get_children("spec", "volumeClaimTemplates")
-    )
 
 
 TOOL = KubernetesUses()

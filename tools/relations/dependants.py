@@ -15,9 +15,8 @@ from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.inputs.names import infer_pod_workload
-from interlock.tools.kubernetes.uses import (
+from interlock.tools.kubernetes.object_usage import (
     POD_TEMPLATE_KINDS,
-    UsesArgs,
     describe_object_usage,
     has_listed_owner,
 )
@@ -222,11 +221,10 @@ def _find_config_dependants(reads: ClusterReads, subject: KubeObject) -> Iterato
     notes.
     """
     context = build_namespace_context(reads, subject.namespace)
-    uses_args = UsesArgs.model_validate({"kind": subject.kind.lower(), "name": subject.name})
     using_objects: set[tuple[str, str]] = set()
     for kind in (*POD_TEMPLATE_KINDS, "pods", *(("ingresses",) if subject.kind == "Secret" else ())):
         for candidate in context.list_objects(kind):
-            usage = describe_object_usage(candidate, uses_args)
+            usage = describe_object_usage(candidate, subject.kind, subject.name)
             if usage and not has_listed_owner(candidate, using_objects):
                 yield Dependant(str(candidate), f"uses it {usage}")
             using_objects |= {(candidate.kind, candidate.name)} if usage else set()

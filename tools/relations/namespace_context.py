@@ -1,4 +1,4 @@
-"""Provides a diagnosis context for one namespace in which a forbidden read raises an error."""
+"""Provides the object graph of one namespace in which a forbidden read raises an error."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from interlock.core.clock import SystemClock
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import NotServed, UnknownName
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.graph import ObjectGraph
 from interlock.tools.diagnose.inputs.scope import Scope
 
 
 @dataclass
-class NamespaceContext(DiagnosisContext):
-    """A diagnosis context for one namespace.
+class NamespaceContext(ObjectGraph):
+    """The object graph of one namespace.
 
     `unserved_kinds` holds the kinds that the server does not serve, about which nothing is known.
     """

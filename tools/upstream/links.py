@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from posixpath import dirname, join
 
 from interlock.core.formats.file_tree import Files, FileTree, is_in_folder, list_folder_files
-from interlock.index.formats import find_file_refusal_reason
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.tools.upstream.archives import MAX_FILES, MAX_UNPACKED_BYTES, measure_files
 
 _MAX_LINK_STEPS = 40

@@ -124,7 +124,7 @@ class ChangeUpstream:
 
 def redact_package_files(files: Files, redact: Callable[[str], str]) -> Files:
     """Return the text files, each of which is redacted when it is first read. Packed subcharts are unpacked."""
-    from interlock.index.formats import find_file_refusal_reason
+    from interlock.core.formats.secret_files import find_file_refusal_reason
 
     texts = {
         path: content

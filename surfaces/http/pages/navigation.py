@@ -6,9 +6,12 @@ To add a page to the navigation, add one entry to the tuple of the service that 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 from interlock.core.identity.display_names import DisplayNames
-from interlock.replay.manifest import Replay
+
+if TYPE_CHECKING:
+    from interlock.replay.manifest import Replay
 
 
 @dataclass(frozen=True)

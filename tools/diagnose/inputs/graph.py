@@ -187,3 +187,52 @@ class ObjectGraph(ObjectLists):
                 if ObjectRef(kind, pod.namespace, owner_name) in self.workloads:
                     return self.resolve_owning_workload(ObjectRef(kind, pod.namespace, owner_name))
         return None
+
+    @cached_property
+    def services(self) -> dict[ObjectRef, KubeObject]:
+        """The Services by reference."""
+        return {build_ref(service): service for service in self.list_objects("services")}
+
+    def list_service_pods(self, service: ObjectRef) -> list[Pod]:
+        """Return the pods that a Service selects."""
+        service_object = self.services.get(service)
+        selector = service_object.get_string_map("spec", "selector") if service_object else {}
+        if not selector:
+            return []
+        key, value = next(iter(selector.items()))
+        candidates = self._pods_by_label.get((service.namespace, key, value), [])
+        return [pod for pod in candidates if selector.items() <= pod.raw.labels.items()]
+
+    @cached_property
+    def _template_labels_by_namespace(self) -> dict[str, list[tuple[ObjectRef, dict[str, str]]]]:
+        """The pod template labels of each workload, by namespace."""
+        index: dict[str, list[tuple[ObjectRef, dict[str, str]]]] = defaultdict(list)
+        for ref, workload in self.workloads.items():
+            index[ref.namespace].append(
+                (ref, workload.get_string_map("spec", "template", "metadata", "labels"))
+            )
+        return index
+
+    @cached_property
+    def _workloads_by_service(self) -> dict[ObjectRef, list[ObjectRef]]:
+        """The cache of `list_service_workloads`."""
+        return {}
+
+    def list_service_workloads(self, service: ObjectRef) -> list[ObjectRef]:
+        """Return the workloads whose pods or pod templates a Service selects."""
+        if service not in self._workloads_by_service:
+            service_object = self.services.get(service)
+            selector = (service_object.get_string_map("spec", "selector") if service_object else {}).items()
+            selected_workloads = {pod.workload for pod in self.list_service_pods(service)}
+            templates = self._template_labels_by_namespace[service.namespace] if selector else []
+            selected_workloads |= {ref for ref, labels in templates if selector <= labels.items()}
+            self._workloads_by_service[service] = sorted(selected_workloads)
+        return self._workloads_by_service[service]
+
+    @cached_property
+    def _pods_by_label(self) -> dict[tuple[str, str, str], list[Pod]]:
+        index: dict[tuple[str, str, str], list[Pod]] = defaultdict(list)
+        for pod in self.pods:
+            for key, value in pod.raw.labels.items():
+                index[(pod.raw.namespace, key, value)].append(pod)
+        return index

@@ -9,9 +9,10 @@ import yaml
 
 from interlock.core.drafts.model import FileOperation
 from interlock.core.drafts.preview import AddressChange, FileDiff
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.index.chunks import FileWarning, RedactText
-from interlock.index.formats import find_file_refusal_reason, select_file_reader
+from interlock.index.formats import select_file_reader
 from interlock.index.sources import extract_redacted_lines
 from interlock.tools.drafts.editing.addresses import ReadableText, describe_address_changes
 from interlock.tools.drafts.editing.lines import format_unified_diff

@@ -14,8 +14,8 @@ from posixpath import join
 
 from interlock.core.drafts.model import EXECUTABLE_MODE, is_plain_path
 from interlock.core.errors import BadInput, NotServed, UnknownName
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.index.folder import walk_source_files
-from interlock.index.formats import find_file_refusal_reason
 from interlock.index.git import repository_of
 from interlock.index.git.forge_links import find_local_clone
 from interlock.index.git.revisions import read_blobs

@@ -15,9 +15,9 @@ from interlock.core.formats.missing_paths import (
     add_linked_paths,
     list_excluded_variable_files,
 )
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.text.wording import format_count
 from interlock.index.folder import walk_source_files
-from interlock.index.formats import find_file_refusal_reason
 from interlock.index.git import Repository
 from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
 from interlock.index.git.revisions import read_blobs

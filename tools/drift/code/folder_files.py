@@ -12,11 +12,11 @@ from posixpath import basename, dirname, join
 from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files, FileTree, list_folder_files
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.formats.text_file import decode_text
 from interlock.core.text.path_patterns import is_path_excluded
 from interlock.index.chunks import FileWarning, RedactText
 from interlock.index.folder import SourceFile, read_file_bytes, walk_source_files
-from interlock.index.formats import find_file_refusal_reason
 from interlock.tools.knowledge.trees import map_linked_paths
 from interlock.tools.rendering.basis.model import Target
 from interlock.tools.rendering.basis.unknowns import build_placeholder

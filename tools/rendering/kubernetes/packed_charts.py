@@ -10,7 +10,7 @@ import zlib
 from posixpath import basename, dirname
 
 from interlock.core.formats.archives import BoundedTarInfo
-from interlock.index.formats import find_file_refusal_reason
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.tools.rendering.basis.unknowns import prepare_redacted_file, replace_hidden_text
 
 _MAX_UNPACKED_BYTES = 20_000_000

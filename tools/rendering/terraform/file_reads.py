@@ -15,6 +15,7 @@ from interlock.core.formats.file_tree import (
     may_file_exist,
 )
 from interlock.core.formats.placeholders import is_known
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.hcl.expressions import (
     ConstantScope,
     evaluate_expression,
@@ -22,7 +23,6 @@ from interlock.core.hcl.expressions import (
     list_argument_nodes,
 )
 from interlock.core.hcl.parser import read_node_text
-from interlock.index.formats import find_file_refusal_reason
 from interlock.tools.rendering.terraform.faults import CodeFault
 from interlock.tools.rendering.terraform.outlines import collect_template_variables, iter_ancestors
 from interlock.tools.rendering.terraform.variables import parse_hcl
