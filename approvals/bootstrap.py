@@ -189,13 +189,20 @@ def open_approval_services(
     from interlock.approvals.state.decisions import Signer
     from interlock.approvals.worker import Worker
     from interlock.core.audit.keys import load_or_create_signing_key
+    from interlock.core.process.confined_python import is_visible_in_sandbox
 
     policy_settings = settings.get_section(PolicySettings)
     audit_access_lists(policy_settings.access, audit, "approvals", policy_settings.changes)
     if policy_settings.access.approve and not approvals_settings.solo:
         for problem in IdentityLinks(store, clock, identity_map).describe_missing_addresses():
             logging.getLogger(__name__).warning("%s: %s", problem, MISSING_ADDRESS_HINT)
-    signing_key = load_or_create_signing_key(resolve_signing_key_path(approvals_settings, state_dir))
+    key_path = resolve_signing_key_path(approvals_settings, state_dir)
+    for path in (key_path, state_dir):
+        if is_visible_in_sandbox(path):
+            logging.getLogger(__name__).warning(
+                "sandboxes show the folder of %s: move it away from programs", path
+            )
+    signing_key = load_or_create_signing_key(key_path)
     signer = Signer(_derive_demo_key(signing_key) if is_demo else signing_key)
     repositories = create_repository_readers(approvals_settings.forges, environment)
 

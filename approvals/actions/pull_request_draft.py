@@ -191,15 +191,12 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
     ) -> tuple[AddressChange, ...]:
         forges = context.forges
         repository = forges.get_repository_by_clone_url(args.draft.repository)
-        changes = []
+        files = []
         for file in args.draft.files:
             before = repository.fetch_file(commit, file.path)
             after = None if file.operation == "delete" else apply_hunks(before or b"", file.hunks)
-            if forges.editor and (
-                change := forges.editor.find_address_change(file.path, before, after, forges)
-            ):
-                changes.append(change)
-        return tuple(changes)
+            files.append((file.path, before, after))
+        return tuple(forges.editor.list_address_changes(files, forges)) if forges.editor else ()
 
     @override
     def build_display_diff(self, args: DraftArgs, observed: ObservedState) -> Diff:

@@ -1,4 +1,4 @@
-"""Unpacks a repository archive in memory.
+"""Unpacks a repository archive in memory. Only a confined process imports this module.
 
 Threat: an archive expands without limit, or to a path outside its folder. Mechanism: nothing is written to
 disk, paths with `..` are dropped, and the unpacked files and bytes are counted. Guarantee: the result is a
@@ -11,41 +11,24 @@ import io
 import posixpath
 import stat
 import tarfile
-import threading
 import zipfile
 import zlib
 
-from interlock.approvals.framework.repositories import Snapshot
+from interlock.approvals.framework.repositories import RepositoryArchive, Snapshot
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.archives import BoundedTarInfo
 
 MAX_UNPACKED_BYTES = 128_000_000
 MAX_ARCHIVE_FILES = 50_000
-_MAX_CACHED_BYTES = 128_000_000
-_MAX_CACHED_ARCHIVES = 64
 
 
-class ArchiveCache:
-    """Keeps the most recently used archives in memory, compressed. It is thread-safe."""
+def unpack_snapshot(archive: RepositoryArchive) -> Snapshot:
+    unpack = unpack_repository_zip if archive.is_zip else unpack_repository_archive
+    return unpack(archive.content, archive.repository)
 
-    def __init__(self, max_bytes: int = _MAX_CACHED_BYTES) -> None:
-        self._max_bytes = max_bytes
-        self._archives: dict[str, bytes] = {}
-        self._lock = threading.Lock()
 
-    def get_archive(self, key: str) -> bytes | None:
-        return self._archives.get(key)
-
-    def store_archive(self, key: str, archive: bytes) -> None:
-        """Store an archive as the most recently used one."""
-        with self._lock:
-            self._archives.pop(key, None)
-            self._archives[key] = archive
-            while (
-                len(self._archives) > _MAX_CACHED_ARCHIVES
-                or sum(map(len, self._archives.values())) > self._max_bytes
-            ):
-                del self._archives[next(iter(self._archives))]
+def list_executable_paths(archive: RepositoryArchive) -> frozenset[str]:
+    return unpack_snapshot(archive).executable_paths
 
 
 def unpack_repository_archive(archive: bytes, repository: str) -> Snapshot:

@@ -8,7 +8,8 @@ from __future__ import annotations
 import base64
 import binascii
 from abc import ABC, abstractmethod
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import cached_property
 from typing import Literal
 from urllib.parse import quote
@@ -16,25 +17,28 @@ from urllib.parse import quote
 from pydantic import JsonValue
 from typing_extensions import override
 
-from interlock.approvals.forges.archive import ArchiveCache, unpack_repository_archive, unpack_repository_zip
+from interlock.approvals.forges.archive_cache import ArchiveCache
 from interlock.approvals.forges.endpoints import build_forge_read_service
 from interlock.approvals.forges.push_rules import iter_github_rules, iter_gitlab_rules
 from interlock.approvals.framework.forge_permits import build_repository_api_path
-from interlock.approvals.framework.repositories import PullRequest, PushRule, Snapshot
+from interlock.approvals.framework.repositories import PullRequest, PushRule, RepositoryArchive, Snapshot
 from interlock.approvals.settings import ForgeSettings
 from interlock.core.drafts.model import MAX_REVERT_FILES
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, Unreachable
+from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http import azure_devops
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
+from interlock.core.process.confined_calls import CONFINED_CALLER, ConfinedCaller
 
 _GITLAB_PAGE_SIZE = 100
+_ARCHIVE_MODULE = "interlock.approvals.forges.archive"
 
 
 class ForgeRepository(ABC):
     """Base class for the implementations of `Repository`. It connects on the first read."""
 
-    _unpack_archive = staticmethod(unpack_repository_archive)
+    _sends_zip = False
 
     def __init__(
         self,
@@ -43,12 +47,16 @@ class ForgeRepository(ABC):
         settings: ForgeSettings,
         environment: Mapping[str, str],
         archives: ArchiveCache,
+        *,
+        caller: ConfinedCaller,
     ) -> None:
         self.forge = forge
         self.name = name
         self.settings = settings
         self._environment = environment
         self._archives = archives
+        self._caller = caller
+        self._get_cached_executable_paths = ExpiringCache[dict[str, frozenset[str]]](dict)
         self._api_path = build_repository_api_path(settings.kind, name)
 
     @cached_property
@@ -79,15 +87,32 @@ class ForgeRepository(ABC):
         except (BadInput, Forbidden):
             return None
 
-    def fetch_snapshot(self, commit: str) -> Snapshot:
+    @contextmanager
+    def open_archive(self, commit: str) -> Iterator[RepositoryArchive]:
         key = f"{self.forge}:{self.name}@{commit}"
         try:
             archive = self._archives.get_archive(key) or self._download_archive(commit)
         except ServiceRefused as error:
             raise _translate_forge_error(error) from None
-        snapshot = self._unpack_archive(archive, self.name)
         self._archives.store_archive(key, archive)
-        return snapshot
+        try:
+            yield RepositoryArchive(self.name, archive, is_zip=self._sends_zip)
+        except Unreachable:
+            self._archives.drop_archive(key)
+            raise
+
+    def fetch_snapshot(self, commit: str) -> Snapshot:
+        with self.open_archive(commit) as archive:
+            return self._caller.call_function(f"{_ARCHIVE_MODULE}:unpack_snapshot", Snapshot, archive=archive)
+
+    def fetch_executable_paths(self, commit: str) -> frozenset[str]:
+        paths_by_commit = self._get_cached_executable_paths()
+        if commit not in paths_by_commit:
+            with self.open_archive(commit) as archive:
+                paths_by_commit[commit] = self._caller.call_function(
+                    f"{_ARCHIVE_MODULE}:list_executable_paths", frozenset[str], archive=archive
+                )
+        return paths_by_commit[commit]
 
     def fetch_file(self, commit: str, path: str) -> bytes | None:
         response = self._fetch_json(self._build_file_api_path(path), {"ref": commit})
@@ -342,7 +367,7 @@ class GitLabRepository(ForgeRepository):
 class AzureDevOpsRepository(ForgeRepository):
     """A repository in Azure Repos."""
 
-    _unpack_archive = staticmethod(unpack_repository_zip)
+    _sends_zip = True
 
     @override
     def fetch_default_branch(self) -> str:
@@ -435,7 +460,9 @@ class AzureDevOpsRepository(ForgeRepository):
 
 
 def create_repository_readers(
-    forges: Mapping[str, ForgeSettings], environment: Mapping[str, str]
+    forges: Mapping[str, ForgeSettings],
+    environment: Mapping[str, str],
+    caller: ConfinedCaller = CONFINED_CALLER,
 ) -> list[ForgeRepository]:
     """Create a reader for every configured repository. Nothing is read yet."""
     repository_classes: dict[str, type[GitHubRepository | GitLabRepository | AzureDevOpsRepository]] = {
@@ -446,7 +473,7 @@ def create_repository_readers(
     }
     archives = ArchiveCache()
     return [
-        repository_classes[settings.kind](forge, name, settings, environment, archives)
+        repository_classes[settings.kind](forge, name, settings, environment, archives, caller=caller)
         for forge, settings in forges.items()
         for name in settings.repositories
     ]

@@ -136,7 +136,7 @@ def _require_kept_modes(plan: PullRequestPlan, repository: Repository) -> None:
     edited_paths = {file.path for file in plan.files if file.blob and not file.is_deleted}
     if repository.settings.kind != "github" or not edited_paths:
         return
-    if executable_paths := edited_paths & repository.fetch_snapshot(plan.commit).executable_paths:
+    if executable_paths := edited_paths & repository.fetch_executable_paths(plan.commit):
         raise BadInput(
             f"{min(executable_paths)} is executable, and a commit through GitHub's API cannot keep that mode",
             hint="commit it by hand, or remove the mode with `git update-index --chmod=-x`",

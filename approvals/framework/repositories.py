@@ -8,8 +8,11 @@ from __future__ import annotations
 import hashlib
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
-from typing import Literal, Protocol
+from typing import Annotated, Literal, Protocol
+
+from pydantic import NonNegativeInt, StringConstraints
 
 from interlock.approvals.forge_writes import BRANCH_DIGEST_LENGTH, DEFAULT_BRANCH_PREFIX
 from interlock.approvals.settings import ForgeSettings
@@ -24,6 +27,8 @@ from interlock.core.formats.git_address import GitAddress
 from interlock.core.policy.source_access import SourceFiles
 from interlock.core.text.linear_regex import compile_linear
 
+FileVersions = tuple[str, bytes | None, bytes | None]
+"""A path, and its content before and after a change."""
 MAX_RECENT_COMMITS = 200
 _NUMBERED_MARKER_PATTERN = compile_linear(r"(<[^\s<>#]+)#[0-9]+")
 
@@ -65,6 +70,15 @@ class Snapshot:
 
 
 @dataclass(frozen=True)
+class RepositoryArchive:
+    """The files of one commit as the forge packed them. Only a confined process unpacks them."""
+
+    repository: str
+    content: bytes = field(repr=False)
+    is_zip: bool
+
+
+@dataclass(frozen=True)
 class PushRule:
     """A regular expression that the forge requires, or forbids, in a branch's name or a commit's message."""
 
@@ -96,6 +110,12 @@ class Repository(Protocol):
 
     def fetch_push_rules(self, branch: str) -> Sequence[PushRule]:
         """Return the rules for pushing a new branch, as far as the forge shows them to the read token."""
+
+    def open_archive(self, commit: str) -> AbstractContextManager[RepositoryArchive]:
+        """Provide the archive of a commit. If the block raises Unreachable, it is downloaded again next time."""
+
+    def fetch_executable_paths(self, commit: str) -> frozenset[str]:
+        """Return the paths of a commit's executable files."""
 
     def fetch_snapshot(self, commit: str) -> Snapshot:
         """Return all files of a commit."""
@@ -132,9 +152,9 @@ class Splice:
     `replacement` is in hexadecimal. `line`, `old` and `new` are only for display.
     """
 
-    start: int
-    end: int
-    replacement: str
+    start: NonNegativeInt
+    end: NonNegativeInt
+    replacement: Annotated[str, StringConstraints(pattern="^([0-9a-f]{2})*$")]
     line: int = 0
     old: str = ""
     new: str = ""
@@ -207,10 +227,8 @@ class SourceEditor(Protocol):
     def list_file_owners(self, repository: Repository, commit: str, paths: Sequence[str]) -> Sequence[str]:
         """Return the teams that the repository's CODEOWNERS names for these files."""
 
-    def find_address_change(
-        self, path: str, before: bytes | None, after: bytes | None, forges: Forges
-    ) -> AddressChange | None:
-        """Return a file's change with visible e-mail addresses and hidden secrets, if it touches an address."""
+    def list_address_changes(self, files: Sequence[FileVersions], forges: Forges) -> Sequence[AddressChange]:
+        """Return the changes that touch an e-mail address, with visible addresses and hidden secrets."""
 
 
 @dataclass(frozen=True)

@@ -74,8 +74,9 @@ def run_with_landlock(spec: LaunchSpec, sandbox: Sandbox) -> Finished:
             *(sys.executable, "-ISc", _START_SUPERVISOR_SCRIPT, str(Path(__file__).parent)),
             *(marshal.dumps(vars(job)).hex(), str(program), *spec.argv[1:]),
         ]
+        descriptors = (*spec.descriptors, job.ruleset)
         finished = run_program(
-            replace(spec, argv=argv, environment=environment, cwd=Path("/"), descriptors=(job.ruleset,))
+            replace(spec, argv=argv, environment=environment, cwd=Path("/"), descriptors=descriptors)
         )
     return rename_scratch_in_output(finished, scratch)
 

@@ -48,6 +48,7 @@ def run(
     given: bytes = b"",
     sandbox: Sandbox | None = None,
     follow: Callable[[bytes], None] | None = None,
+    descriptors: tuple[int, ...] = (),
 ) -> Finished:
     """Run the program `argv` to completion.
 
@@ -55,7 +56,7 @@ def run(
     working directory; in a sandbox, it must be in a readable path. `seconds` is the timeout, and `limit` is
     the number of bytes kept from each output stream. `given` is the standard input. `sandbox` defines which
     parts of this machine the program may see; None runs it without a sandbox. `follow` receives chunks of
-    standard output in a separate thread, for showing progress.
+    standard output in a separate thread, for showing progress. The program inherits `descriptors`.
 
     Raises InterlockError if the program does not exist or cannot be started. Raises PolicyDenied if a sandbox
     is requested but is not available here. Kills the program and raises Unreachable if it times out.
@@ -77,6 +78,7 @@ def run(
                 seconds,
                 limit,
                 given,
+                descriptors=descriptors,
                 on_output=follow,
             )
         )
@@ -88,6 +90,7 @@ def run(
         seconds,
         limit,
         given,
+        descriptors=descriptors,
         on_output=follow,
         max_memory_bytes=sandbox.used_memory,
     )

@@ -30,7 +30,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import join_repository_path
 from interlock.tools.edits.manifests import build_manifest_edit
-from interlock.tools.edits.search import FileEdit
+from interlock.tools.edits.model import FileEdit
 from interlock.tools.edits.terraform import build_terraform_edit
 from interlock.tools.rendering.kubernetes.deliveries import Delivery
 

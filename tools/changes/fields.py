@@ -17,7 +17,7 @@ from interlock.core.clusters.object_diff import TextChange
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import truncate_words_with_ellipsis
-from interlock.tools.changes.model import FieldChange
+from interlock.tools.changes.field_change import FieldChange
 from interlock.tools.changes.template_diffs import mask_secret_values
 
 CHECKSUM_PREFIX = "checksum of "

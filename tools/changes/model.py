@@ -12,23 +12,12 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.strict_model import StrictModel
+from interlock.tools.changes.field_change import FieldChange as FieldChange  # noqa: PLC0414 - a part of the model
 from interlock.tools.platforms.shapes import Commit, Run
 
 ChangeKind = Literal["rollout", "rollback", "edit", "scaling", "creation", "removal", "node"]
 GIT_ACTOR = "Git"
 """The actor of a change that was read from a commit."""
-
-
-class FieldChange(StrictModel):
-    """One field with its old and new value. None means that the field is not set."""
-
-    path: str
-    old: str | None = None
-    new: str | None = None
-    name: str = ""
-    """The name that people use for the field, such as `memory limit`, `image` or `MAIL_HOST`."""
-    known: bool = True
-    """False if the earlier value is not recorded or the values cannot be shown. `old` has no meaning then."""
 
 
 class Change(StrictModel):

@@ -1,32 +1,94 @@
-"""Gives the approvals side its edits and previews. The renderers load on first use."""
+"""Gives the approvals side its edits and previews, without parsing a draft or an archive in its process.
+
+`confined/jobs.py` computes them in a confined process, which may call only `confined/handlers.py`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
+from interlock.approvals.framework.repositories import FileVersions, Forges, Repository, SourceEdit
+from interlock.core.content_cache import compute_content_key
+from interlock.core.drafts.preview import AddressChange, ChangePreview
 from interlock.core.expiring_cache import ExpiringCache
-from interlock.tools.edits import RepositoryEditor
+from interlock.core.process.confined_calls import CONFINED_CALLER, ConfinedCaller, Handler
+from interlock.tools.terraform.settings import TerraformSettings
+from interlock.tools.terraform.workspaces import Workspaces
 
 if TYPE_CHECKING:
-    from interlock.approvals.framework.repositories import Forges, Repository
+    from interlock.core.clusters.gitops_site import GitOpsSite
+    from interlock.core.clusters.object_diff import FieldChange
+    from interlock.core.clusters.objects import KubeObject
     from interlock.core.drafts.model import Draft
-    from interlock.core.drafts.preview import AddressChange, ChangePreview
     from interlock.core.policy.source_access import SourceFiles
+    from interlock.tools.drafts.confined.handlers import PackageHandlers
     from interlock.tools.knowledge.evaluation_setups import EvaluationSetups
-    from interlock.tools.rendering.basis.setup import EvaluationSetup
-    from interlock.tools.terraform.workspaces import Workspaces
 
-_MAX_CACHED_PREVIEWS = 32
+_T = TypeVar("_T")
+_JOBS_MODULE = "interlock.tools.drafts.confined.jobs"
+_MAX_CACHED_ANSWERS = 32
 
 
-class PreviewingEditor(RepositoryEditor):
-    """The `SourceEditor` that approvals use. It caches previews, because a change is previewed several times."""
+class PreviewingEditor:
+    """The `SourceEditor` that approvals use.
 
-    def __init__(self, workspaces: Workspaces | None = None, setups: EvaluationSetups | None = None) -> None:
-        super().__init__(workspaces)
+    It caches answers, because a change is previewed several times. They expire, because a plan also depends on
+    the Terraform state.
+    """
+
+    def __init__(
+        self,
+        workspaces: Workspaces | None = None,
+        setups: EvaluationSetups | None = None,
+        caller: ConfinedCaller = CONFINED_CALLER,
+    ) -> None:
+        self._workspaces = workspaces or Workspaces(TerraformSettings.model_validate({}))
         self._setups = setups
-        self._get_cached_previews = ExpiringCache[dict[str, tuple["ChangePreview", "EvaluationSetup"]]](dict)
+        self._caller = caller
+        self._get_edits = ExpiringCache[dict[str, SourceEdit]](dict)
+        self._get_previews = ExpiringCache[dict[str, tuple[ChangePreview, "PackageHandlers | None"]]](dict)
+        self._get_address_changes = ExpiringCache[dict[str, list[AddressChange]]](dict)
+
+    def find_source_edit(
+        self, site: GitOpsSite, subject: KubeObject, changes: Sequence[FieldChange], forges: Forges
+    ) -> SourceEdit:
+        """Find the repository and the commit here, and let the confined process search their files."""
+        from interlock.tools.drafts.confined.handlers import TerraformHandlers
+        from interlock.tools.edits.model import CheckedEdit
+        from interlock.tools.edits.tracing import build_edit_job_for_object
+
+        job = build_edit_job_for_object(site, subject, changes, forges)
+        if cached_edit := self._get_edits().get(job.cache_key):
+            return cached_edit
+        handlers = _list_rendering_handlers(forges)
+        if root := job.search.terraform:
+            redact = forges.redact_for_publishing
+            handlers += TerraformHandlers(
+                self._workspaces, redact, edited_workspace=root.workspace
+            ).list_handlers()
+        with job.repository.open_archive(job.commit) as archive:
+            checked_edit, blob = self._caller.call_function(
+                f"{_JOBS_MODULE}:find_edit",
+                tuple[CheckedEdit, str],
+                handlers,
+                archive=archive,
+                search=job.search,
+            )
+        edit = SourceEdit(
+            repository=job.repository,
+            base=job.base_branch,
+            commit=job.commit,
+            path=checked_edit.edit.path,
+            blob=blob,
+            splices=checked_edit.edit.splices,
+            checks=checked_edit.checks,
+            gaps=(*job.gaps, *checked_edit.gaps),
+            inputs=checked_edit.inputs,
+            findings=checked_edit.findings,
+        )
+        _store_answer(self._get_edits(), job.cache_key, edit)
+        return edit
 
     def preview_draft(
         self,
@@ -40,30 +102,37 @@ class PreviewingEditor(RepositoryEditor):
         namespace: str = "",
     ) -> ChangePreview:
         """Check a draft and compute its preview. See `SourceEditor`."""
-        from interlock.tools.drafts.approval_check import check_and_preview_draft
-        from interlock.tools.rendering.basis.setup import DEFAULT_SETUP
+        from interlock.tools.drafts.confined.handlers import PackageHandlers, TerraformHandlers
+        from interlock.tools.rendering.settings import RenderingSettings
 
         key = repr((repository.forge, repository.name, commit, draft, environments, source_files, namespace))
-        cached_previews = self._get_cached_previews()
-        cached_preview, cached_setup = cached_previews.get(key, (None, DEFAULT_SETUP))
-        if cached_preview and _has_same_packages(cached_setup):
-            return cached_preview
-        setup = DEFAULT_SETUP
+        cached_preview, packages = self._get_previews().get(key, (None, None))
+        with self._caller.confine_parsers():
+            # The signature covers the digests of the packages, so a cached preview must not hide a new one.
+            if cached_preview and (packages is None or packages.confirms_answers()):
+                return cached_preview
+        handlers = _list_rendering_handlers(forges)
+        handlers += TerraformHandlers(self._workspaces, forges.redact_for_publishing).list_handlers()
+        settings = RenderingSettings()
         if self._setups:
-            setup = self._setups.open_setup(forges.redact_for_publishing, is_for_approval=True)
-        preview = check_and_preview_draft(
-            repository.fetch_snapshot(commit),
-            draft,
-            redact=forges.redact_for_publishing,
-            environments=environments,
-            workspaces=self._workspaces,
-            source_files=source_files,
-            namespace=namespace,
-            setup=setup,
-        )
-        if len(cached_previews) >= _MAX_CACHED_PREVIEWS:
-            cached_previews.clear()
-        cached_previews[key] = (preview, setup)
+            settings = self._setups.settings.get_section(RenderingSettings)
+            if fetcher := self._setups.get_approval_fetcher():
+                packages = PackageHandlers(fetcher)
+                handlers += packages.list_handlers()
+        with repository.open_archive(commit) as archive:
+            preview = self._caller.call_function(
+                f"{_JOBS_MODULE}:preview_draft",
+                ChangePreview,
+                handlers,
+                archive=archive,
+                draft=draft,
+                environments=environments,
+                source_files=source_files,
+                namespace=namespace,
+                settings=settings,
+                can_fetch=packages is not None,
+            )
+        _store_answer(self._get_previews(), key, (preview, packages))
         return preview
 
     def list_file_owners(self, repository: Repository, commit: str, paths: Sequence[str]) -> Sequence[str]:
@@ -88,19 +157,29 @@ class PreviewingEditor(RepositoryEditor):
             return sorted({owner for owner in owners if owner.startswith("@") and "/" in owner})
         return ()
 
-    def find_address_change(
-        self, path: str, before: bytes | None, after: bytes | None, forges: Forges
-    ) -> AddressChange | None:
-        """Return who is added to or removed from a file. See `SourceEditor`."""
-        from interlock.tools.drafts.editing.files import ChangedFile
+    def list_address_changes(self, files: Sequence[FileVersions], forges: Forges) -> Sequence[AddressChange]:
+        """Return who is added to or removed from the files. See `SourceEditor`."""
+        contents = [content for _, *versions in files for content in versions if content]
+        if not any(b"@" in content or b"%" in content for content in contents):  # a URL writes @ as %40
+            return ()
+        key = compute_content_key(repr(files)).hex()
+        changes = self._get_address_changes().get(key)
+        if changes is None:
+            handlers = _list_rendering_handlers(forges)
+            changes = self._caller.call_function(
+                f"{_JOBS_MODULE}:list_address_changes", list[AddressChange], handlers, files=files
+            )
+            _store_answer(self._get_address_changes(), key, changes)
+        return changes
 
-        return ChangedFile.from_contents(
-            path, before, after, forges.redact_for_publishing
-        ).find_address_change()
+
+def _list_rendering_handlers(forges: Forges) -> list[Handler]:
+    from interlock.tools.drafts.confined.handlers import RenderingHandlers
+
+    return RenderingHandlers(forges.redact_for_publishing).list_handlers()
 
 
-def _has_same_packages(setup: EvaluationSetup) -> bool:
-    """The signature covers the digests of the packages, so a cached preview must not hide a new one."""
-    from interlock.tools.upstream.session import UpstreamSession
-
-    return not isinstance(setup.upstream, UpstreamSession) or setup.upstream.confirms_answers()
+def _store_answer(answers: dict[str, _T], key: str, answer: _T) -> None:
+    if len(answers) >= _MAX_CACHED_ANSWERS:
+        answers.clear()
+    answers[key] = answer

@@ -6,10 +6,9 @@ The input is the files of one commit, and the output is the byte ranges to repla
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from interlock.approvals.framework.repositories import Snapshot
-from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.file_tree import join_repository_path
@@ -18,24 +17,11 @@ from interlock.tools.edits.chart_values import NOT_RENDERED_NOTE, map_change_to_
 from interlock.tools.edits.embedded_values import EmbeddedValues
 from interlock.tools.edits.fields import EditRefused
 from interlock.tools.edits.inputs import compute_delivery_inputs_digest
+from interlock.tools.edits.model import CheckedEdit
 from interlock.tools.edits.rendering import DeliverySource
-from interlock.tools.edits.search import FileEdit, LiteralSearch, RenderBaseline
+from interlock.tools.edits.search import LiteralSearch, RenderBaseline
 from interlock.tools.edits.sharing import require_no_other_environment_affected
 from interlock.tools.rendering.kubernetes.deliveries import Delivery
-
-
-@dataclass(frozen=True)
-class CheckedEdit:
-    """An edit, with the checks that it passed and the gaps that could not be checked.
-
-    `inputs` is the digest of what the edit depends on, or '' if that is not known.
-    """
-
-    edit: FileEdit
-    checks: tuple[str, ...]
-    gaps: tuple[str, ...] = ()
-    inputs: str = ""
-    findings: tuple[ChangeFinding, ...] = ()
 
 
 def build_manifest_edit(

@@ -15,7 +15,7 @@ from interlock.approvals.framework.repositories import Snapshot, apply_splices
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.errors import InterlockError
 from interlock.core.formats.file_tree import join_repository_path
-from interlock.tools.edits.manifests import CheckedEdit
+from interlock.tools.edits.model import CheckedEdit
 from interlock.tools.terraform.loaded_workspace import Workspace
 from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.planner.errors import PlannerUnavailable

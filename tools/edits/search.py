@@ -6,10 +6,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from functools import cached_property
 
-from interlock.approvals.framework.repositories import Splice, apply_splices
+from interlock.approvals.framework.repositories import Splice
 from interlock.core.clusters.object_diff import FieldChange, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
@@ -28,6 +27,7 @@ from interlock.tools.edits.literals import (
     parse_helm_template_literals,
     parse_yaml_literals,
 )
+from interlock.tools.edits.model import FileEdit
 from interlock.tools.edits.rendering import DeliverySource
 from interlock.tools.rendering.basis.manifests import Manifest
 
@@ -37,18 +37,6 @@ FieldLocation = tuple[str, tuple[str, ...]]
 """The label of an object and a path inside that object."""
 _EDITABLE_SUFFIXES = (".yaml", ".yml", ".json", "/Kustomization")
 _KEY_SYNONYMS = {"replicas": ("replica", "count"), "image": ("image", "tag", "digest", "version")}
-
-
-@dataclass(frozen=True)
-class FileEdit:
-    """The splices (replacements of byte ranges) to apply to one file."""
-
-    path: str
-    splices: tuple[Splice, ...]
-
-    def apply_to_source(self, source: DeliverySource) -> dict[str, bytes]:
-        """Return the edited content of the file, keyed by its path."""
-        return {self.path: apply_splices(source.files[self.path], self.splices)}
 
 
 def diff_rendered_manifests(before: Sequence[Manifest], after: Sequence[Manifest]) -> set[FieldLocation]:
@@ -155,7 +143,7 @@ class LiteralSearch:
                 continue
             trial = FileEdit(path, (*existing_splices, splice))
             try:
-                rendered = self._source.render_manifests(trial.apply_to_source(self._source))
+                rendered = self._source.render_manifests(trial.apply_to_files(self._source.files))
             except BadInput as error:
                 failure = failure or f" ({error.message})"
                 continue

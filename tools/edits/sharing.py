@@ -19,8 +19,9 @@ from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.text_file import decode_text
 from interlock.tools.edits.fields import build_shared_value_error
+from interlock.tools.edits.model import FileEdit
 from interlock.tools.edits.rendering import DeliverySource
-from interlock.tools.edits.search import FileEdit, RenderBaseline
+from interlock.tools.edits.search import RenderBaseline
 from interlock.tools.rendering.basis.manifests import parse_manifests
 from interlock.tools.rendering.kubernetes.deliveries import (
     Delivery,
@@ -101,7 +102,7 @@ def _is_affected_by_edit(other_source: DeliverySource, edit: FileEdit) -> bool:
     try:
         return bool(
             RenderBaseline(other_source).find_unexpected_differences(
-                other_source.render_manifests(edit.apply_to_source(other_source))
+                other_source.render_manifests(edit.apply_to_files(other_source.files))
             )
         )
     except BadInput:

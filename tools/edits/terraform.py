@@ -41,8 +41,7 @@ from interlock.tools.edits.hcl_values import (
     select_value_at_steps,
 )
 from interlock.tools.edits.literals import decode_text_file
-from interlock.tools.edits.manifests import CheckedEdit
-from interlock.tools.edits.search import FileEdit
+from interlock.tools.edits.model import CheckedEdit, FileEdit
 from interlock.tools.edits.sharing import require_no_symlink_to_file
 from interlock.tools.rendering.kubernetes.helm_values import expand_dotted_key
 

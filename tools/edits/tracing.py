@@ -4,21 +4,16 @@ Terraform settings.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from functools import partial
 
 from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
 from interlock.approvals.framework.repositories import (
     Forges,
     Repository,
-    Snapshot,
-    SourceEdit,
-    compute_git_blob_hash,
     matches_repository_name,
 )
-from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATIONS,
     GIT_REPOSITORIES,
@@ -36,8 +31,7 @@ from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed, UnknownName
 from interlock.tools.edits.chart_values import map_change_to_helm_value
 from interlock.tools.edits.fields import EditRefused
-from interlock.tools.edits.inputs import compute_terraform_inputs_digest
-from interlock.tools.edits.manifests import CheckedEdit, build_manifest_edit
+from interlock.tools.edits.model import EditSearch
 from interlock.tools.edits.value_owners import (
     OwnerChanges,
     map_changes_to_application,
@@ -51,7 +45,6 @@ from interlock.tools.rendering.kubernetes.deliveries import (
     parse_argocd_deliveries,
     parse_flux_delivery,
 )
-from interlock.tools.terraform.workspaces import Workspaces
 
 _MAX_HOPS = 5
 """Maximum number of objects between a workload and its file, such as an Application and its ApplicationSet."""
@@ -59,7 +52,7 @@ _MAX_HOPS = 5
 
 @dataclass(frozen=True)
 class EditJob:
-    """A prepared search for an edit, which `run` carries out.
+    """A prepared search for an edit.
 
     `inputs_key` describes everything that the edit depends on, apart from the commit.
     """
@@ -68,9 +61,8 @@ class EditJob:
     base_branch: str
     commit: str
     inputs_key: str
-    find_edit: Callable[[Snapshot], CheckedEdit]
+    search: EditSearch
     gaps: tuple[str, ...] = ()
-    terraform: TerraformFolder | None = None
 
     @property
     def cache_key(self) -> str:
@@ -84,32 +76,6 @@ class EditJob:
                 self.inputs_key,
                 self.gaps,
             )
-        )
-
-    def run(self, workspaces: Workspaces | None) -> SourceEdit:
-        """Read the commit's files and find the edit. For Terraform code, also try to review its plan."""
-        snapshot = self.repository.fetch_snapshot(self.commit)
-        checked_edit = self.find_edit(snapshot)
-        if self.terraform:
-            from interlock.tools.edits.plan_review import attach_plan_review
-
-            checked_edit = attach_plan_review(checked_edit, snapshot, self.terraform, workspaces)
-            checked_edit = replace(
-                checked_edit, inputs=compute_terraform_inputs_digest(self.terraform, snapshot)
-            )
-        edit, gaps = checked_edit.edit, (*self.gaps, *checked_edit.gaps)
-        blob = compute_git_blob_hash(snapshot.files[edit.path])
-        return SourceEdit(
-            self.repository,
-            self.base_branch,
-            self.commit,
-            edit.path,
-            blob,
-            edit.splices,
-            checked_edit.checks,
-            gaps,
-            inputs=checked_edit.inputs,
-            findings=checked_edit.findings,
         )
 
 
@@ -249,35 +215,21 @@ def _build_delivery_edit_job(
     inputs_key = repr(
         (delivery, same_branch_deliveries, str(subject), [change.to_json() for change in changes])
     )
-    return EditJob(
-        repository,
-        base_branch,
-        commit,
-        inputs_key,
-        lambda snapshot: build_manifest_edit(
-            snapshot, repository.name, delivery, subject, changes, same_branch_deliveries
-        ),
-    )
+    search = EditSearch(subject, changes, deliveries=(delivery, *same_branch_deliveries))
+    return EditJob(repository, base_branch, commit, inputs_key, search)
 
 
 def _build_terraform_edit_job(
     cluster: str, subject: KubeObject, changes: Sequence[FieldChange], forges: Forges
 ) -> EditJob:
-    from interlock.tools.edits.terraform import build_terraform_edit
 
     for repository in forges.repositories:
         root = repository.settings.terraform.get(cluster)
         if root and root.repository == repository.name:
             base_branch, commit = _resolve_branch_and_commit(repository, root.branch, "approvals.forges")
             inputs_key = repr((root, str(subject), [change.to_json() for change in changes]))
-            return EditJob(
-                repository,
-                base_branch,
-                commit,
-                inputs_key,
-                partial(build_terraform_edit, root=root, subject=subject, changes=changes),
-                terraform=root,
-            )
+            search = EditSearch(subject, changes, terraform=root)
+            return EditJob(repository, base_branch, commit, inputs_key, search)
     raise BadInput(
         f"neither Argo CD nor Flux manages {subject}, and no Terraform folder is configured for {cluster}",
         hint=f"request the change directly, or set approvals.forges.NAME.terraform.{cluster}",

@@ -30,20 +30,24 @@ class EvaluationSetups:
     can_fetch: bool = True
     timer: Callable[[], float] = time.time
 
-    def open_setup(self, redact: Callable[[str], str], *, is_for_approval: bool = False) -> EvaluationSetup:
-        """Return the setup of one evaluator, or of both sides of a comparison.
-
-        A complete preview can need fewer approvers. So an approval fetches nothing until `upstream` lists a
-        prefix, even if `terraform.module_sources` has entries.
-        """
+    def open_setup(self, redact: Callable[[str], str]) -> EvaluationSetup:
+        """Return the setup of one evaluator, or of both sides of a comparison."""
         from interlock.tools.rendering.basis.setup import EvaluationSetup
         from interlock.tools.rendering.settings import RenderingSettings
         from interlock.tools.upstream.session import UpstreamSession
 
         session = None
-        if self.can_fetch and (self._fetcher.settings.prefixes or not is_for_approval):
-            session = UpstreamSession(self._fetcher, redact, is_strict=is_for_approval)
+        if self.can_fetch:
+            session = UpstreamSession(self._fetcher, redact)
         return EvaluationSetup(session, settings=self.settings.get_section(RenderingSettings))
+
+    def get_approval_fetcher(self) -> PackageFetcher | None:
+        """Return the fetcher for the previews that approvers sign, or None.
+
+        A complete preview can need fewer approvers. So an approval fetches nothing until `upstream` lists a
+        prefix, even if `terraform.module_sources` has entries.
+        """
+        return self._fetcher if self.can_fetch and self._fetcher.settings.prefixes else None
 
     def list_missing_prefixes(self, files: Files, own_urls: Sequence[str]) -> list[str]:
         """Return the prefixes that these files use and the settings lack."""

@@ -13,12 +13,14 @@ from posixpath import normpath
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.archives import BoundedTarInfo, open_zip
+from interlock.core.process.confined_calls import mark_parser
 
 MAX_FILES = 20_000
 MAX_UNPACKED_BYTES = 200_000_000
 _VENDOR_HINT = "tell its publisher, or copy what you need into the repository"
 
 
+@mark_parser
 def unpack_archive(content: bytes, subject: str, max_bytes: int = MAX_UNPACKED_BYTES) -> dict[str, bytes]:
     """Return the files of a zip or tar archive, which may be compressed with gzip. Raises BadInput."""
     iter_files = _iter_zip_files if content.startswith(b"PK") else _iter_tar_files

@@ -13,6 +13,7 @@ import yaml
 
 from interlock.core.errors import Unreachable
 from interlock.core.formats.plain_yaml import PlainLoader
+from interlock.core.process.confined_calls import mark_parser
 from interlock.tools.upstream.semver import select_version
 
 _ENTRIES_PATTERN = re.compile(rb"(?m)^entries:\r?\n( +)[^ \r\n#]")
@@ -28,6 +29,7 @@ class ChartRelease:
     digest: str
 
 
+@mark_parser
 def find_release(index: bytes, name: str, wanted_version: str) -> ChartRelease | None:
     """Raises Unreachable if the text is not an index."""
     release_texts = _split_releases(index, name)

@@ -14,29 +14,42 @@ import threading
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from posixpath import basename, dirname
+from typing import Protocol
 
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.formats.file_tree import Files, FileTree
-from interlock.tools.upstream.fetcher import MOVING_SECONDS, OUTAGE_SECONDS, PINNED_SECONDS, PackageFetcher
+from interlock.tools.upstream.fetcher import (
+    MOVING_SECONDS,
+    OUTAGE_SECONDS,
+    PINNED_SECONDS,
+    FetchedPackage,
+)
 from interlock.tools.upstream.packages import Package, PackageNotFound, PackageRequest, PackageUnavailable
 from interlock.tools.upstream.routes import UnlistedAddress, VersionMissing
 
 _MAX_SUBCHART_DEPTH = 8
 
 
+class PackageSource(Protocol):
+    """A `PackageFetcher` in this process or in its parent."""
+
+    @property
+    def timer(self) -> Callable[[], float]: ...
+
+    def locate_package(self, request: PackageRequest) -> tuple[str, bool]: ...
+
+    def fetch_package(self, request: PackageRequest) -> FetchedPackage: ...
+
+
 class UpstreamSession:
     """The packages of one evaluator. Both sides of a comparison see the same version for a range.
 
-    With `is_strict`, the source must confirm each package after the session began. `used_addresses` are the
-    packages that were asked for through `fetch_package`, whatever the answer was.
+    `used_addresses` are the packages that were asked for through `fetch_package`, whatever the answer was.
     """
 
-    def __init__(
-        self, fetcher: PackageFetcher, redact: Callable[[str], str], *, is_strict: bool = False
-    ) -> None:
+    def __init__(self, fetcher: PackageSource, redact: Callable[[str], str]) -> None:
         self._fetcher = fetcher
         self._redact = redact
-        self._fresh_since = fetcher.timer() if is_strict else None
         self._answers: dict[PackageRequest, Package | PackageUnavailable] = {}
         self._request_locks: dict[PackageRequest, threading.Lock] = {}
         self._expires_at = math.inf
@@ -68,21 +81,11 @@ class UpstreamSession:
         """Return whether an answer is old enough to have changed."""
         return self._fetcher.timer() >= self._expires_at
 
-    def confirms_answers(self) -> bool:
-        """Ask the sources again, and return whether they give the same packages and refuse the same ones."""
-        session = UpstreamSession(self._fetcher, self._redact, is_strict=True)
-        for request, answer in list(self._answers.items()):
-            new_answer = session._fetch_answer(request)
-            if new_answer != answer and (isinstance(answer, Package) or isinstance(new_answer, Package)):
-                return False
-        return True
-
     def _fetch_answer(self, request: PackageRequest) -> Package | PackageUnavailable:
         try:
-            fetched = self._fetcher.fetch_package(request, fresh_since=self._fresh_since)
+            fetched = self._fetcher.fetch_package(request)
             package = fetched.package
-            needs_confirmation = package.can_move or self._fresh_since is not None
-            if fetched.failure and (needs_confirmation or not isinstance(fetched.failure, Unreachable)):
+            if fetched.failure and (package.can_move or not isinstance(fetched.failure, Unreachable)):
                 raise fetched.failure
             if package.is_private:
                 package = replace(package, files=redact_package_files(package.files, self._redact))

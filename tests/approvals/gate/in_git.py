@@ -22,6 +22,7 @@ from interlock.core.store import Store
 from interlock.tools.drafts.source_editor import PreviewingEditor
 from tests.approvals.gate.world import World
 from tests.fakes.forges import ENVIRONMENT
+from tests.support.confined_calls import THREAD_CALLER
 
 FILE = "apps/shop/web.yaml"
 MANIFEST = """\
@@ -65,8 +66,10 @@ class GitWorld(World):
     ) -> None:
         self.forge_settings = ForgeSettings.model_validate(forge)
         self.environment = environment
-        self.repositories = create_repository_readers({"git": self.forge_settings}, environment)
-        self.editor = PreviewingEditor()
+        self.repositories = create_repository_readers(
+            {"git": self.forge_settings}, environment, THREAD_CALLER
+        )
+        self.editor = PreviewingEditor(caller=THREAD_CALLER)
         super().__init__(store, folder, **more)
         self.deliver(SOURCE)
         self.sync(MANIFEST)

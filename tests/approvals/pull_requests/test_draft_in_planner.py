@@ -8,6 +8,7 @@ from interlock.tools.drafts.source_editor import PreviewingEditor
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
 from tests.approvals.pull_requests.drafts import EDITABLE, request_draft
+from tests.support.confined_calls import THREAD_CALLER
 from tests.support.planners import run_planner
 from tests.tools.terraform.runs import bare_command, configuration, terraform
 
@@ -18,7 +19,7 @@ CODE = 'resource "terraform_data" "ledger" {\n  triggers_replace = %s\n}\n'
 
 
 def preview_draft(world, forge, workspaces, code):
-    world.editor = PreviewingEditor(workspaces)
+    world.editor = PreviewingEditor(workspaces, caller=THREAD_CALLER)
     return request_draft(world, forge, {MAIN: code})
 
 

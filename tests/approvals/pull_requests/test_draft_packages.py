@@ -9,6 +9,7 @@ from interlock.tools.knowledge.evaluation_setups import EvaluationSetups
 from tests.approvals.pull_requests.drafts import CONFIG_MAP, EDITABLE, request_draft
 from tests.fakes.http_service import Reply
 from tests.fakes.package_server import PackageServer, compute_digest
+from tests.support.confined_calls import THREAD_CALLER
 from tests.tools.values.conftest import programs  # noqa: F401
 
 KUSTOMIZATION = "apps/ledger/kustomization.yaml"
@@ -26,7 +27,9 @@ def test_another_package_digest_makes_the_proposal_stale(world_with, forge, tmp_
     with PackageServer() as server:
         server.replies["/base.test/main/base.yaml"] = Reply(body=BASE)
         settings = Settings({"upstream": {"prefixes": ["base.test"], "mirror": server.url}})
-        world.editor = PreviewingEditor(setups=EvaluationSetups(settings, {}, tmp_path / "cache"))
+        world.editor = PreviewingEditor(
+            setups=EvaluationSetups(settings, {}, tmp_path / "cache"), caller=THREAD_CALLER
+        )
         text = "resources: [https://base.test/main/base.yaml]\n"
         forge.push({KUSTOMIZATION: text})
         change = request_draft(world, forge, {KUSTOMIZATION: f"{text}commonAnnotations: {{team: shop}}\n"})
@@ -43,4 +46,4 @@ def test_module_sources_alone_let_no_approval_fetch(tmp_path):
     settings = Settings({"terraform": {"module_sources": [{"url": "https://git.test/ops"}]}})
     setups = EvaluationSetups(settings, {}, tmp_path)
     assert setups.open_setup(str).upstream
-    assert setups.open_setup(str, is_for_approval=True).upstream is None
+    assert setups.get_approval_fetcher() is None

@@ -12,6 +12,7 @@ from interlock.core.drafts.preview import ChangePreview, TerraformCheck, UnitEff
 from interlock.core.vendor_calls import OPT_OUT_VARIABLES
 from interlock.tools.drafts.source_editor import PreviewingEditor
 from tests.approvals.pull_requests.drafts import EDITABLE, request_draft
+from tests.support.confined_calls import THREAD_CALLER
 from tests.tools.terraform.runs import terraform, workspaces
 
 MAIN = "apps/prod/main.tf"
@@ -172,7 +173,7 @@ def test_a_real_plan_of_a_rename_needs_two_people_and_shows_nothing_of_the_state
         [terraform(), "apply", "-auto-approve"], cwd=folder, env=environment, capture_output=True, check=True
     )
     state = folder / "terraform.tfstate"
-    world.editor = PreviewingEditor(workspaces(folder, workspace={"state": str(state)}))
+    world.editor = PreviewingEditor(workspaces(folder, workspace={"state": str(state)}), caller=THREAD_CALLER)
     forge.push({MAIN: code % ("ledger", 3)})
     update = request_draft(world, forge, {MAIN: code % ("ledger", 5)})
     assert (update.card.risk, update.card.need["quorum"]) == ("medium", 1)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.approvals.forges.archive import ArchiveCache
+from interlock.approvals.forges.archive_cache import ArchiveCache
 from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.framework.forge_permits import require_permitted_forge_request
 from interlock.approvals.framework.pull_request_text import build_draft_title

@@ -2,14 +2,16 @@
 
 import json
 import socket
+from dataclasses import asdict
 
 import pytest
 import yaml
 
+from interlock.core.errors import Unreachable
+from interlock.tools.drafts.confined.handlers import PackageHandlers
 from interlock.tools.upstream.fetcher import MOVING_SECONDS, OUTAGE_SECONDS, PINNED_SECONDS
 from interlock.tools.upstream.helm_index import find_release
 from interlock.tools.upstream.packages import ChartRequest, FileRequest, PackageNotFound, PackageUnavailable
-from interlock.tools.upstream.session import UpstreamSession
 from tests.fakes.http_service import Reply
 from tests.fakes.package_server import PackageServer, pack_chart, pack_files
 
@@ -171,10 +173,9 @@ def test_an_outage_spares_an_exact_version_but_no_range_and_no_approval(machine,
     assert machine.fetch_package(request_chart(server), server.url).version == "1.0.0"
     with pytest.raises(PackageUnavailable, match="HTTP 500"):
         machine.fetch_package(request_chart(server, "1.x"), server.url)
-    with pytest.raises(PackageUnavailable, match="HTTP 500"):
-        UpstreamSession(machine.open_fetcher(server.url), str, is_strict=True).fetch_package(
-            request_chart(server)
-        )
+    approval = PackageHandlers(machine.open_fetcher(server.url))
+    with pytest.raises(Unreachable, match="HTTP 500"):
+        approval.fetch_package("ChartRequest", asdict(request_chart(server)))
 
 
 def test_a_silent_server_is_waited_for_once(machine):

@@ -185,14 +185,8 @@ class TerraformChecker:
                 files[name] = apply_hunks(
                     loaded_text.encode(), transfer_change(name, old_text, new_text, loaded_text)
                 )
-        environment = {
-            name: value
-            for name, value in (job.environment or {}).items()
-            if self.redact(f"{name}={value}") == f"{name}={value}"
-        }
-        return replace(
-            job, inputs=replace(job.inputs, files=files), environment=environment, refresh=False, network=None
-        )
+        job = job.drop_secret_environment(self.redact)
+        return replace(job, inputs=replace(job.inputs, files=files), refresh=False, network=None)
 
     def _plan_workspace(self, workspace: Workspace, target: Target) -> TerraformCheck:
         if workspace.missing_state_reason or workspace.gaps:

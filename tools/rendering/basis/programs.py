@@ -22,6 +22,7 @@ from interlock.core.context_variables import set_for_block
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.file_tree import Files, iter_parent_folders
 from interlock.core.process import Finished, Sandbox, run
+from interlock.core.process.confined_calls import delegate_to_parent
 from interlock.core.process.launch import MemoryExceeded
 from interlock.core.process.sandbox import resolve_program_path
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder
@@ -91,14 +92,20 @@ def get_result_cache() -> CacheFolder | None:
     return _RESULT_CACHE.get()
 
 
+@delegate_to_parent
+def locate_program(name: str) -> Path | None:
+    return resolve_program_path(name) if shutil.which(name) else None
+
+
 def find_program(*names: str) -> Path:
     """Return the first of the programs that is installed. Raises NotServed if none is."""
     for name in names:
-        if shutil.which(name):
-            return resolve_program_path(name)
+        if path := locate_program(name):
+            return path
     raise NotServed(f"{' or '.join(names)} is not installed")
 
 
+@delegate_to_parent
 def run_on_files(
     argv: Sequence[str | Path],
     files: Files,

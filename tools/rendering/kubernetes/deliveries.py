@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from pydantic import JsonValue
+from pydantic_core import to_jsonable_python
 
 from interlock.core.clusters.gitops import list_application_sources, list_value_files
 from interlock.core.clusters.objects import KubeObject
@@ -173,7 +174,8 @@ def _list_kustomize_overrides(spec: JsonView, prefix: str) -> tuple[tuple[str, s
 def _parse_inline_helm_values(app: KubeObject, helm: JsonView) -> tuple[dict[str, JsonValue], bool]:
     """Return the Helm values that the Application itself sets, and whether all of them could be interpreted."""
     inline = helm.get_value("valuesObject") or parse_yaml(helm.get_text("values"), f"helm.values of {app}")
-    values = dict(inline) if isinstance(inline, dict) else {}
+    # YAML can give dates, and keys that are no text.
+    values = to_jsonable_python(inline, bytes_mode="base64") if isinstance(inline, dict) else {}
     all_understood = not helm.get_value("fileParameters")
     for parameter in helm.get_children("parameters"):
         text, name = parameter.get_text("value"), parameter.get_text("name")

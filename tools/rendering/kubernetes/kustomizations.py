@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import shutil
 from collections.abc import Iterable, Iterator, Mapping
 from posixpath import basename, dirname
 
@@ -17,7 +16,7 @@ from interlock.core.formats.documents import AliasLimitError, BoundedLoader
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, skim_file
 from interlock.core.formats.json_view import JsonView, iter_json_strings
 from interlock.tools.rendering.basis.layers import read_yaml_layer
-from interlock.tools.rendering.basis.programs import find_program, run_on_files
+from interlock.tools.rendering.basis.programs import find_program, locate_program, run_on_files
 from interlock.tools.rendering.kubernetes.charts import list_chart_paths
 
 _KEPT_PART = "*"
@@ -26,7 +25,7 @@ _KEPT_PART = "*"
 
 def choose_kustomize_command() -> tuple[str, str]:
     """Return the command that renders a kustomization: that of kubectl, or kustomize if only that is installed."""
-    if shutil.which("kubectl") is None and shutil.which("kustomize"):
+    if locate_program("kubectl") is None and locate_program("kustomize"):
         return "kustomize", "build"
     return "kubectl", "kustomize"
 

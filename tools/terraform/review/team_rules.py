@@ -21,8 +21,8 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats import large_json
 from interlock.core.formats.json_view import JsonView
-from interlock.core.formats.text_file import read_text_file
 from interlock.tools.terraform.review.model import Level, ReviewFinding
+from interlock.tools.terraform.review.rule_files import read_team_rules
 
 _RULE_NAME_PATTERNS: tuple[tuple[re.Pattern[str], str, Level], ...] = (
     (re.compile(r"(deny|violation)(_[a-zA-Z0-9]+)*"), "team-deny", "stop"),
@@ -36,7 +36,7 @@ def evaluate_team_rules(folder: Path, root: JsonView) -> list[ReviewFinding]:
 
     Raises BadInput if there are no rules, or if they cannot be read or evaluated.
     """
-    sources = _read_team_rules(folder)
+    sources = read_team_rules(folder)
     plan_json = large_json.encode_compact_json(dict(root.raw)).decode()
     packages = _evaluate_rego_with_v0_fallback(sources, plan_json)
     if not any(_classify_rego_rule_name(name) for package in packages for name in package):
@@ -46,20 +46,8 @@ def evaluate_team_rules(folder: Path, root: JsonView) -> list[ReviewFinding]:
 
 def hash_team_rules(folder: Path) -> str:
     """Return a digest that is the same for every copy of the rules."""
-    texts = list(_read_team_rules(folder).values())
+    texts = list(read_team_rules(folder).values())
     return hashlib.sha256(json.dumps(texts).encode()).hexdigest()
-
-
-def _read_team_rules(folder: Path) -> dict[str, str]:
-    files = sorted(
-        path for path in folder.rglob("*.rego") if path.is_file() and not path.name.endswith("_test.rego")
-    )
-    if not files:
-        raise BadInput(
-            f"{folder} holds no rules",
-            hint="write them in Rego, in files that end in .rego: docs/guides/terraform.md",
-        )
-    return {str(path): read_text_file(path, "the rules") for path in files}
 
 
 def _evaluate_rego_with_v0_fallback(

@@ -17,16 +17,16 @@ from interlock.tools.terraform.plan.secrets import collect_plan_secrets, map_fre
 from interlock.tools.terraform.review.judgement import JUDGEMENT_KEY, Judgement, add_team_findings, judge_plan
 from interlock.tools.terraform.review.model import ReviewFinding
 from interlock.tools.terraform.review.quotations import has_word_of_values, withhold_quotations
-from interlock.tools.terraform.run.network import list_secret_encodings_to_mask, mask_secrets_in_output
+from interlock.tools.terraform.run.network import (
+    list_secret_encodings_to_mask,
+    mask_secrets_in_output,
+    select_present_secrets,
+)
 
 
 def mask_judged_plan(document: bytes, secrets: Sequence[str], rules_folder: Path | None) -> bytes:
     """Return the JSON of a plan without the secrets. If it had any, add the judgement under `JUDGEMENT_KEY`."""
-    present_secrets = [
-        secret
-        for secret in secrets
-        if any(encoding in document for encoding in list_secret_encodings_to_mask([secret]))
-    ]
+    present_secrets = select_present_secrets(document, secrets)
     if not present_secrets:
         return document
     encodings = list_secret_encodings_to_mask(present_secrets)

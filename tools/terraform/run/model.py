@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from posixpath import join
 from typing import Literal, Protocol
 
@@ -70,6 +71,15 @@ class TerraformRun:
         """Return the run with the right to the workspace's `secret_variables`. Never call it for changed code."""
         return replace(self, uses_secret_variables=True)
 
+    def drop_secret_environment(self, redact: Callable[[str], str]) -> TerraformRun:
+        """Return the run without the variables that redaction would change."""
+        environment = {
+            name: value
+            for name, value in (self.environment or {}).items()
+            if redact(f"{name}={value}") == f"{name}={value}"
+        }
+        return replace(self, environment=environment)
+
     @property
     def variables(self) -> RootVariables:
         return RootVariables(self.var_files, self.environment or {})
@@ -79,7 +89,7 @@ class TerraformRun:
         """Whether the folder is a Terragrunt unit."""
         return join(self.folder, UNIT_FILE) in self.inputs.files
 
-    @property
+    @cached_property
     def code(self) -> str:
         """The folder of the code that is planned.
 

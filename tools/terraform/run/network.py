@@ -211,3 +211,11 @@ def _read_trusted_ca_bundle(environment: Mapping[str, str]) -> bytes:
         return Path(bundle_path).read_bytes()
     except OSError as error:
         raise BadInput(f"cannot read SSL_CERT_FILE {bundle_path}: {error.strerror}") from None
+
+
+def select_present_secrets(document: bytes, secrets: Iterable[str]) -> list[str]:
+    return [
+        secret
+        for secret in secrets
+        if any(encoding in document for encoding in list_secret_encodings_to_mask([secret]))
+    ]

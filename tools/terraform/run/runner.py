@@ -23,16 +23,19 @@ from posixpath import normpath
 
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, Unreachable
 from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.hcl.module_scope import RootVariables
 from interlock.core.process import Finished, Sandbox, Step, failed_step, in_sequence, run, sandbox_problem
+from interlock.core.process.channel import MAX_MESSAGE_BYTES
+from interlock.core.process.confined_calls import ConfinedCaller, mark_parser
 from interlock.core.process.launch import MemoryExceeded
 from interlock.core.process.remedies import suggest_sandbox_remedy
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder
 from interlock.core.text.wording import format_count
 from interlock.tools.terraform.code.requirements import find_missing_requirements
 from interlock.tools.terraform.code.tree import FETCHED_SANDBOX_PATH, build_module_tree
+from interlock.tools.terraform.review.rule_files import RulesHandler
 from interlock.tools.terraform.run.adapter import PLAN_ONLY_RULE, PlanOnlyTerraform, Verb
 from interlock.tools.terraform.run.inputs import Inputs, build_tar_archive
-from interlock.tools.terraform.run.masked_plans import mask_judged_plan
 from interlock.tools.terraform.run.messages import (
     PlanProgress,
     extract_first_error,
@@ -45,6 +48,7 @@ from interlock.tools.terraform.run.network import (
     PlanNetwork,
     list_secret_encodings_to_mask,
     mask_secrets_in_output,
+    select_present_secrets,
 )
 from interlock.tools.terraform.run.providers import load_verified_providers
 from interlock.tools.terraform.run.secret_variables import apply_secret_variables
@@ -198,7 +202,7 @@ class TerraformRunner:
         document = separator.lstrip() + plan_tail if separator else b""
         rules_folder = Path(self._settings.rules) if self._settings.rules else None
         return PlanResult(
-            mask_judged_plan(document, _list_run_secrets(job), rules_folder),
+            _mask_plan(document, _list_run_secrets(job), rules_folder),
             tuple(
                 warning
                 for warning in format_diagnostics(diagnostic_nodes, "warning")
@@ -363,6 +367,21 @@ def _list_run_secrets(job: TerraformRun) -> list[str]:
     return [*job.secrets_to_mask, *credentials]
 
 
+def _mask_plan(document: bytes, secrets: Sequence[str], rules_folder: Path | None) -> bytes:
+    """The plan is judged first. That parses what its code wrote, so it happens away from the other credentials."""
+    present_secrets = select_present_secrets(document, secrets)
+    if not present_secrets:
+        return document
+    return ConfinedCaller(max_bytes=len(document) + MAX_MESSAGE_BYTES).call_function(
+        "interlock.tools.terraform.run.masked_plans:mask_judged_plan",
+        bytes,
+        [RulesHandler(rules_folder).read_team_rules],
+        document=document,
+        secrets=present_secrets,
+        rules_folder=rules_folder,
+    )
+
+
 def _mask_output(finished: Finished, job: TerraformRun) -> Finished:
     secret_encodings = list_secret_encodings_to_mask(_list_run_secrets(job))
     return replace(
@@ -421,14 +440,8 @@ def _require_plan_prerequisites(job: TerraformRun, allowed_providers: Collection
 
     The error covers all kinds of reasons at once, whereas Terraform reports one kind at a time.
     """
-    files, folder = job.inputs.files, job.folder
-    tree = build_module_tree(files, folder, job.inputs.links, job.variables)
-    if job.network:  # With a network, `init` downloads the remote modules.
-        tree = replace(tree, missing_modules=tuple(call for call in tree.missing_modules if call.is_local))
-    unmet_requirements = (
-        list_unmet_unit_requirements(files, folder, allowed_providers, job.inputs.links)
-        if job.uses_terragrunt
-        else find_missing_requirements(tree, allowed_providers)
+    unmet_requirements = _list_unmet_requirements(
+        job.inputs, job.folder, job.variables, list(allowed_providers), has_network=bool(job.network)
     )
     if not unmet_requirements:
         return
@@ -438,13 +451,27 @@ def _require_plan_prerequisites(job: TerraformRun, allowed_providers: Collection
         else ""
     )
     raise InterlockError(
-        f"no plan can be made here: {'; '.join(map(str, unmet_requirements[:_MAX_LISTED_REASONS]))}{omitted_suffix}",
+        f"no plan can be made here: {'; '.join(unmet_requirements[:_MAX_LISTED_REASONS])}{omitted_suffix}",
         hint="list providers under terraform.providers, private modules under terraform.module_sources, and set `root` "
         "so that it holds all local modules"
         if job.network
         else "list modules under terraform.module_sources, providers under terraform.providers and each unit as a workspace, as "
         "`interlock init --terraform` does, or let your pipeline make the plan and name its JSON in the workspace's `plan`",
     )
+
+
+@mark_parser
+def _list_unmet_requirements(
+    inputs: Inputs, folder: str, variables: RootVariables, allowed_providers: list[str], *, has_network: bool
+) -> list[str]:
+    tree = build_module_tree(inputs.files, folder, inputs.links, variables)
+    if TerraformRun(inputs, folder).uses_terragrunt:
+        return list(
+            map(str, list_unmet_unit_requirements(inputs.files, folder, allowed_providers, inputs.links))
+        )
+    if has_network:  # `init` then downloads the remote modules
+        tree = replace(tree, missing_modules=tuple(call for call in tree.missing_modules if call.is_local))
+    return list(map(str, find_missing_requirements(tree, allowed_providers)))
 
 
 def _convert_to_archive_path(sandbox_path: str) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from posixpath import join, normpath
 
+from interlock.core.process.confined_calls import mark_parser
 from interlock.tools.terraform.code.requirements import MissingRequirement, find_missing_requirements
 from interlock.tools.terraform.code.tree import build_module_tree
 from interlock.tools.terraform.terragrunt.configs import UNIT_FILE
@@ -31,6 +32,7 @@ def list_unmet_unit_requirements(
     return [*_iter_unit_network_requirements(unit, module_folder), *module_requirements]
 
 
+@mark_parser
 def find_unit_source_folder(files: Mapping[str, bytes], folder: str) -> str | None:
     """Return the folder of the module that the unit in `folder` plans.
 
