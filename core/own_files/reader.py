@@ -7,7 +7,7 @@ Mechanism: the reader walks the file's nodes beside its model. It reports each s
 restrictions of repeated keys, and keeps the text of an ambiguous value wherever the model takes text.
 
 Guarantee: a file without these mistakes is read as plain YAML. A file that is valid as plain YAML stays valid.
-A message quotes no value, because it may be a secret.
+An earlier value never repairs an invalid last one. A message quotes no value, because it may be a secret.
 """
 
 from __future__ import annotations
@@ -77,6 +77,7 @@ class _Reading:
         self._loader = loader
         self._format = file_format
         self._plain_value = plain_value
+        self._merges_repeated_keys = True
         self.mistakes: dict[yaml.Node | None, str] = {}
 
     def build_document(self) -> object:
@@ -87,7 +88,10 @@ class _Reading:
             return self._plain_value
         from interlock.core.own_files.valid_changes import select_valid_changes
 
-        valid_value = select_valid_changes(self._model, self._plain_value, value)
+        self._merges_repeated_keys = False
+        last_value = self._build_value(root, ())
+        last_value = select_valid_changes(self._model, self._plain_value, last_value, may_repair=True)
+        valid_value = select_valid_changes(self._model, last_value, value, may_repair=False)
         if valid_value != value:
             self.mistakes[None] = "some earlier values or texts in these lines are invalid, and do not apply"
         return valid_value
@@ -150,7 +154,7 @@ class _Reading:
         self, mapping: dict[object, object], later_values: dict[object, object], path: KeyPath
     ) -> None:
         for key, value in later_values.items():
-            if key in mapping and self._merger:
+            if key in mapping and self._merges_repeated_keys and self._merger:
                 mapping[key] = self._merger.merge_values((*path, key), mapping[key], value)
             else:
                 mapping[key] = value

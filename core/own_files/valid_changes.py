@@ -14,15 +14,20 @@ _MAX_VALIDATIONS = 500
 _IsValid = Callable[[object], bool]
 
 
-def select_valid_changes(model: type[BaseModel], old_document: object, new_document: object) -> object:
-    """Return the old document with those parts of the new one that add no error."""
+def select_valid_changes(
+    model: type[BaseModel], old_document: object, new_document: object, *, may_repair: bool
+) -> object:
+    """Return the old document with those parts of the new one that add no error, and remove none unless they may."""
     old_errors = _collect_errors(model, old_document)
     validation_numbers = count()
 
-    def adds_no_error(document: object) -> bool:
-        return next(validation_numbers) < _MAX_VALIDATIONS and _collect_errors(model, document) <= old_errors
+    def is_acceptable(document: object) -> bool:
+        if next(validation_numbers) >= _MAX_VALIDATIONS:
+            return False
+        errors = _collect_errors(model, document)
+        return errors <= old_errors if may_repair else errors == old_errors
 
-    document = _select_changes(old_document, new_document, adds_no_error)
+    document = _select_changes(old_document, new_document, is_acceptable)
     # A list that was cut short could lack entries of its default.
     return document if next(validation_numbers) <= _MAX_VALIDATIONS else old_document
 

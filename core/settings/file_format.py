@@ -17,7 +17,12 @@ from interlock.core.own_files.restrictions import (
     prefer_value,
     require_list,
 )
-from interlock.core.own_files.task_formats import REFUSED_VALUES, REQUIRED_VALUES, TASK_RESTRICTIONS
+from interlock.core.own_files.task_formats import (
+    REFUSED_VALUES,
+    REQUIRED_VALUES,
+    TASK_RESTRICTIONS,
+    narrow_choices,
+)
 
 if TYPE_CHECKING:
     from pydantic import BaseModel
@@ -65,11 +70,7 @@ def _combine_editable_fields(earlier: object, later: object) -> object:
 def _combine_choices(earlier: Any, later: Any) -> object:  # noqa: ANN401 - values of a document
     # A request is withheld until it has its choices, so an earlier list adds no parameter.
     earlier_lists = dict(earlier)
-    return {name: _narrow_choices(earlier_lists.get(name), choices) for name, choices in dict(later).items()}
-
-
-def _narrow_choices(earlier: object, later: object) -> object:
-    return later and intersect_filters(earlier, later)
+    return {name: narrow_choices(earlier_lists.get(name), choices) for name, choices in dict(later).items()}
 
 
 def _combine_search_rights(earlier: object, later: object) -> object:
@@ -91,7 +92,7 @@ _RESTRICTIONS: dict[str, Combine] = {
     "approvals.edits.protected_namespaces": join_lists,
     "approvals.tasks.*.clusters": intersect_filters,
     "approvals.tasks.*.request.choices": _combine_choices,
-    "approvals.tasks.*.request.choices.*": _narrow_choices,
+    "approvals.tasks.*.request.choices.*": narrow_choices,
     "cloud.sources.*.resource_groups": intersect_filters,
     "history.clusters": intersect_filters,
     "history.namespaces": intersect_filters,

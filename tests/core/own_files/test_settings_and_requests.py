@@ -13,6 +13,7 @@ from pydantic import BaseModel
 
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.authorization import AuthzRequest
+from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.own_files.file_format import matches_path
 from interlock.core.policy.access import AccessPolicy
@@ -183,6 +184,30 @@ def test_earlier_choices_narrow_a_request_and_never_complete_it(load_text, tmp_p
     assert load_text(text).get_section(ApprovalsSettings).tasks["resume"].request.choices == choices
 
 
+@pytest.mark.parametrize("is_inline", [False, True])
+@pytest.mark.parametrize("place", ["parameter", "request"])
+@pytest.mark.parametrize("last_list", ["[]", "null", "[a, 'b c;']", "[a, [b]]", "[a, c]"])
+def test_earlier_choices_never_make_a_refused_request_usable(
+    load_text, tmp_path, is_inline, place, last_list
+):
+    def load_choices(*lists):
+        text = render_request_settings(tmp_path, is_inline=is_inline)
+        if place == "request":
+            text += "".join(f"        choices: {{job: {values}}}\n" for values in lists)
+        else:
+            replacement = ("pattern: '[a-z]+'", ", ".join(f"choices: {values}" for values in lists))
+            text = text.replace(*replacement)
+            (tmp_path / "request.yaml").write_text(REQUEST.replace(*replacement))
+        try:
+            task = load_text(text).get_section(ApprovalsSettings).task_catalogue.load_task("resume")
+        except BadInput:
+            return None
+        return task.template.parameters["job"].choices
+
+    expected_choices = ["a"] if load_choices(last_list) else None
+    assert load_choices("[a, b]", last_list) == expected_choices
+
+
 def test_a_word_that_its_setting_restores_is_no_mistake(load_text, caplog):
     load_text("databases: {sources: {main: {kind: postgres, host: db.test, user: reader, tls: off}}}")
     assert not caplog.text
@@ -196,3 +221,12 @@ def test_the_check_refuses_the_mistakes_of_the_settings_and_of_their_files(tmp_p
     error_text = capsys.readouterr().err
     assert "lines 1 and 2: upstream is repeated" in error_text
     assert "request.yaml: line 4: call.body.owner is ambiguous" in error_text
+
+
+def test_narrowed_choices_can_be_shown(tmp_path, capsys):
+    file = tmp_path / "interlock.yaml"
+    choices = "        choices: {job: [kept], job: [kept, dropped]}\n"
+    file.write_text(render_request_settings(tmp_path, is_inline=False) + choices)
+    assert run_cli(["config", "show", "--config", str(file)]) == 0
+    tasks = yaml.safe_load(capsys.readouterr().out)["approvals"]["tasks"]
+    assert tasks["resume"]["request"]["choices"] == {"job": ["kept"]}
