@@ -20,7 +20,6 @@ from interlock.tools.terraform.plan.changes import PlannedChange, contains_true_
 
 Path = tuple[str | int, ...]
 SENSITIVE_PLACEHOLDER = "(sensitive)"
-MASK_PLACEHOLDER = "(hidden)"
 UNKNOWN_PLACEHOLDER = "(known after apply)"
 _MAX_VALUE_LENGTH = 60
 _MAX_DEPTH = 12

@@ -25,9 +25,9 @@ from interlock.tools.terraform.plan.changes import PlannedChange, parse_output_c
 from interlock.tools.terraform.plan.configuration import collect_configured_attributes
 from interlock.tools.terraform.plan.dependents import Dependents
 from interlock.tools.terraform.plan.document import PlanDocument
+from interlock.tools.terraform.plan.placeholder import MASK_PLACEHOLDER
 from interlock.tools.terraform.plan.secrets import Secrets, collect_plan_secrets, redact_plan_secrets
 from interlock.tools.terraform.plan.values import (
-    MASK_PLACEHOLDER,
     SENSITIVE_PLACEHOLDER,
     UNKNOWN_PLACEHOLDER,
     ValueDifference,

@@ -20,7 +20,7 @@ from interlock.core.formats.text_file import read_text_file
 from interlock.core.http.service_auth import get_aws_credentials
 from interlock.core.process import Connection, ConnectProxy, Destinations, Finished, Sandbox, run
 from interlock.core.redaction.own_credentials import list_secret_encodings
-from interlock.tools.terraform.plan.values import MASK_PLACEHOLDER
+from interlock.tools.terraform.plan.placeholder import MASK_PLACEHOLDER
 from interlock.tools.terraform.settings import NetworkSettings
 
 _CA_BUNDLE_PATH = "/tmp/ca.pem"  # noqa: S108 - the sandbox's own

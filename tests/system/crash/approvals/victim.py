@@ -25,6 +25,7 @@ from interlock.core.settings import Settings
 from interlock.core.store import Store, open_store
 from interlock.tools.drafts.source_editor import PreviewingEditor
 from tests.approvals.gate.world import Around
+from tests.support.confined_calls import THREAD_CALLER
 from tests.system.crash.approvals.spots import Spot
 
 LEFT = ("APPROVED", "CLAIMED", "OUTCOME_UNKNOWN", "")
@@ -65,7 +66,7 @@ def gate(store: Store, folder: Path, clock: Ahead) -> Approvals:
         environment={},
         state_dir=folder,
         can_decide=True,
-        editor=PreviewingEditor(),
+        editor=PreviewingEditor(caller=THREAD_CALLER),
     )
 
 
