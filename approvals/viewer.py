@@ -18,7 +18,7 @@ from interlock.approvals.policy.change_readers import (
     can_read_namespaces,
     list_read_requests,
 )
-from interlock.approvals.policy.checks import collect_counted_approvers
+from interlock.approvals.policy.checks import collect_counted_approvers, describe_missing_approvals
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, PolicyLoader
 from interlock.approvals.policy.owners import is_owner
 from interlock.approvals.policy.remaining_approvers import describe_missing_owner, find_remaining_approvers
@@ -35,6 +35,9 @@ from interlock.core.identity import Principal
 from interlock.core.policy import enforce
 from interlock.core.policy.source_access import SourceAccess
 from interlock.core.redaction import Redactor
+from interlock.core.text.wording import format_count
+
+_ENDED_VOTERS = "somebody who has joined the requesters or may no longer approve"
 
 
 class ChangeViewer(ChangeReader):
@@ -193,6 +196,10 @@ class ChangeViewer(ChangeReader):
             row, _ = self._change_store.get(change.id)
             proposal = row.load_proposal()
             voter_ids = list(collect_counted_approvers(proposal, change.decisions, effective_policy))
+            if ended_count := len(change.decisions) - len(voter_ids):
+                shortfall = describe_missing_approvals(proposal, change.decisions, effective_policy)
+                reason = f"not counted: {format_count(ended_count, 'approval')} by {_ENDED_VOTERS}"
+                change = replace(change, note="; ".join(filter(None, (shortfall, reason))))
             proposal = replace(proposal, requesters=(*proposal.requesters, *proposal.joiners))
             can_read = partial(_can_read_sources, effective_policy, row=row)
             approvers = find_remaining_approvers(proposal, voter_ids, effective_policy, can_read)

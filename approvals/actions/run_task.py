@@ -111,6 +111,19 @@ class RunTask(Action[RunTaskArgs]):
         return args.model_copy(update={"seen_at": min(args.seen_at or request_time, request_time)})
 
     @override
+    def normalize_args(self, args: RunTaskArgs, context: ActionContext) -> RunTaskArgs:
+        declared_parameters = context.tasks.load_task(args.task).template.parameters
+        defaults = {
+            name: str(entry.default)
+            for name, entry in declared_parameters.items()
+            if entry.default is not None
+        }
+        parameters = {
+            name: value for name, value in args.parameters.items() if str(value) != defaults.get(name)
+        }
+        return args if parameters == args.parameters else args.model_copy(update={"parameters": parameters})
+
+    @override
     def resolve_target(self, args: RunTaskArgs) -> Target:
         return Target(args.cluster, "tasks", args.namespace, args.task)
 

@@ -73,6 +73,10 @@ class RunSteps(Action[SequenceArgs]):
         return _replace_step_args(args, lambda step: step.action.resolve_time_args(step.args, now))
 
     @override
+    def normalize_args(self, args: SequenceArgs, context: ActionContext) -> SequenceArgs:
+        return _replace_step_args(args, lambda step: step.action.normalize_args(step.args, context))
+
+    @override
     def resolve_history_args(self, args: SequenceArgs, find_version: VersionFinder) -> SequenceArgs:
         return _replace_step_args(
             args, lambda step: step.action.resolve_history_args(step.args, find_version)

@@ -225,6 +225,10 @@ class Action(ABC, Generic[ArgsT]):
         """
         return args
 
+    def normalize_args(self, args: ArgsT, context: ActionContext) -> ArgsT:
+        """Return the arguments in the one spelling by which equal changes are recognised."""
+        return args
+
     def resolve_history_args(self, args: ArgsT, find_version: VersionFinder) -> ArgsT:
         """Return the arguments with what they name in the cluster's history copied into them.
 

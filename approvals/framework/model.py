@@ -137,9 +137,14 @@ class Assessment:
 
     def list_harm_digests(self) -> tuple[Digest, ...]:
         """Return what a proposal signs of the findings that set the risk."""
-        return tuple(
-            sorted({compute_json_digest(finding.identity) for finding in self.findings if finding.is_harm})
-        )
+        digests = set()
+        for finding in self.findings:
+            if finding.is_harm:
+                digests.add(compute_json_digest(finding.identity))
+                digests.update(
+                    compute_json_digest([finding.identity, name]) for name in finding.affected_names
+                )
+        return tuple(sorted(digests))
 
     def omit_measured_findings(self) -> Assessment:
         """Return the assessment without the findings that come and go with live figures."""

@@ -188,10 +188,8 @@ def _find_denied_change(
 ) -> str:
     operations = list_operations(attempt.proposal)
     for entry in read_target_record(connection, attempt.proposal.id, operations, since=now - RECORD_PERIOD):
-        denial = entry.denial
-        if denial and attempt.person_id != effective_policy.resolve_canonical_id(
-            denial.alias or denial.principal
-        ):
+        objection = entry.objection
+        if objection and attempt.person_id != effective_policy.resolve_canonical_id(objection.person_id):
             return entry.proposal.id
     return ""
 

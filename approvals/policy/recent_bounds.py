@@ -16,34 +16,51 @@ from interlock.approvals.framework.model import Preview
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import EffectivePolicy
 from interlock.approvals.state.targets import RecordEntry
-from interlock.core.assessment.bounds import BoundChange, list_bound_changes, list_harms_of_bounds
-from interlock.core.assessment.model import ChangeFinding
+from interlock.core.assessment.bounds import BoundChange, FieldPath, list_bound_changes, list_harms_of_bounds
 from interlock.core.assessment.routine import MAX_GROWTH_FACTOR
+from interlock.core.clusters.object_diff import Object
 
 _SUM_PREFIX = "Together with the changes of the last 24 hours"
+_STEPS_PREFIX = "Together with the earlier steps"
 
 
 def add_recent_changes(
     preview: Preview, record: Sequence[RecordEntry], effective_policy: EffectivePolicy
 ) -> Preview:
-    """Return the preview with what the change and the record's small changes do together."""
-    assessment = preview.assessment
-    warnings = preview.warnings
-    for before, after in preview.net_versions:
+    """Return the preview with what each step does together with the small changes before it.
+
+    A run can stop after any step, so a later step takes nothing back.
+    """
+    earlier_changes: dict[tuple[str, FieldPath], list[BoundChange]] = {}
+    running_counts = {bound.subject: bound.running_count for bound in preview.bounds}
+    prefix = _STEPS_PREFIX
+    for before, after in preview.versions:
         total_changes = []
         for bound in list_bound_changes(before, after):
-            earlier_changes = list_small_changes(bound, record, effective_policy)
-            if total_change := _extend_to_farthest_value(bound, earlier_changes):
+            key = (bound.subject, bound.path)
+            if key not in earlier_changes:
+                earlier_changes[key] = list_small_changes(bound, record, effective_policy)
+                prefix = _SUM_PREFIX if earlier_changes[key] else prefix
+            if total_change := _extend_to_farthest_value(bound, earlier_changes[key]):
                 total_changes.append(total_change)
-        if not total_changes:
-            continue
-        known_identities = {finding.identity for finding in assessment.findings if finding.is_harm}
-        harms = list_harms_of_bounds(after, total_changes)
-        new_harms = [_mark_as_sum(harm) for harm in harms if harm.identity not in known_identities]
-        assessment = add_findings(assessment, new_harms)
-        for bound in filter(_exceeds_routine_growth, total_changes):
-            assessment = replace(assessment, exceeds_routine_growth=True)
-            warnings += (f"{_SUM_PREFIX}, {bound.path[-1]} grows from {bound.before} to {bound.after}.",)
+            earlier_changes[key].insert(0, replace(bound, running_count=running_counts[bound.subject]))
+        if total_changes:
+            preview = _add_sum(preview, after, total_changes, prefix)
+    return preview
+
+
+def _add_sum(preview: Preview, after: Object, total_changes: Sequence[BoundChange], prefix: str) -> Preview:
+    known_identities = {finding.identity for finding in preview.assessment.findings if finding.is_harm}
+    new_harms = [
+        harm.model_copy(update={"text": f"{prefix}: {harm.text}"})
+        for harm in list_harms_of_bounds(after, total_changes)
+        if harm.identity not in known_identities
+    ]
+    assessment = add_findings(preview.assessment, new_harms)
+    warnings = preview.warnings
+    for bound in filter(_exceeds_routine_growth, total_changes):
+        assessment = replace(assessment, exceeds_routine_growth=True)
+        warnings += (f"{prefix}, {bound.path[-1]} grows from {bound.before} to {bound.after}.",)
     return replace(preview, assessment=assessment, warnings=warnings)
 
 
@@ -94,7 +111,3 @@ def _extend_to_farthest_value(
 
 def _exceeds_routine_growth(bound: BoundChange) -> bool:
     return (bound.new_amount or 0) > (bound.old_amount or 0) * MAX_GROWTH_FACTOR
-
-
-def _mark_as_sum(finding: ChangeFinding) -> ChangeFinding:
-    return finding.model_copy(update={"text": f"{_SUM_PREFIX}: {finding.text}"})

@@ -74,7 +74,9 @@ class JoiningRequest:
         # A person who may not read the change must not see who else asked for it, and why.
         if self.request.hides_details or parse_stored_request(row.request).sources != self.request.sources:
             return False
-        return _dump_arguments(row, self.request.args) == _dump_arguments(row, row.load_proposal().args)
+        return _dump_arguments(row, self.request.args) == _dump_arguments(
+            row, parse_stored_request(row.request).args
+        )
 
     def _join_proposal(self, transaction: ChangeTransaction, signer: Signer) -> None:
         row = transaction.row
@@ -146,6 +148,6 @@ def _dump_arguments(row: ChangeRow, raw_args: Mapping[str, JsonValue]) -> Mappin
     action = find_action(parse_stored_request(row.request).action)
     args = action.resolve_time_args(action.parse_args(raw_args), row.requested_at)
     arguments: dict[str, JsonValue] = args.model_dump(
-        mode="json", exclude={"parameters", "seen_at", "seen_target"}
+        mode="json", exclude={"parameters", "seen_at", "seen_target", "bound_to"}
     )
     return arguments

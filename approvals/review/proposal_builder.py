@@ -88,6 +88,7 @@ class ProposalBuilder:
         )
         allow_owned = owned_allowed(effective_policy.changes, attributes)
         observed = action.read_current_state(args, connection.context)
+        args = action.normalize_args(args, connection.context)
         connection.access_reviewer.require_access(
             requester.id,
             sorted(effective_policy.get_groups(requester.id)),

@@ -12,7 +12,7 @@ _MAX_LINES = 4
 
 def list_record_lines(record: Sequence[RecordEntry]) -> list[str]:
     """Name the other changes of the target. Denials and unknown outcomes come first."""
-    entries = sorted(record, key=lambda entry: entry.state not in ("DENIED", "OUTCOME_UNKNOWN"))
+    entries = sorted(record, key=lambda entry: not entry.objection and entry.state != "OUTCOME_UNKNOWN")
     lines = list(filter(None, map(_describe_entry, entries)))
     if omitted_lines := lines[_MAX_LINES:]:
         count_text = format_count(len(omitted_lines), "more recent change")
@@ -23,14 +23,15 @@ def list_record_lines(record: Sequence[RecordEntry]) -> list[str]:
 def _describe_entry(entry: RecordEntry) -> str:
     change_id = entry.proposal.id
     time_text = f"{entry.happened_at:%Y-%m-%d %H:%M} UTC"
-    if entry.denial:
-        return f"{change_id} ({entry.proposal.action}) of the same target was denied at {time_text}"
-    if entry.proposal.target.kind != TASK_KIND:
-        return (
-            f"{change_id} ({entry.proposal.action}) ran on the same target at {time_text}"
-            if entry.ran_at
-            else ""
-        )
+    kind = entry.proposal.target.kind
+    subject = f"{change_id} ({entry.proposal.action})"
+    if entry.objection:
+        noun = "repository" if kind == "repository" else "target"
+        return f"{subject} of the same {noun} was {entry.objection.verb} at {time_text}"
+    if kind == "repository":  # Most drafts of one repository have nothing to do with each other.
+        return ""
+    if kind != TASK_KIND:
+        return f"{subject} ran on the same target at {time_text}" if entry.ran_at else ""
     if entry.state == "OUTCOME_UNKNOWN":
         return f"{change_id} may already have sent the same call, and was not settled when this was requested"
     if entry.state in ("SUCCEEDED", "FAILED"):

@@ -220,7 +220,8 @@ class ApprovalWorkflow:
             proposal = row.load_proposal()
             require_valid_proposal(proposal, effective_policy, now)
             decisions = self._signer.verify_all_decisions(signed_decisions, row.id, row.digest)
-            require_first_vote(approver, decisions, effective_policy)
+            if not _has_regained_quorum(approver, row, decisions, effective_policy):
+                require_first_vote(approver, decisions, effective_policy)
             _require_readable_sources(row, approver.principal, effective_policy)
             self._require_verdict_allowed(approver, proposal, effective_policy, "approve")
         except InterlockError as error:
@@ -251,6 +252,7 @@ class ApprovalWorkflow:
                     "revoke",
                     actor=revoker.principal.id,
                     note=f"revoked: {redacted_reason}" if redacted_reason else "revoked",
+                    cancelled_by=revoker.principal.id,
                 )
         change = self._reader.get_redacted_change(id)
         return select_change_view(effective_policy.policy, revoker.principal, change)
@@ -365,10 +367,15 @@ class ApprovalWorkflow:
             "expire", "its time is over", lambda row: row.expires_at <= now
         )
         effective_policy = self._load_policy()
-        return closed_count + self._close_matching_changes(
+        closed_count += self._close_matching_changes(
             "revoke",
             self._change_store.add_restart_advice("the policy changed after this was proposed"),
-            lambda row: bool(row.proposal) and _is_ended_by_policy(row, effective_policy),
+            lambda row: bool(row.proposal) and _has_other_terms(row, effective_policy),
+        )
+        return closed_count + self._close_matching_changes(
+            "revoke",
+            self._change_store.add_restart_advice("the person who first asked for it may no longer do so"),
+            lambda row: bool(row.proposal) and _has_lost_requester(row, effective_policy),
         )
 
     def list_pending_request_ids(self) -> list[str]:
@@ -386,7 +393,7 @@ class ApprovalWorkflow:
         if not digests:
             return
         for row in self._change_store.list_changes_in_states({"PROPOSED", "APPROVED"}):
-            if row.digest in digests and parse_stored_request(row.request).requester in proposal.requesters:
+            if row.digest in digests and _has_common_requester(row, proposal):
                 with (
                     suppress(TransitionNotAllowed),
                     self._change_store.open_transaction(row.id) as transaction,
@@ -467,6 +474,11 @@ class ApprovalWorkflow:
             raise TransitionNotAllowed(row.state, "vote")
         if verdict == "approve":
             decisions = self._signer.verify_all_decisions(transaction.list_decisions(), row.id, row.digest)
+            if _has_regained_quorum(approver, row, decisions, effective_policy):
+                transaction.apply_transition(
+                    "approve", actor=approver_id, note="the earlier approvals count again"
+                )
+                return
             require_first_vote(approver, decisions, effective_policy)
         signed_groups = set(approver.principal.principal.groups)
         if not parse_stored_request(row.request).sources:  # Any group may be what admits a source's reader.
@@ -584,13 +596,34 @@ def _assess_request_risk(request: ChangeRequest) -> Risk:
         return "high"
 
 
-def _is_ended_by_policy(row: ChangeRow, effective_policy: EffectivePolicy) -> bool:
+def _has_common_requester(row: ChangeRow, proposal: Proposal) -> bool:
+    request = parse_stored_request(row.request)
+    return request.requester in proposal.requesters or proposal.requesters[0] in request.requesters
+
+
+def _has_regained_quorum(
+    approver: Approver, row: ChangeRow, decisions: Sequence[Decision], effective_policy: EffectivePolicy
+) -> bool:
+    """Return whether this person has voted, and a vote that had ended completes the quorum again."""
+    has_voted = any(decision.alias == approver.principal.alias for decision in decisions)
+    return has_voted and not decide_who_must_sign(row, row.load_proposal(), decisions, effective_policy)
+
+
+def _has_other_terms(row: ChangeRow, effective_policy: EffectivePolicy) -> bool:
     try:
         proposal = row.load_proposal()
-        if proposal.policy == effective_policy.version:
-            return False
-        with suppress(Unreachable):  # The next pass asks again, and so does every vote.
-            require_requester_still_authorized(proposal, effective_policy)
-    except (PolicyDenied, ProposalInvalid):
+    except PolicyDenied:
         return True
-    return not has_same_terms(proposal, effective_policy)
+    return proposal.policy != effective_policy.version and not has_same_terms(proposal, effective_policy)
+
+
+def _has_lost_requester(row: ChangeRow, effective_policy: EffectivePolicy) -> bool:
+    try:
+        proposal = row.load_proposal()
+        if proposal.policy != effective_policy.version:
+            require_requester_still_authorized(proposal, effective_policy)
+    except (PolicyDenied, Unreachable):  # The next pass asks again, and so does every vote.
+        return False
+    except ProposalInvalid:
+        return True
+    return False

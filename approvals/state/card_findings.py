@@ -17,7 +17,7 @@ def redact_findings(findings: Iterable[ChangeFinding], redactor: Redactor) -> tu
             name: " ".join(redactor.clean_text(escape_invisible_chars(getattr(finding, name))).splitlines())
             for name in ("subject", "text", "environment", "cluster", "key")
         }
-        return finding.model_copy(update=texts)
+        return finding.model_copy(update={**texts, "affected_names": ()})
 
     return sort_findings(map(redact_finding, findings))
 

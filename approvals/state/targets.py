@@ -9,9 +9,9 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from typing import Any
+from typing import Any, Literal
 
-from sqlalchemy import Connection, Row, select
+from sqlalchemy import Connection, Row, func, select
 
 from interlock.approvals.framework.model import ActionArgs, Target
 from interlock.approvals.registry import find_action
@@ -24,7 +24,7 @@ from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.formats.json_view import JsonView
-from interlock.core.store.tables import change, execution
+from interlock.core.store.tables import change, change_event, execution
 
 RECORD_PERIOD = timedelta(hours=24)
 TASK_KIND = "tasks"
@@ -45,6 +45,15 @@ class Operation:
 
 
 @dataclass(frozen=True)
+class Objection:
+    """A denial, or a cancellation by another person than the one who asked."""
+
+    person_id: str
+    at: datetime
+    verb: Literal["denied", "cancelled"]
+
+
+@dataclass(frozen=True)
 class RecordEntry:
     """Another change of the same target. `ran_at` is set if it wrote something, or may have."""
 
@@ -55,15 +64,12 @@ class RecordEntry:
     need: JsonView
     """The approvals that its card asked for."""
     ran_at: datetime | None
-
-    @property
-    def denial(self) -> Decision | None:
-        return next((decision for decision in self.decisions if decision.verdict == "deny"), None)
+    objection: Objection | None
 
     @property
     def happened_at(self) -> datetime:
-        if self.denial:
-            return self.denial.at
+        if self.objection and not self.ran_at:
+            return self.objection.at
         return self.ran_at or self.proposal.made_at
 
 
@@ -95,16 +101,17 @@ def read_target_record(
     cluster = operations[0].target.cluster
     namespaces = {"", *(target.namespace for target in targets)}  # Steps in several namespaces have none.
     start = format_stored_time(since)
-    columns = change.c["id", "state", "digest", "proposal", "card", "outcome"]
+    columns = change.c["id", "state", "digest", "proposal", "card", "outcome", "cancelled_by"]
     candidates = (
         select(*columns, execution.c.at)
         .outerjoin(execution, execution.c.digest == change.c.digest)
         .where(change.c.cluster == cluster, change.c.namespace.in_(namespaces), change.c.id != change_id)
     )
+    is_objected = (change.c.state == "DENIED") | change.c.cancelled_by.is_not(None)
+    is_recent_end = change.c.state.in_(("DENIED", "REVOKED")) & (change.c.expires_at >= start)
     conditions = (
         (execution.c.cluster == cluster) & (execution.c.at >= start),
-        change.c.state.in_(_UNFINISHED_STATES)
-        | ((change.c.state == "DENIED") & (change.c.expires_at >= start)),
+        change.c.state.in_(_UNFINISHED_STATES) | (is_recent_end & is_objected),
     )
     rows = {
         row.id: row for condition in conditions for row in connection.execute(candidates.where(condition))
@@ -133,18 +140,39 @@ def _read_entry(connection: Connection, row: Row[Any], targets: set[Target]) -> 
     operations = list_operations(proposal)
     if proposal.id != row.id or targets.isdisjoint(operation.target for operation in operations):
         return None
+    decisions = tuple(map(parse_unverified_decision, read_signed_decisions(connection, row.id)))
     has_run = row.at and not has_ended_without_write(row.state, row.outcome)
     return RecordEntry(
         proposal=proposal,
         state=row.state,
         operations=operations,
-        decisions=tuple(map(parse_unverified_decision, read_signed_decisions(connection, row.id))),
+        decisions=decisions,
+        objection=_find_denial(decisions) or _find_cancellation(connection, row, proposal),
         need=JsonView({"card": row.card}).get_child("card", "need"),
         ran_at=parse_time(row.at) if has_run else None,
     )
 
 
+def _find_denial(decisions: tuple[Decision, ...]) -> Objection | None:
+    for decision in decisions:
+        if decision.verdict == "deny":
+            return Objection(decision.alias or decision.principal, decision.at, "denied")
+    return None
+
+
+def _find_cancellation(connection: Connection, row: Row[Any], proposal: Proposal) -> Objection | None:
+    if not row.cancelled_by or row.cancelled_by == proposal.requesters[0]:
+        return None
+    cancelled_at = proposal.made_at
+    with suppress(ValueError):  # The chat service can add events, and must not hide an objection with one.
+        last_time = select(func.max(change_event.c.at)).where(
+            change_event.c.change == row.id, change_event.c.event.in_(("claim", "revoke"))
+        )
+        cancelled_at = max(cancelled_at, parse_time(connection.scalar(last_time) or ""))
+    return Objection(row.cancelled_by, cancelled_at, "cancelled")
+
+
 def _belongs_to_record(entry: RecordEntry, since: datetime) -> bool:
     if entry.state in _UNFINISHED_STATES:
         return True
-    return bool(entry.denial or entry.ran_at) and entry.happened_at >= since
+    return bool(entry.objection or entry.ran_at) and entry.happened_at >= since

@@ -20,7 +20,7 @@ from interlock.core.clusters.shape_changes import index_elements_by_name
 
 _RESOURCE_NAME = r'(?:[\w-]+|"[\w./-]+")'
 _BOUND_PATTERN = re.compile(
-    rf"spec\.(?:hard\..+|replicas|m(?:in|ax)Replica(?:s|Count)|limits\[\d+\]\.max\.{_RESOURCE_NAME}"
+    r"spec\.(?:hard\..+|replicas|m(?:in|ax)Replica(?:s|Count)|limits\[\d+\]\.max\.[\w-]+"
     rf"|(?:.+\.)?resources\.(?:limits|requests)\.{_RESOURCE_NAME}|.+\.emptyDir\.sizeLimit)"
 )
 FieldPath = tuple[str, ...]

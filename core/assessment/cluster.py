@@ -43,6 +43,7 @@ class Harm:
     level: FindingLevel = "stop"
     is_final: bool = False
     is_measured: bool = False
+    affected_names: tuple[str, ...] = ()
 
 
 class ClusterState:

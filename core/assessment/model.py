@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Literal
 
+from pydantic import Field
+
 from interlock.core.strict_model import StrictModel
 
 FindingLevel = Literal["stop", "review", "note"]
@@ -38,6 +40,8 @@ class ChangeFinding(StrictModel):
     """Whether the effect cannot be undone."""
     is_measured: bool = False
     """Whether it follows from live figures, such as the number of running pods, which move by themselves."""
+    affected_names: tuple[str, ...] = Field(default=(), exclude=True, repr=False)
+    """The neighbours that one sentence names together. A proposal signs the harm to each of them."""
 
     @property
     def is_harm(self) -> bool:

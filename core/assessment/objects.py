@@ -75,4 +75,5 @@ def iter_findings(
                 key=harm.key,
                 is_final=harm.is_final,
                 is_measured=is_measured or harm.is_measured,
+                affected_names=harm.affected_names,
             )

@@ -52,6 +52,7 @@ __all__ = [
     "unmet_requirements",
 ]
 _SELECTING_FIELDS = {"name", "actions", "risks", "environments", "namespaces"}
+_ACTIONS_RATED_BY_EFFECT = ("patch-object", "restore-version", "delete-object")
 _HOUR = timedelta(hours=1)
 # Enough for a year of adjoining windows. The end of a longer freeze is not worth reporting.
 _MAX_ADJOINING_WINDOWS = 400
@@ -133,8 +134,9 @@ def compute_terms_digest(
     if lifetime > allowed_lifetime:
         allowed_lifetime = compute_long_lifetime(changes, case)
     limits = [part for part in (*changes.freezes, *changes.caps) if part.matches_change(case)]
+    actions = {part.action for part in case.list_parts()}
     night_rule = changes.night_rule
-    if night_rule and not any(part.action in night_rule.actions for part in case.list_parts()):
+    if night_rule and actions.isdisjoint(night_rule.actions):
         night_rule = None
     return compute_json_digest(
         {
@@ -146,6 +148,7 @@ def compute_terms_digest(
             "limits": [*sorted(part.model_dump_json(exclude=_SELECTING_FIELDS) for part in limits)],
             "default_caps": [changes.defaults.executions_per_hour, changes.defaults.pods],
             "night_rule": night_rule.model_dump_json(exclude={"actions"}) if night_rule else None,
+            "rate_by_effect": changes.rate_by_effect and not actions.isdisjoint(_ACTIONS_RATED_BY_EFFECT),
             "bystanders_may_approve": changes.bystanders_may_approve,
         }
     )

@@ -73,7 +73,7 @@ class NightCase:
     other_uses: Sequence[NightUse]
     now: datetime
     denied_change: str = ""
-    """A change of the same target that another person denied within the last day."""
+    """A change of the same target that another person denied or cancelled within the last day."""
 
 
 @dataclass(frozen=True)
@@ -122,7 +122,8 @@ def _iter_person_refusals(rule: NightRule, case: NightCase) -> Iterator[NightRef
         yield NightRefusal("requester", "another person also asked for this change")
     if case.denied_change:
         yield NightRefusal(
-            "denial", f"another person denied {case.denied_change}, a recent change of this target"
+            "denial",
+            f"another person denied or cancelled {case.denied_change}, a recent change of this target",
         )
     if not case.may_decide:
         yield NightRefusal("permission", "the policy does not let this person decide on such a change")

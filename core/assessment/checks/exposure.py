@@ -206,7 +206,8 @@ def _iter_service_targets(
     if added_names := sorted(new_names - old_names):
         names = format_name_list(added_names)
         if old_names & new_names:
-            yield Harm("redirected", ref, f"Sends the traffic of {subject} to {names} too.", names, "review")
+            sentence = f"Sends the traffic of {subject} to {names} too."
+            yield Harm("redirected", ref, sentence, names, "review", affected_names=tuple(added_names))
         elif old_names:
             sentence = f"Sends the traffic of {subject} to {names}, and no longer to {format_name_list(sorted(old_names))}."
             yield Harm("redirected", ref, sentence, names, "note")

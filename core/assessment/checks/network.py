@@ -83,7 +83,14 @@ def check_network(change: ClusterChange) -> Iterator[Harm]:
             sentence = effect.template.replace("{}", format_name_list(sorted(names)), 1)
             if effect.rule == "blocked-call" and change.live.list_objects("NetworkPolicy", namespace) is None:
                 sentence = f"{sentence[:-1]}, unless a policy outside this change allows it."
-            yield Harm(effect.rule, subject, sentence, effect.template, effect.level)
+            yield Harm(
+                effect.rule,
+                subject,
+                sentence,
+                effect.template,
+                effect.level,
+                affected_names=tuple(sorted(names)),
+            )
 
 
 def _map_effects(change: ClusterChange, namespace: str) -> dict[_Effect, set[str]]:

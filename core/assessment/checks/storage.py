@@ -73,7 +73,7 @@ def check_removals(change: ClusterChange) -> Iterator[Harm]:
             yield Harm("data-lost", ref, loss, is_final=True)
         elif readers := _list_optional_readers(change, ref):
             sentence = f"Deletes {name_object(ref)}, so {format_name_list(readers)} will run without it."
-            yield Harm("removed", ref, sentence, "read", "review")
+            yield Harm("removed", ref, sentence, "read", "review", affected_names=tuple(readers))
         elif ref.kind in _REPLACEABLE_KINDS:
             yield Harm("removed", ref, f"Deletes {name_object(ref)}.", level="note")
         elif sentence := describe_harmless_removal(change, ref, before):

@@ -91,7 +91,7 @@ class Hands(RuleBasedStateMachine):
             case.denied |= verdict == "deny"
 
     def take_back(self, case: Case, name: str) -> None:
-        with self.stage.frame(Frame("revoke")):
+        with self.stage.frame(Frame("revoke", person=self.stage.facts.canonical(f"oidc:{name}"))):
             self.stage.workflow.revoke_change(self.decider(name).principal, case.id, "not any more")
 
     def execute(self, case: Case, by: int, twist: Twist | None) -> None:

@@ -121,6 +121,10 @@ class NightStage(Stage):
     def _told(self, kind: str, body: dict[str, Any]) -> None:
         if kind == "change.fail" and body["change"] in self.facts.uses:
             self.facts.uses[body["change"]].has_changed = body.get("changed") is not False
+        if kind in ("change.revoke", "change.cancel") and self.frames and self.frames[-1].op == "revoke":
+            case = self.cases[body["change"]]
+            if case.digest and self.frames[-1].person != case.first:
+                self.facts.denials.append(Use(self.frames[-1].person, self.clock.now(), case))
         if kind != "change.review":
             super()._told(kind, body)
             return

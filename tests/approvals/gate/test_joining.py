@@ -2,10 +2,11 @@
 
 import pytest
 
+from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.outbox import Outbox
 from tests.approvals.gate.action_cases import WEB
-from tests.approvals.tasks.gate import build_step, build_task_step
+from tests.approvals.tasks.gate import TEMPLATE, build_step, build_task_step
 
 
 def test_a_person_who_joins_cannot_approve_and_the_change_runs_once(world):
@@ -25,7 +26,8 @@ def test_a_person_who_joins_cannot_approve_and_the_change_runs_once(world):
 def test_joining_ends_only_that_persons_vote(world):
     change = world.approved("ana", "ben", "cho", replicas=0)
     reopened = world.scale("ben", 0)
-    assert (reopened.state, reopened.note) == ("PROPOSED", "1 of 2 approvals are there")
+    assert reopened.state == "PROPOSED"
+    assert reopened.note.startswith("1 of 2 approvals are there; not counted: 1 approval by")
     assert world.say("dan", change).state == "APPROVED"
     assert world.executor.execute_change(change.id) == "SUCCEEDED"
 
@@ -92,3 +94,15 @@ def test_a_task_that_did_not_join_is_repeated_only_if_its_card_named_the_first_r
     third = shop.request_action(build_task_step())
     assert f"{first.id} made the same call" in third.card.render_text()
     assert shop.run_change(third).state == "SUCCEEDED"
+
+
+def test_a_parameter_that_spells_its_default_makes_no_other_call(shop):
+    template = TEMPLATE | {"parameters": {"tenant": {"pattern": "[a-z]+", "default": "eu"}}}
+    shop.settings = ApprovalsSettings(
+        steps=True, tasks={"reindex": {"template": template, "namespace": "shop"}}
+    )
+    first = shop.request_action(build_step("run-task", task="reindex"))
+    assert shop.request_action(build_task_step("eu")).id == first.id
+    assert shop.request_action(build_task_step("us")).id != first.id
+    as_step = shop.request_steps(build_task_step("eu"))
+    assert [shop.run_change(change).state for change in (first, as_step)] == ["SUCCEEDED", "STALE"]

@@ -73,3 +73,10 @@ def test_a_policy_that_is_being_deleted_covers_no_other(shop):
     deletion = approve_request(shop, build_deletion("first"))
     shop.board.edit(POLICIES, "shop", "second", {"metadata": {"deletionTimestamp": "2026-11-23T12:00:00Z"}})
     assert shop.executor.execute_change(deletion.id) == "STALE"
+
+
+def test_a_signed_harm_does_not_cover_one_more_workload(shop):
+    shop.board.edit(POLICIES, "shop", "first", {"spec": {"podSelector": {"matchLabels": {"app": "web"}}}})
+    deletions = [approve_request(shop, build_deletion(name)) for name in ("first", "second")]
+    assert "Lets every pod reach" in deletions[1].card.render_text()
+    assert [shop.executor.execute_change(change.id) for change in deletions] == ["SUCCEEDED", "STALE"]

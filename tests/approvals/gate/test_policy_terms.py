@@ -49,3 +49,11 @@ def test_a_newer_sign_in_can_end_a_vote_but_never_gives_one(signed_groups, newes
     policy = replace(effective_policy(), policy=access_policy, update_login_groups=lambda *_: newest_groups)
     shortfall = describe_missing_approvals(PROPOSAL, [decision("ben", groups=signed_groups)], policy)
     assert (shortfall is None) == is_counted
+
+
+def test_an_approver_who_regains_the_group_can_have_the_votes_counted_again(world):
+    change = world.say("ben", world.scale(replicas=0))
+    world.bundle({**HEADER, "groups": {"sre": ["oidc:ana", "oidc:cho"]}})
+    assert world.say("cho", change).state == "PROPOSED"
+    world.bundle(HEADER)
+    assert world.say("ben", change).state == "APPROVED"

@@ -73,7 +73,7 @@ def test_a_colleagues_denial_is_on_the_card_and_ends_self_approval_for_a_day(sho
     assert shop.executor.execute_change(approved_change.id) == "REVOKED"
     change = shop.scale("ana", 21)
     assert f"{denied_change.id} (scale) of the same target was denied" in change.card.render_text()
-    with pytest.raises(PolicyDenied, match=f"denied {denied_change.id}"):
+    with pytest.raises(PolicyDenied, match=f"denied or cancelled {denied_change.id}"):
         shop.say("ana", change)
     other_change = shop.request_action(build_step("scale", kind="Deployment", name="mail", replicas=4))
     assert shop.say("ana", other_change).state == "APPROVED"
@@ -89,3 +89,9 @@ def test_night_approvals_that_wrote_nothing_need_no_review_and_leave_the_cap(sho
         shop.board.edit(DEPLOYMENTS, "shop", "web", {"spec": {"minReadySeconds": seconds}})
         assert shop.executor.execute_change(change.id) == "STALE"
     assert not shop.change_client.get_redacted_change(change.id).awaits_review
+
+
+@pytest.mark.parametrize(("name", "keeps_night_rule"), [("ana", True), ("cho", False)])
+def test_a_colleagues_cancellation_counts_as_a_denial(shop, name, keeps_night_rule):
+    shop.workflow.revoke_change(shop.decider(name).principal, shop.scale("ana", 20).id, "not this")
+    assert ("night_rule" in shop.scale("ana", 20).card.need) == keeps_night_rule

@@ -58,7 +58,11 @@ REFUSALS = [
     ({"change": {"automated": True}}, "requester", "it never covers an automated or emergency request"),
     ({"change": {"break_glass": True}}, "requester", "it never covers an automated or emergency request"),
     ({"is_only_requester": False}, "requester", "another person also asked for this change"),
-    ({"denied_change": "chg-0"}, "denial", "another person denied chg-0, a recent change of this target"),
+    (
+        {"denied_change": "chg-0"},
+        "denial",
+        "another person denied or cancelled chg-0, a recent change of this target",
+    ),
     ({"may_decide": False}, "permission", "the policy does not let this person decide on such a change"),
     (
         {"change": {"action": "scale", "implied_actions": (replace(STEP, action="label"),)}},

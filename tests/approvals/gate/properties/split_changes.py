@@ -11,7 +11,7 @@ from typing import get_args
 
 from interlock.core.errors import PolicyDenied
 from interlock.core.policy.change_rules import STARTING_SWITCHES, NightAction
-from tests.approvals.gate.properties.shop import AMOUNTS, CaseResult, open_shop, wrap_in_steps
+from tests.approvals.gate.properties.shop import AMOUNTS, CaseResult, build_sequence, open_shop, wrap_in_steps
 from tests.support.night_rule import build_alert, deliver_alert
 
 _NIGHT_RULE = {
@@ -31,6 +31,8 @@ def check_split_change(open_store, seed):
         policy["night_rule"] = _NIGHT_RULE
     pause_minutes = random.choice([1, 10, 120])
     pieces = [_draw_request(random, amount, value) for value in values]
+    if seed % 3 == 2 and len(values) > 1:  # A run can stop before the step that takes the last piece back.
+        pieces[-1] = build_sequence(*(amount.build_requests(value)[0] for value in (values[-1], values[-2])))
     piece_counts = _count_approvers(open_store, policy, pieces, pause_minutes)
     whole_counts = []
     for request in amount.build_requests(values[-1]):
