@@ -14,12 +14,13 @@ from __future__ import annotations
 import math
 import threading
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, suppress
 from contextvars import ContextVar, copy_context
 from typing import Generic, TypeVar
 
 from interlock.core.call_order import Branch
 from interlock.core.context_variables import set_for_block
+from interlock.core.errors import InterlockError
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -76,6 +77,7 @@ class Stop:
 
 
 _CURRENT_STOP: ContextVar[Stop | None] = ContextVar("stop", default=None)
+_CURRENT_POLL: ContextVar[Callable[[], None] | None] = ContextVar("stop_poll", default=None)
 
 
 def use_stop_signal(stop: Stop) -> AbstractContextManager[None]:
@@ -216,3 +218,41 @@ def raise_if_stopped() -> None:
     stop = _CURRENT_STOP.get()
     if stop is not None:
         stop.raise_if_set()
+
+
+@contextmanager
+def stop_when(should_stop: Callable[[], bool], *, poll_seconds: float) -> Iterator[None]:
+    """Cancel the block's work once `should_stop` holds. It is asked at intervals and by `poll_for_stop`."""
+    outer_stop = get_current_stop_signal() or Stop()
+    stop = Stop()
+    block_ended = threading.Event()
+
+    def poll_once() -> None:
+        if should_stop():
+            stop.set()
+        stop.raise_if_set()
+
+    def poll_periodically() -> None:
+        while not block_ended.wait(poll_seconds):
+            with suppress(Stopped, InterlockError):
+                poll_once()
+
+    poller = threading.Thread(target=poll_periodically, name="stop poll", daemon=True)
+    poller.start()
+    try:
+        with (
+            outer_stop.register_abort_callback(stop.set),
+            use_stop_signal(stop),
+            set_for_block(_CURRENT_POLL, poll_once),
+        ):
+            yield
+    finally:
+        block_ended.set()
+        poller.join()
+
+
+def poll_for_stop() -> None:
+    """Like `raise_if_stopped`, but ask the condition of `stop_when` now. Call it before a step with an effect."""
+    if poll := _CURRENT_POLL.get():
+        poll()
+    raise_if_stopped()
