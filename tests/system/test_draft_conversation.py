@@ -94,6 +94,13 @@ def build_draft_call(level, *environments):
     return "iac_draft", {"title": "Log more", "edits": edits, "environments": list(environments)}
 
 
+def test_a_draft_reports_the_error_of_git_and_does_not_blame_the_settings(chat, tmp_path):
+    (tmp_path / "infra/.git/HEAD").write_text("damaged")
+    answer = chat.ask_question("we need debug logs in staging", build_draft_call("debug", "staging"))
+    (note,) = answer.draft.notes
+    assert note.startswith("no pull request: git cannot read")
+
+
 def test_a_draft_is_offered_refined_and_shown_on_every_surface(chat, tmp_path):
     answer = chat.ask_question(
         "staging is too quiet, we need debug logs", build_draft_call("debug", "staging")

@@ -127,6 +127,8 @@ def _list_pull_request_refusals(
     has_terragrunt_unit = any(unit.pair.target.deployer == "terragrunt" for unit in comparison.units)
     refusals = list_draft_refusals(files, apply_draft(draft, files), skips_terragrunt=not has_terragrunt_unit)
     refusals += draft.list_mode_refusals()
+    if repository.git_error:
+        refusals.append(repository.git_error)
     return tuple(repository.redact(f"no pull request: {refusal}") for refusal in refusals)
 
 

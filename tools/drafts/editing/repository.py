@@ -38,11 +38,13 @@ class DraftRepository:
         self._clone = clone
         self._folder = named.source.path.resolve() / clone
         self.git_hint: str | None = None
+        self.git_error = ""
         try:
             self.git = repository_of(self._folder)
-        except NotServed as error:  # it has no commit yet, or borrows it
+        except NotServed as error:  # it has no commit yet, borrows it, or Git cannot start
             self.git = None
             self.git_hint = error.hint
+            self.git_error = error.format_with_hint()
         self.prefix = self.git.inside(self._folder) if self.git else ""
 
     @cached_property
