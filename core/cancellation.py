@@ -228,9 +228,10 @@ def stop_when(should_stop: Callable[[], bool], *, poll_seconds: float) -> Iterat
     block_ended = threading.Event()
 
     def poll_once() -> None:
+        stop.raise_if_set()
         if should_stop():
             stop.set()
-        stop.raise_if_set()
+            raise Stopped
 
     def poll_periodically() -> None:
         while not block_ended.wait(poll_seconds):

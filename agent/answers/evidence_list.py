@@ -24,6 +24,8 @@ class EvidenceList:
         self._branch = get_current_branch()
         self.unasked_ids: set[str] = set()
         """The display ids of evidence whose limits matter only to an answer that cites it."""
+        self.earlier_ids: set[str] = set()
+        """The display ids of evidence that was read for an earlier answer, and says nothing about the present."""
 
     def add(self, evidence: Evidence) -> None:
         """Add evidence unless the list has it. In a parallel call, it gets its id when the branch is merged."""

@@ -18,12 +18,14 @@ def select_diagnosis_for_answer(text: str, evidence: EvidenceList) -> str:
     """Return the id of the first diagnosis that an answer cites.
 
     If it cites none, return the id of the newest diagnosis, or '' if there is none. A diagnosis without a
-    conclusion, or with a problem of something that the answer does not name, does not count.
+    conclusion, or with a problem of something that the answer does not name, does not count. Nor does an earlier one.
     """
     diagnosis_ids = [
         display_id
         for display_id, evidence_item in evidence.list_with_display_ids()
-        if evidence_item.tool == "diagnose" and _has_conclusion_about(evidence_item, text)
+        if evidence_item.tool == "diagnose"
+        and display_id not in evidence.earlier_ids
+        and _has_conclusion_about(evidence_item, text)
     ]
     return next(
         (

@@ -27,6 +27,7 @@ from interlock.agent.llm.failures import (
 from interlock.agent.llm.model_calls import FallbackModel, ModelCalls, extract_answer_text
 from interlock.agent.llm.streaming import ModelHandler, stream_model_reply
 from interlock.agent.llm.text_calls import convert_text_to_tool_calls
+from interlock.core.cancellation import poll_for_stop
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.policy import authorize as ruled
 from interlock.core.policy import check, refusal
@@ -48,6 +49,7 @@ class PolicyAndAudit(AgentMiddleware):
 
     def wrap_model_call(self, request: ModelRequest, handler: ModelHandler) -> AIMessage:
         """Call the model if policy and budget allow it, and audit the attempt whatever its outcome."""
+        poll_for_stop()
         context = self.calls.context
         fallback_model = self.calls.fallbacks.models[self.calls.fallbacks.at]
         request_bytes = _serialize_messages_canonically(

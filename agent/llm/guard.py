@@ -24,6 +24,7 @@ from interlock.agent.answers.evidence_list import summarize_evidence
 from interlock.agent.llm.schemas import decode_json_text
 from interlock.agent.llm.tools import ToolArtifact
 from interlock.agent.spend import Spend
+from interlock.core.cancellation import poll_for_stop
 from interlock.core.errors import InterlockError
 from interlock.core.messaging.events import ToolFinished, ToolStarted
 
@@ -83,6 +84,7 @@ class ToolCallGuard(AgentMiddleware):
         Emit an event before and after a call that runs. A refusal or an InterlockError is returned to the
         model as an error message.
         """
+        poll_for_stop()
         key = identify_tool_call(request.tool_call)
         request = _decode_json_arguments(request)
         call = request.tool_call

@@ -7,7 +7,7 @@ stored. `read_stored_question` returns the three again.
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -75,6 +75,10 @@ class Question:
     """The conversations in the user's channel whose answers and changes belong into that summary."""
     is_cluster_default: bool = False
     """Whether `cluster` only applies if neither the text nor the conversation names another."""
+    linked_conversations: tuple[str, ...] = ()
+    """The conversations of the chat threads that the question links to."""
+    list_audience: Callable[[], Sequence[Principal]] = tuple
+    """Returns the other people who will read the answer."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:

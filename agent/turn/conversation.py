@@ -36,6 +36,7 @@ from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.record import NOT_STORED_MESSAGE, build_stored_turn, store_and_audit_turn
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
+from interlock.core.cancellation import poll_for_stop
 from interlock.core.clusters.time_limits import ReadTimeLimits
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, StatusEvent
@@ -53,6 +54,7 @@ def answer_question(
     yield from change_events
     reply = yield from _stream_reply(turn, change_events)
     answer = build_final_answer(turn, reply)
+    poll_for_stop()
     if not store_and_audit_turn(runtime, build_stored_turn(turn, answer), question):
         limits = list(dict.fromkeys([NOT_STORED_MESSAGE, *answer.limits]))
         answer = answer.model_copy(update={"limits": limits})
@@ -77,7 +79,6 @@ def _start_turn(
     if any(quote.load_picture for quote in question.quotes):
         if runtime.limits.read_pictures:
             yield StatusEvent(text="reading pictures")
-        finish_preloading()
         question = PictureReader(runtime, question, conversation, spend).transcribe_pictures(models)
     if models and not runtime.model:
         preload_model_libraries(runtime, model_name)

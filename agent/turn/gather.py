@@ -19,7 +19,6 @@ from interlock.agent.question.frames import (
     is_about_files_only,
 )
 from interlock.agent.question.model import read_stored_question
-from interlock.agent.question.words import extract_content_words
 from interlock.agent.spend import Spend
 from interlock.agent.turn.first_runbooks import FirstRunbookSearch, can_send_source
 from interlock.agent.turn.notes import recall_notes_for_model
@@ -33,6 +32,11 @@ from interlock.tools.tool import ToolCall
 UNREAD_CONTENT_PROMPT = (
     "A file, a picture or a part of the thread could not be read. Do not guess what it holds."
 )
+FOLLOW_UP_PROMPT = (
+    "This is a follow-up, and no system was read for it. Answer only what it asks, in the shape that fits. "
+    "Read anew before you say how anything stands now; for a new fault, begin with `diagnose`."
+)
+LINKED_RECORDS_SUBJECT = f"{OWN_RECORDS_SUBJECT} in the linked thread"
 FLEET_PROMPT = (
     "The question is about several clusters. Name the cluster of each finding, and show several as a table. "
     "Conclude nothing about a cluster that was not read."
@@ -42,7 +46,7 @@ FLEET_PROMPT = (
 def gather_initial_context(turn: ActiveTurn, emit: Callable[[Event], None]) -> str:
     """Choose the turn's frame, and return its first evidence and the team's instructions.
 
-    For a follow-up, the text of the previous question is used as well.
+    A follow-up gets no reads of the cluster or the code: the model decides what is missing.
     """
     reader = turn.create_context_reader(emit, Spend(turn.runtime.limits))
     turn.prompt_time = reader.now
@@ -51,14 +55,21 @@ def gather_initial_context(turn: ActiveTurn, emit: Callable[[Event], None]) -> s
     if not turn.route.fleet_call:
         if turn.previous_turns:
             previous_question = read_stored_question(turn.previous_turns[-1]).text
-        turn.frame = _choose_frame(turn, reader, previous_question)
+        turn.frame = _choose_frame(turn, reader)
     runbook_search = FirstRunbookSearch(turn, previous_question)
     if turn.route.fleet_call:
         blocks = _gather_fleet_blocks(turn, reader, turn.route.fleet_call)
+    elif turn.is_follow_up:
+        blocks = [f"It is {format_time(reader.now)}. {FOLLOW_UP_PROMPT}"]
+        blocks += _format_evidence_blocks(turn, build_connected_platforms_evidence(turn.tool_runner))
+        blocks += _format_evidence_blocks(turn, [turn.route.lookup])
     else:
         blocks = _gather_frame_blocks(turn, reader, previous_question)
     blocks += runbook_search.collect_blocks(emit)
     blocks += _format_evidence_blocks(turn, turn.quoted_evidence.values())
+    linked_records = collect_own_records(turn, turn.question.linked_conversations)
+    linked_evidence = convert_discussion_to_evidence(linked_records, turn.tool_runner, LINKED_RECORDS_SUBJECT)
+    blocks += _format_evidence_blocks(turn, linked_evidence)
     blocks += recall_notes_for_model(turn, previous_question)
     if turn.question.asks_for_summary:
         blocks += _gather_summary_blocks(turn)
@@ -69,13 +80,15 @@ def gather_initial_context(turn: ActiveTurn, emit: Callable[[Event], None]) -> s
         return context_text
     both_questions = f"{turn.question_prompt} {previous_question}"
     provider = turn.models[0].provider
-    return context_text + turn.briefing.load_team_instructions(provider, reader, both_questions, context_text)
+    earlier_briefs = [str(previous_turn.answer.get("brief", "")) for previous_turn in turn.previous_turns]
+    known_text = "\n".join([context_text, *earlier_briefs])
+    return context_text + turn.briefing.load_team_instructions(provider, reader, both_questions, known_text)
 
 
 def _gather_summary_blocks(turn: ActiveTurn) -> list[str]:
     discussion = convert_discussion_to_evidence(turn.question.discussion, turn.tool_runner)
     blocks = [*_format_evidence_blocks(turn, discussion), DISCUSSION_PROMPT]
-    if own_records := collect_own_records(turn):
+    if own_records := collect_own_records(turn, turn.question.summarized_conversations):
         record_evidence = convert_discussion_to_evidence(own_records, turn.tool_runner, OWN_RECORDS_SUBJECT)
         blocks += [*_format_evidence_blocks(turn, record_evidence), OWN_RECORDS_PROMPT]
     if turn.unread_notices:
@@ -107,17 +120,16 @@ def _gather_frame_blocks(turn: ActiveTurn, reader: Reader, previous_question: st
     return blocks + _format_evidence_blocks(turn, results)
 
 
-def _choose_frame(turn: ActiveTurn, reader: Reader, previous_question: str) -> Frame:
-    """Return the question's frame. Pasted text and an earlier incident keep the diagnosis in view."""
+def _choose_frame(turn: ActiveTurn, reader: Reader) -> Frame:
+    """Return the question's frame. In a first question, quoted text keeps the diagnosis in view."""
     if turn.alert:
         return "incident"
     is_live = has_live_sources(reader.calls.unavailable_tools)
     if turn.question.asks_for_summary and is_live:
         return "open"
     frame = choose_question_frame(turn.question_text, has_live_sources=is_live)
-    if frame == "open" and previous_question and not extract_content_words(turn.question_text):
-        # A follow-up such as "and now?" keeps its frame.
-        frame = choose_question_frame(previous_question, has_live_sources=is_live)
+    if turn.is_follow_up:
+        return frame
     if frame == "open" and is_about_files_only(turn.question_text):
         names_object = any(
             mention.is_exact for mention in reader.names.find_object_mentions(turn.question_text)
@@ -125,11 +137,7 @@ def _choose_frame(turn: ActiveTurn, reader: Reader, previous_question: str) -> F
         frame = "open" if names_object else "lookup"
     if frame in DIAGNOSING_FRAMES or not is_live:
         return frame
-    if turn.quoted_evidence:
-        return "open"
-    if turn.previous_turns and choose_question_frame(previous_question, has_live_sources=True) == "incident":
-        return "open"
-    return frame
+    return "open" if turn.quoted_evidence else frame
 
 
 def _describe_incident(turn: ActiveTurn, reader: Reader, text: str) -> str:

@@ -47,9 +47,7 @@ def ask_language_models(
     runtime = turn.runtime
     redact = runtime.redactor.clean_text
     turn.limit_cluster_reads(runtime.limits.max_seconds)
-    if previous_evidence := load_earlier_evidence(
-        turn.previous_turns, runtime, turn.question.principal, turn.evidence
-    ):
+    if previous_evidence := load_earlier_evidence(turn.previous_turns, runtime, turn.question, turn.evidence):
         initial_context += f"\n\n{previous_evidence}"
     initial_context += turn.drafts.describe_earlier_draft()
     offering = build_tool_offering(runtime.sources, turn.tool_runner)

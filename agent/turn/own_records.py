@@ -1,4 +1,4 @@
-"""Gives a summary of a channel what Interlock itself answered and changed there.
+"""Gives a summary of a channel, or a link to a thread, what Interlock itself answered and changed there.
 
 Threat: a summary repeats an answer or a change to a reader or a model that may not get it.
 Mechanism: a record is used only if the asker may see it and every model may receive it. The summary then inherits
@@ -8,7 +8,7 @@ its call records and origins, whether it cites the record or not.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING
@@ -49,11 +49,11 @@ class _Record:
     origins: Origins
 
 
-def collect_own_records(turn: ActiveTurn) -> list[Quote]:
-    """Return the answers and changes of the summarized conversations, oldest first. Report what is left out."""
+def collect_own_records(turn: ActiveTurn, conversations: Iterable[str]) -> list[Quote]:
+    """Return the answers and changes of these conversations, oldest first. Report what is left out."""
     records: list[_Record] = []
     withheld_count = 0
-    for conversation in turn.question.summarized_conversations:
+    for conversation in dict.fromkeys(conversations):
         try:
             candidates = list(_iter_records(turn, conversation))
         except InterlockError as error:

@@ -20,6 +20,7 @@ from interlock.agent.question.pictures import (
     detect_picture_type,
 )
 from interlock.agent.spend import Spend
+from interlock.agent.turn.single_call import SingleCall
 from interlock.agent.turn.state import TurnServices
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import BadInput, InterlockError
@@ -89,36 +90,14 @@ class PictureReader:
         return True
 
     def _request_transcript(self, content: bytes, models: Sequence[FallbackModel]) -> str:
-        from langchain_core.messages import HumanMessage
-
-        from interlock.agent.llm import model_calls
-        from interlock.agent.llm.middleware import ask_current_model
-
         if len(content) > MAX_PICTURE_BYTES:
             raise BadInput(TOO_LARGE_REASON)
         media_type = detect_picture_type(content)
         if not media_type:
             raise BadInput("it is not a PNG, JPEG, GIF or WebP picture")
         image_block = {"type": "image", "base64": b64encode(content).decode(), "mime_type": media_type}
-        message = HumanMessage([image_block, {"type": "text", "text": "Transcribe this picture."}])
-        runtime = self._runtime
-        context = model_calls.ModelCallContext(
-            audit=runtime.audit,
-            policy=runtime.policy,
-            principal=self._question.principal,
-            conversation=self._conversation,
-            spend=self._spend,
-            redact=runtime.redactor.clean_text,
-            origins=lambda: self._origins,
-            budgets=runtime.budgets,
-            limits=runtime.limits,
-            middleware=runtime.middleware,
+        text_block = {"type": "text", "text": "Transcribe this picture."}
+        call = SingleCall(
+            self._runtime, self._question.principal, self._conversation, self._spend, self._origins
         )
-        calls = model_calls.ModelCalls(model_calls.ModelFallbacks(models), context)
-        try:
-            reply = calls.try_models_in_order(
-                lambda: ask_current_model(calls, TRANSCRIPTION_PROMPT, [message]), lambda _: None
-            )
-        except model_calls.NoModelAnswered:
-            raise BadInput(calls.fallbacks.notices[-1]) from None
-        return model_calls.extract_answer_text(reply)
+        return call.ask_models(models, TRANSCRIPTION_PROMPT, [image_block, text_block])

@@ -219,6 +219,14 @@ class ActiveTurn:
         return call
 
     @property
+    def is_follow_up(self) -> bool:
+        """Whether a person continues an investigation. Help and notes are none, and Interlock's own questions measure anew."""
+        if self.alert or not self.question.can_request_changes:
+            return False
+        answers = [turn.answer for turn in self.previous_turns]
+        return any(answer.get("verdict") or answer.get("mode") != BUILT_IN_MODEL for answer in answers)
+
+    @property
     def default_namespace(self) -> str:
         """The namespace to assume if the question names none.
 

@@ -12,11 +12,13 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import ColumnElement, Connection, insert, or_, select, update
+from sqlalchemy import ColumnElement, Connection, Row, Update, insert, or_, select, update
 from sqlalchemy.exc import IntegrityError
 
+from interlock.core.cancellation import Stopped
 from interlock.core.clock import Clock, format_stored_time
 from interlock.core.errors import StoreFailed
 from interlock.core.store import Store
@@ -63,6 +65,10 @@ def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -
             due_at=format_stored_time(now),
         )
     )
+
+
+def _convert_row_to_delivery(row: Row[Any]) -> Delivery:
+    return Delivery(row.id, row.key, row.lane, row.kind, row.body, row.attempts)
 
 
 class Inbox:
@@ -140,7 +146,7 @@ class Inbox:
                     attempts=row.attempts + 1,
                 )
             )
-        return Delivery(row.id, row.key, row.lane, row.kind, row.body, row.attempts)
+        return _convert_row_to_delivery(row)
 
     def renew_leases(self, delivery_ids: Collection[int]) -> frozenset[int]:
         """Extend the leases of the given deliveries, and return the ids of those that this worker still owns.
@@ -167,18 +173,31 @@ class Inbox:
 
     def finish_delivery(self, delivery: Delivery) -> None:
         """Mark a delivery as done and clear its body. Its key stays stored."""
+        statement = self._build_finish_statement().where(*self._build_ownership_conditions(delivery))
         with self._store.write() as connection:
-            connection.execute(
-                update(inbox)
-                .where(*self._build_ownership_conditions(delivery))
-                .values(
-                    finished_at=format_stored_time(self._clock.now()),
-                    leased_until=None,
-                    owner=None,
-                    stop_asked_by=None,
-                    body={},
-                )
-            )
+            connection.execute(statement)
+
+    def list_unfinished_deliveries(self, lane_prefix: str) -> list[Delivery]:
+        """Return the running and waiting deliveries of these lanes, oldest first, without leasing them."""
+        is_in_lane = inbox.c.lane.startswith(lane_prefix, autoescape=True)
+        query = select(inbox).where(inbox.c.finished_at.is_(None), is_in_lane).order_by(inbox.c.id)
+        with self._store.read() as connection:
+            return [_convert_row_to_delivery(row) for row in connection.execute(query)]
+
+    def rewrite_delivery(self, delivery: Delivery, *, absorbed: Delivery | None = None) -> None:
+        """Store a leased delivery's new lane and body, and finish `absorbed` in the same transaction.
+
+        A delivery that absorbs another is new work, so its attempts start again. Raises Stopped if the lease is lost.
+        """
+        own_update = update(inbox).where(*self._build_ownership_conditions(delivery))
+        with self._store.write() as connection:
+            if not connection.execute(
+                own_update.values(lane=delivery.lane, body=dict(delivery.body))
+            ).rowcount:
+                raise Stopped
+            if absorbed:
+                connection.execute(own_update.values(attempts=0))
+                connection.execute(self._build_finish_statement().where(inbox.c.id == absorbed.id))
 
     def release_delivery(self, delivery: Delivery, *, retry_delay: timedelta = timedelta()) -> None:
         """Release the lease, so that any worker can process the delivery again after `retry_delay`."""
@@ -212,6 +231,12 @@ class Inbox:
         with self._store.read() as connection:
             rows = connection.execute(select(inbox.c.id).where(inbox.c.finished_at.is_(None))).all()
         return len(rows)
+
+    def _build_finish_statement(self) -> Update:
+        now = format_stored_time(self._clock.now())
+        return update(inbox).values(
+            finished_at=now, leased_until=None, owner=None, stop_asked_by=None, body={}
+        )
 
     def _build_ownership_conditions(self, delivery: Delivery) -> tuple[ColumnElement[bool], ...]:
         return inbox.c.id == delivery.id, inbox.c.owner == self._worker_id, inbox.c.finished_at.is_(None)

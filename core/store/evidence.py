@@ -11,7 +11,9 @@ from __future__ import annotations
 
 import json
 import zlib
+from contextlib import suppress
 from dataclasses import replace
+from hashlib import sha256
 from typing import TypedDict
 
 from pydantic import JsonValue, TypeAdapter
@@ -65,6 +67,15 @@ class EvidenceStore:
             },
         )
         return stored_evidence
+
+    def save_copy(self, evidence: Evidence, full_text: str | None, new_owner: Principal) -> Evidence:
+        """Return another principal's copy of the evidence, stored once. The caller must check that they may read it."""
+        digest = sha256(f"{evidence.id} {new_owner.id}".encode()).hexdigest()
+        copy = replace(evidence, id=f"ev_{digest[:16]}", principal=new_owner.id, handle=None)
+        with suppress(NotFound):
+            return self.get(copy.id, new_owner)
+        with self._store.write() as connection:
+            return self.save_evidence(connection, copy, full_text)
 
     def get(self, evidence_id: str, reader: Principal) -> Evidence:
         """Return the evidence with this id.

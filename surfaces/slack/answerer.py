@@ -10,13 +10,13 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
-from interlock.agent.question.discussion import is_summary_request
+from interlock.agent.question.interruptions import is_stop_request
 from interlock.agent.question.model import Question
 from interlock.agent.question.quotes import DEFAULT_QUESTION
 from interlock.agent.question.watches import Subscriber
@@ -25,7 +25,6 @@ from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
-from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
 from interlock.core.messaging.events import Event
@@ -44,82 +43,35 @@ from interlock.surfaces.slack.blocks import (
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.charts import build_chart_blocks
 from interlock.surfaces.slack.content import Piece, parse_message_time
-from interlock.surfaces.slack.deliveries import VIA_ALERT, VIA_REPLY, VIA_TRIAGE
+from interlock.surfaces.slack.deliveries import VIA_ALERT, VIA_REPLY
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.drafts import build_model_answer_message
 from interlock.surfaces.slack.incident_threads import IncidentThreads
+from interlock.surfaces.slack.interruptions import Interruptions
 from interlock.surfaces.slack.message_links import link_message_times
 from interlock.surfaces.slack.notes import build_note_blocks, build_note_button
 from interlock.surfaces.slack.people import SlackPeople, SlackPerson
 from interlock.surfaces.slack.posted_alerts import RESTRICTED_TRIAGE_MESSAGE, PostedAlerts
 from interlock.surfaces.slack.poster import SlackPoster
 from interlock.surfaces.slack.progress import ThreadProgress
+from interlock.surfaces.slack.replies import ReplyFilter
 from interlock.surfaces.slack.settings import SlackSettings
+from interlock.surfaces.slack.thread_links import MAX_LINKED_THREADS, find_linked_threads
+from interlock.surfaces.slack.thread_question import ThreadQuestion
 from interlock.surfaces.slack.thread_reader import ThreadReader
 
 ANSWERED_PRIVATELY_MESSAGE = (
     "The answer went to {name} alone: not everybody in this channel may see what it rests on."
 )
 EMPTY_QUESTION_MESSAGE = "Ask me what is wrong, for example: why does checkout fail?"
+NOTHING_TO_STOP_MESSAGE = "No question of yours is running here."
 MOVED_TO_DM_MESSAGE = "I cannot look at the conversation in which you asked, so I answer here."
 _INACCESSIBLE_CHANNEL_ERRORS = ("channel_not_found", "missing_scope")
 """Slack's errors for a direct conversation between people, a private channel without the app, and a missing
 `mpim:read` scope.
 """
 _log = logging.getLogger("interlock.chat")
-
-
-@dataclass(frozen=True)
-class ThreadQuestion:
-    """A question from Slack with its user and its thread.
-
-    `via` says how it arrived, such as by a mention or a direct message. `message` identifies the message that
-    asks, or the message that the user points to.
-    """
-
-    key: str
-    text: str
-    via: str
-    user: str
-    thread: Thread
-    message: str
-    attached: tuple[Piece, ...]
-    discussion: Discussion = field(default_factory=Discussion)
-    typed_values: tuple[str, ...] = ()
-
-    @classmethod
-    def from_delivery(cls, delivery: Delivery) -> ThreadQuestion:
-        """Parse the question from a delivery, which is a Slack event as it is stored in the inbox."""
-        body = JsonView(delivery.body)
-        thread, text, via = (
-            Thread(body.get_text("channel"), body.get_text("root")),
-            body.get_text("text"),
-            body.get_text("via"),
-        )
-        attached = tuple(Piece.model_validate(attachment.raw) for attachment in body.get_children("attached"))
-        if via == VIA_TRIAGE and text:  # the delivery was stored by an earlier release
-            text, attached = "", (Piece(source="message", text=text, author=body.get_text("author")),)
-        return cls(
-            delivery.key,
-            text,
-            via,
-            body.get_text("user"),
-            thread,
-            body.get_text("message") or thread.root,
-            attached,
-            typed_values=tuple(body.get_string_list("typed_values")),
-        )
-
-    @property
-    def is_reply(self) -> bool:
-        """Whether the message is a reply in a thread."""
-        return self.message != self.thread.root
-
-    @property
-    def asks_for_summary(self) -> bool:
-        """Whether the answer needs the discussion of the whole channel."""
-        return self.via != "direct" and is_summary_request(self.text)
 
 
 def build_answer_message(
@@ -165,7 +117,10 @@ class Answerer:
         threads: ThreadStore,
         reader: ThreadReader,
         discussions: DiscussionReader,
+        interruptions: Interruptions,
     ) -> None:
+        self._interruptions = interruptions
+        self._replies = ReplyFilter(runtime, threads, reader)
         self._discussions = discussions
         self._runtime, self._poster, self._threads = runtime, poster, threads
         self._people, self._channels = people, channels
@@ -174,11 +129,11 @@ class Answerer:
     def answer_question(self, delivery: Delivery) -> None:
         """Answer one question, or politely explain why not.
 
-        Another app's alert post is triaged instead. A thread reply that does not mention the bot is ignored,
-        unless the thread already has a conversation with the bot.
+        Another app's alert post is triaged instead. A thread reply that does not mention the bot must pass
+        the `ReplyFilter`.
 
         Raises Unreachable if Slack cannot be reached; the delivery must then be retried. Raises Stopped if a
-        user stopped the work.
+        user stopped the work, or if it must start again with the asker's later message.
         """
         question = ThreadQuestion.from_delivery(delivery)
         if question.via == VIA_ALERT:
@@ -192,16 +147,25 @@ class Answerer:
             person = self._people.resolve_person(question.user)
             question = self._resolve_answer_thread(question, person)
         except PolicyDenied as denial:
-            self._audit_and_send_refusal(question, denial)
+            if not question.is_plain_reply:
+                self._audit_and_send_refusal(question, denial)
             return
-        if question.text or question.attached or question.is_reply:
-            self._answer_in_thread(question, person)
+        if question.via == VIA_REPLY and not self._should_answer_reply(question, person):
+            return
+        # In a thread, a model may still have a request or a watch to cancel.
+        if is_stop_request(question.text) and not (question.is_reply and self._runtime.has_language_model):
+            if question.is_reply or not self._interruptions.stop_questions_in_channel(delivery):
+                self._send_ephemeral_reply(question, NOTHING_TO_STOP_MESSAGE)
+        elif question.text or question.attached or question.is_reply:
+            self._answer_in_thread(delivery, question, person)
         else:
             self._send_ephemeral_reply(question, EMPTY_QUESTION_MESSAGE)
 
     def report_stopped(self, delivery: Delivery, stopped_by: str) -> None:
         """Post in the thread that a user stopped the work."""
         question = ThreadQuestion.from_delivery(delivery)
+        if question.via == VIA_REPLY and not self._has_started(question):
+            return
         thread = self._get_or_start_thread(question)
         text = f"Stopped by {self._people.get_display_name(stopped_by)}. Ask again to go on."
         self._poster.post_content_once(
@@ -218,10 +182,21 @@ class Answerer:
         if not question.user:
             _log.warning("a post in %s was not triaged: %s", question.thread.channel, reason)
             return
+        if question.is_plain_reply and not self._has_started(question):
+            _log.warning("a reply in %s was not heard: %s", question.thread.channel, reason)
+            return
         direct_thread = Thread(self._poster.open_direct_channel(question.user))
         self._poster.post_content_once(
             direct_thread, build_text_message(reason), key=f"{question.key}:failed"
         )
+
+    def _has_started(self, question: ThreadQuestion) -> bool:
+        return self._poster.find_posted_message(f"{question.key}:status") is not None
+
+    def _should_answer_reply(self, reply: ThreadQuestion, person: SlackPerson) -> bool:
+        """A reply that starts again is not judged again, because a model may change its mind."""
+        author_name = self._people.get_display_name(reply.user)
+        return self._has_started(reply) or self._replies.should_answer(reply, person, author_name)
 
     def _resolve_answer_thread(self, question: ThreadQuestion, person: SlackPerson) -> ThreadQuestion:
         """Return the question with the thread in which to answer it.
@@ -233,7 +208,7 @@ class Answerer:
             if question.via != "direct":
                 self._channels.require_permission_to_ask(question.thread.channel, person.principal)
         except NotPosted as refusal:
-            if refusal.error not in _INACCESSIBLE_CHANNEL_ERRORS:
+            if refusal.error not in _INACCESSIBLE_CHANNEL_ERRORS or question.is_plain_reply:
                 raise
             notice = build_text_message(f"{MOVED_TO_DM_MESSAGE}\n{question.text[:300]}", bold=False)
             thread = self._poster.post_content_once(
@@ -283,7 +258,7 @@ class Answerer:
         )
         self._poster.post_content_once(question.thread, content, key=key)
 
-    def _answer_in_thread(self, question: ThreadQuestion, person: SlackPerson) -> None:
+    def _answer_in_thread(self, delivery: Delivery, question: ThreadQuestion, person: SlackPerson) -> None:
         thread = self._get_or_start_thread(question)
         conversation = self._threads.get_or_create_conversation(thread)
         if question.asks_for_summary and (question.is_reply or self._can_bystanders_approve()):
@@ -297,9 +272,11 @@ class Answerer:
         try:
             if question.asks_for_summary:
                 question = replace(question, discussion=self._read_discussion(question))
-            turn = turn or self._run_question(
-                question, person.principal, conversation, progress.update_status_message
-            )
+            if turn is None:
+                with self._interruptions.stop_on_later_message(delivery, thread):
+                    turn = self._run_question(
+                        question, person.principal, conversation, progress.update_status_message
+                    )
         except StoreFailed:
             raise
         except InterlockError as error:
@@ -336,8 +313,9 @@ class Answerer:
         if thread_question.asks_for_summary:
             thread = Thread(thread.channel)  # the discussion has the thread's messages
         requester_ids = self._threads.list_speakers(conversation) if self._can_bystanders_approve() else None
+        linked_pieces, linked_conversations = self._read_linked_threads(thread_question, requester)
         thread_context = self._reader.read_question_context(
-            thread_question.attached,
+            (*thread_question.attached, *linked_pieces),
             thread,
             thread_question.message,
             thread_question.text,
@@ -345,6 +323,9 @@ class Answerer:
         )
         for author_ids in (*thread_context.author_ids, *discussion.author_ids):
             self._threads.record_speaker(conversation, author_ids)
+        for linked_conversation in linked_conversations:  # their words shaped the answers there
+            for speaker_id in self._threads.list_speakers(linked_conversation):
+                self._threads.record_speaker(conversation, [speaker_id])
         channel_defaults = self._channels.get_channel_settings(thread_question.thread.channel)
         question = Question(
             thread_question.text or DEFAULT_QUESTION,
@@ -353,6 +334,8 @@ class Answerer:
             quotes=(*discussion.gaps, *thread_context.quotes),
             discussion=tuple(message.to_quote() for message in discussion.messages),
             summarized_conversations=discussion.conversations,
+            linked_conversations=linked_conversations,
+            list_audience=lambda: self._list_audience(thread_question),
             can_request_changes=not thread_question.asks_for_summary,
             cluster=channel_defaults.cluster,
             is_cluster_default=True,
@@ -373,6 +356,34 @@ class Answerer:
         return self._runtime.conversations.find_turn_by_delivery_key(thread_question.key) or Turn(
             conversation, thread_question.text, dict(answer)
         )
+
+    def _read_linked_threads(
+        self, question: ThreadQuestion, requester: Principal
+    ) -> tuple[list[Piece], tuple[str, ...]]:
+        """Return the messages and conversations of the threads that the asker's own text links to."""
+        links = [piece.text for piece in question.attached if piece.source == "link"]
+        threads = find_linked_threads(" ".join([question.text, *links]))
+        pieces = []
+        conversations = []
+        for index, thread in enumerate(thread for thread in threads if thread != question.thread):
+            if index >= MAX_LINKED_THREADS:
+                pieces.append(
+                    Piece(source="a linked thread", unread=f"I read {MAX_LINKED_THREADS} a question")
+                )
+            elif self._channels.can_quote_channel(thread.channel, question.thread.channel, requester):
+                pieces += self._reader.read_linked_thread(thread)
+                conversations.append(self._threads.find_conversation_id(thread))
+            else:
+                pieces.append(
+                    Piece(source="a linked thread", unread="not everybody here is known to have access")
+                )
+        return pieces, tuple(filter(None, conversations))
+
+    def _list_audience(self, question: ThreadQuestion) -> list[Principal]:
+        """If the readers are unknown, the answer goes to the asker alone."""
+        if question.via == "direct":
+            return []
+        return self._channels.list_reader_principals(question.thread.channel) or []
 
     def _build_watch_subscriber(self, question: ThreadQuestion, conversation: str) -> Subscriber | None:
         if not question.user or question.via == VIA_ALERT or question.asks_for_summary:

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from itertools import islice
 
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.people import SlackPeople
@@ -36,9 +37,7 @@ class SlackChannels:
         Raises PolicyDenied if the channel is shared or only other users may ask there. Raises BadInput or
         Unreachable if Slack does not return the channel's details.
         """
-        channel_info = self._api.call_method(
-            self._api.retrying_client.conversations_info, channel=channel
-        ).get_child("channel")
+        channel_info = self._fetch_channel_info(channel)
         if channel_info.get_bool("is_ext_shared") or channel_info.get_bool("is_pending_ext_shared"):
             raise PolicyDenied(
                 "people of another company read this channel",
@@ -50,6 +49,29 @@ class SlackChannels:
             raise PolicyDenied(
                 "only some people may ask in this channel", rule="may-ask", hint="ask me in a direct message"
             )
+
+    def can_quote_channel(self, source: str, destination: str, requester: Principal) -> bool:
+        """Return whether everybody who can read `destination` can read `source`, as far as Slack tells."""
+        if source == destination:
+            return True
+        try:
+            self.require_permission_to_ask(source, requester)
+            source_info = self._fetch_channel_info(source)
+            destination_info = self._fetch_channel_info(destination)
+        except InterlockError:
+            return False
+        # A public channel is closed to guests, and to members of another workspace.
+        is_open = source_info.raw.get("is_private") is False and not self._settings.workspaces
+        if is_open and self.list_reader_principals(destination) is not None:
+            return True
+        if not (destination_info.get_bool("is_private") or destination_info.get_bool("is_im")):
+            return False  # people read a public channel without joining it
+        members = self.list_member_ids(destination)
+        return members is not None and set(members) <= set(self.list_member_ids(source) or ())
+
+    def _fetch_channel_info(self, channel: str) -> JsonView:
+        response = self._api.call_method(self._api.retrying_client.conversations_info, channel=channel)
+        return response.get_child("channel")
 
     def list_reader_principals(self, channel: str) -> list[Principal] | None:
         """Return the principals of all readers of a channel.

@@ -39,6 +39,7 @@ VIA_TRIAGE = "triage"
 """The callback id of the message shortcut, and the `via` value of its question."""
 VIA_ALERT, VIA_REPLY = "alert", "reply"
 """The `via` values for another app's post, and for a thread reply that does not mention the bot."""
+TYPED_VIAS = ("mention", "direct", VIA_REPLY)
 TriagedApps = Mapping[str, Sequence[str]]
 _HUMAN_SUBTYPES = frozenset({"", "file_share", "thread_broadcast", "me_message"})
 _APP_SUBTYPES = frozenset({"", "bot_message"})
@@ -48,6 +49,19 @@ _ALERTS_LANE = "slack:alerts"
 Posts are triaged one at a time, so that the triage budget is respected and a worker stays free for people's
 questions.
 """
+
+
+def format_thread_lane(channel: object, root: object) -> str:
+    return f"slack:{channel}:{root}"
+
+
+def format_alert_post_key(channel: str, ts: str) -> str:
+    return f"slack:{channel}:{ts}:{VIA_ALERT}"
+
+
+def is_plain_reply(via: str, text: str) -> bool:
+    """Return whether a reply has neither a mention nor a question mark."""
+    return via == VIA_REPLY and "?" not in text
 
 
 def parse_slack_payload(
@@ -91,9 +105,7 @@ def _parse_user_message_event(
     if is_thread_reply and (f"<@{bot_user_id}" in text or not event.get_text("thread_ts")):
         return None
     parsed_text = parse_user_message(text, bot_user_id)
-    # People also talk to each other in our threads. A reply is for the bot only if it asks something and
-    # mentions nobody.
-    if is_thread_reply and (parsed_text.mentions_others or not parsed_text.has_question_mark):
+    if is_thread_reply and parsed_text.mentions_others:
         return None
     if is_thread_reply:
         via = VIA_REPLY
@@ -113,7 +125,7 @@ def _parse_user_message_event(
     body |= _collect_typed_values(parsed_text, redact)
     # An edit sends the event again under a new id, so the message itself is the key.
     key = f"slack:{channel}:{event.get_text('ts')}{f':{VIA_REPLY}' if is_thread_reply else ''}"
-    return NewDelivery(key, QUESTION_KIND, body, f"slack:{channel}:{body['root']}")
+    return NewDelivery(key, QUESTION_KIND, body, format_thread_lane(channel, body["root"]))
 
 
 def _parse_app_post(
@@ -148,9 +160,7 @@ def _parse_app_post(
         VIA_ALERT,
         _redact_and_serialize_pieces(extract_message_pieces(post, "message"), redact),
     )
-    return NewDelivery(
-        f"slack:{channel}:{post.get_text('ts')}:{VIA_ALERT}", QUESTION_KIND, body, _ALERTS_LANE
-    )
+    return NewDelivery(format_alert_post_key(channel, post.get_text("ts")), QUESTION_KIND, body, _ALERTS_LANE)
 
 
 def _parse_triage_shortcut(payload: JsonView, redact: Callable[[str], str]) -> NewDelivery:
@@ -160,7 +170,10 @@ def _parse_triage_shortcut(payload: JsonView, redact: Callable[[str], str]) -> N
         channel, source_message, payload.get_text("user", "id"), "", VIA_TRIAGE, pieces
     )
     return NewDelivery(
-        f"slack:{payload.get_text('trigger_id')}", QUESTION_KIND, body, f"slack:{channel}:{body['root']}"
+        f"slack:{payload.get_text('trigger_id')}",
+        QUESTION_KIND,
+        body,
+        format_thread_lane(channel, body["root"]),
     )
 
 
@@ -218,7 +231,7 @@ def _parse_button_press(payload: JsonView, redact: Callable[[str], str]) -> NewD
         )
         body |= {"root": root, "text": text, "via": RUNBOOK_ACTION}
         return NewDelivery(
-            f"slack:press:{press_digest[:32]}", QUESTION_KIND, body, f"slack:{body['channel']}:{root}"
+            f"slack:press:{press_digest[:32]}", QUESTION_KIND, body, format_thread_lane(body["channel"], root)
         )
     # Presses that request a change run one at a time, so that a double click finds the first click's change.
     requests_change = action_id.startswith((OFFER_ACTION_PREFIX, UNDO_ACTION))

@@ -34,6 +34,7 @@ def check_slack_health(runtime: Runtime) -> Iterator[Health]:
         yield _check_event_delivery(api, settings)
         yield _check_channel_membership(api, settings)
         yield _check_people_configured(runtime)
+        yield _describe_heard_replies(runtime, settings)
         yield from _check_alert_channel(runtime)
     except InterlockError as error:
         yield Health(CHECK_NAME, "fail", error.message, error.hint or "")
@@ -100,6 +101,16 @@ def _check_channel_membership(api: SlackApi, settings: SlackSettings) -> Health:
         )
     names = [f"#{channel.get_text('name')}" for channel in joined_channels]
     return Health(CHECK_NAME, "ok", f"in {join_first_names(names, _MAX_LISTED_CHANNELS)}")
+
+
+def _describe_heard_replies(runtime: Runtime, settings: SlackSettings) -> Health:
+    if not settings.hear_replies:
+        detail = "slack.hear_replies is off: most replies need a mention or a question mark"
+        return Health(CHECK_NAME, "ok", detail, "set it to let a language model hear the thread")
+    if not runtime.has_language_model:
+        detail = "slack.hear_replies is on, but has no effect without a language model"
+        return Health(CHECK_NAME, "ok", detail, "set agent.model")
+    return Health(CHECK_NAME, "ok", "slack.hear_replies is on: replies need no mention")
 
 
 def _check_alert_channel(runtime: Runtime) -> Iterator[Health]:

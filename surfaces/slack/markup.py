@@ -43,11 +43,6 @@ class UserMessage:
     links: tuple[str, ...]
     mentions_others: bool
 
-    @property
-    def has_question_mark(self) -> bool:
-        """Whether the text that the user typed contains a question mark."""
-        return "?" in self.typed_text
-
 
 def parse_user_message(text: str, bot_user_id: str) -> UserMessage:
     """Split a user's Slack message into typed text, pasted text and links.

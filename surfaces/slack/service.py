@@ -27,6 +27,7 @@ from interlock.surfaces.slack.button_presses import ButtonPressHandler
 from interlock.surfaces.slack.changes import SlackChangeNotifier
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.discussion import DiscussionReader
+from interlock.surfaces.slack.interruptions import Interruptions
 from interlock.surfaces.slack.people import SlackPeople
 from interlock.surfaces.slack.poster import SlackPoster
 from interlock.surfaces.slack.reader_refresh import ReaderRefresh
@@ -103,6 +104,12 @@ def open_slack_service(runtime: Runtime, watch_clock: Clock | None = None) -> Sl
     channels = SlackChannels(api, settings, people, bot_user_id)
     threads = ThreadStore(store, clock)
     discussions = DiscussionReader(api, people, runtime.redactor.clean_text)
+    workers = ThreadWorkers(
+        store, question_worker_count=settings.questions_at_once, max_waiting=runtime.max_waiting_questions
+    )
+    interruptions = Interruptions(
+        workers.inbox, has_language_model=runtime.has_language_model, hears_replies=settings.hear_replies
+    )
     answerer = Answerer(
         runtime,
         poster,
@@ -111,11 +118,9 @@ def open_slack_service(runtime: Runtime, watch_clock: Clock | None = None) -> Sl
         threads,
         reader=ThreadReader(api, people, bot_user_id),
         discussions=discussions,
+        interruptions=interruptions,
     )
     deliver_change_notifications = _build_change_notification_callback(runtime, poster, channels, threads)
-    workers = ThreadWorkers(
-        store, question_worker_count=settings.questions_at_once, max_waiting=runtime.max_waiting_questions
-    )
     press_handler = ButtonPressHandler(
         runtime, poster, people, channels, workers.request_delivery_stop, discussions=discussions
     )

@@ -83,6 +83,11 @@ class SlackSettings(StrictModel):
         "also ask. The app's own workspace is always accepted.",
     )
     channels: dict[str, ChannelSettings] = Field(default_factory=dict)
+    hear_replies: bool = Field(
+        default=False,
+        description="Let the language model hear replies without a mention, from the people who take part in "
+        "a thread and from everybody under an alert. It answers or stays silent.",
+    )
     questions_at_once: int = Field(
         8,
         ge=1,

@@ -27,12 +27,15 @@ from interlock.surfaces.slack.api import NotPosted, SlackApi
 from interlock.surfaces.slack.content import (
     Piece,
     extract_message_pieces,
+    get_app_name,
     is_posted_by_app,
     parse_message_time,
 )
+from interlock.surfaces.slack.markup import convert_markup_to_plain_text
 from interlock.surfaces.slack.people import SlackPeople
 
 MAX_REPLIES, MAX_FILES, MAX_FILE_BYTES = 50, 3, 500_000
+_MAX_LAST_MESSAGES = 6
 FILES_SCOPE = "files:read"
 BYSTANDER_REASON = "by people who did not ask me, so that they can still approve"
 
@@ -97,6 +100,42 @@ class ThreadReader:
             quotes.append(replace(quote, byline=byline))
         return ThreadContext(tuple(quotes), tuple(ids_by_author.values()))
 
+    def read_linked_thread(self, thread: Thread) -> list[Piece]:
+        """Return another thread's messages as attachments. The caller must check who may read them."""
+        contents = self._iter_earlier_thread_content(thread, "", None)
+        return [
+            piece.model_copy(update={"source": f"linked thread, {piece.source}"}) for _, piece in contents
+        ]
+
+    def list_last_messages(self, thread: Thread, before_ts: str) -> list[str]:
+        """Return who said what just before a reply. The bot's own text may be barred from the model."""
+        try:
+            messages = {message.get_text("ts"): message for message in self._iter_messages(thread, before_ts)}
+        except InterlockError:
+            return ["(They could not be read.)"]
+        messages.pop(before_ts, None)
+        lines = []
+        for message in list(messages.values())[-_MAX_LAST_MESSAGES:]:
+            user = message.get_text("user")
+            if user == self._bot_user_id:
+                lines.append("(You wrote here.)")
+            else:
+                author = get_app_name(message) or self._people.get_display_name(user)
+                text = message.get_text("text").replace(f"<@{self._bot_user_id}>", "@Interlock")
+                lines.append(f"{author}: {convert_markup_to_plain_text(text)}")
+        return lines
+
+    def _iter_messages(self, thread: Thread, before_ts: str) -> Iterator[JsonView]:
+        time_limit = {"latest": before_ts} if before_ts else {}
+        raw_messages = self._api.iter_paginated_items(
+            self._api.retrying_client.conversations_replies,
+            "messages",
+            channel=thread.channel,
+            ts=thread.root,
+            **time_limit,
+        )
+        return (JsonView(raw_message) for raw_message in raw_messages if isinstance(raw_message, dict))
+
     def _format_byline(self, piece: Piece, question_ts: str, *, is_by_person: bool) -> str:
         author = piece.app_name
         if is_by_person or (piece.author and not author):
@@ -126,15 +165,7 @@ class ThreadReader:
     ) -> Iterator[tuple[Origin, Piece]]:
         messages: list[JsonView] = []
         try:
-            raw_messages = self._api.iter_paginated_items(
-                self._api.retrying_client.conversations_replies,
-                "messages",
-                channel=thread.channel,
-                ts=thread.root,
-                latest=question_ts,
-            )
-            for raw_message in raw_messages:
-                messages += [JsonView(raw_message)] if isinstance(raw_message, dict) else []
+            messages.extend(self._iter_messages(thread, question_ts))
         except InterlockError as error:
             reason = error.hint if isinstance(error, NotPosted) and error.hint else error.message
             yield (

@@ -25,6 +25,7 @@ class ChangingKube:
 
     objects: dict[tuple[str, str], Json] = field(default_factory=dict)
     writes: list[tuple[str, Json, bool]] = field(default_factory=list)
+    reads: list[str] = field(default_factory=list)
     reviews: list[Json] = field(default_factory=list)
     refused_users: set[str] = field(default_factory=set)
     lock: threading.Lock = field(default_factory=threading.Lock)
@@ -64,6 +65,7 @@ class ChangingKube:
 
     def got(self, path: str) -> tuple[int, Json]:
         """The answer to a GET."""
+        self.reads.append(path)
         if path == "/version":
             return 200, {"major": "1", "minor": "30", "gitVersion": "v1.30.0"}
         if path == "/api":

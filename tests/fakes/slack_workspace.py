@@ -91,7 +91,7 @@ class Workspace:
 
     def add_channel(self, id: str, *members: str, kind: str = "channels", **more: Any) -> str:
         """A channel (`channels`), a private one (`groups`), a group message (`mpim`) or a direct message (`im`) with these members."""
-        self.channels[id] = {"id": id, "name": id.lower(), "kind": kind, "members": list(members), "is_im": kind == "im", **more}  # fmt: skip
+        self.channels[id] = {"id": id, "name": id.lower(), "kind": kind, "members": list(members), "is_im": kind == "im", "is_private": kind != "channels", **more}  # fmt: skip
         return id
 
     def until(self, holds: Callable[[], Any], seconds: float = 30) -> Any:

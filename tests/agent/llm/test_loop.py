@@ -15,11 +15,9 @@ from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.checking.repair import check_and_repair_answer
 from interlock.agent.checking.statements import StatementChecker
 from interlock.agent.llm.draft import Draft
-from interlock.agent.llm.earlier_evidence import load_earlier_evidence
 from interlock.agent.llm.evidence_text import PageArgs, format_evidence_for_model, format_evidence_page
 from interlock.agent.runtime import Runtime
 from interlock.core.evidence.model import Evidence, EvidenceId
-from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, TextEvent
 from interlock.core.redaction import Redactor
 from interlock.core.text.truncation import truncate_middle_lines
@@ -109,7 +107,7 @@ def test_a_repair_cannot_launder_a_sentence_or_empty_the_answer(again: str) -> N
     assert len(told) == 1 and "it restarts" in told[0]
 
 
-def test_a_follow_up_cites_earlier_evidence_of_the_same_person_only(opened: Open) -> None:
+def test_a_follow_up_cites_earlier_evidence(opened: Open) -> None:
     def script(request: Json) -> Reply:
         earlier = re.search(r"(\[E\d+\]) kubernetes_list: table, read at", request["messages"][-1]["content"])
         return Reply(f"The shop has but cart-api {earlier[1]}.") if earlier else in_free_words(request)
@@ -120,9 +118,6 @@ def test_a_follow_up_cites_earlier_evidence_of_the_same_person_only(opened: Open
         second = answer_of(runtime.ask("only that one?", continued=True))
     assert (second["usage"]["tool_calls"], second["claims"][0]["verified"]) == (0, True)
     assert second["evidence"][0]["ref"] == first["evidence"][0]["ref"]
-    assert (
-        load_earlier_evidence(runtime.continue_last(), runtime, Principal("local:bo"), EvidenceList()) == ""
-    )
 
 
 def test_what_was_cut_can_be_paged_to_its_end() -> None:

@@ -49,6 +49,7 @@ _LABEL_BY_KIND = {
     "conversation.read": "opened a shared conversation",
     "conversation.shared": "changed what is shared of a conversation",
     "model.call": "asked a model",
+    "evidence.shared": "got a colleague's evidence",
     "policy.refused": "was refused by the policy",
     "question.answered": "asked",
     "search": "searched runbooks and code",

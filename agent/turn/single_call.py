@@ -1,0 +1,61 @@
+"""Makes one model call without tools before a turn, under the policy, budget and audit of every other call."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from interlock.agent.llm.preloading import finish_preloading
+from interlock.agent.spend import Spend
+from interlock.agent.turn.state import TurnServices
+from interlock.core.errors import BadInput
+from interlock.core.identity import Principal
+from interlock.core.policy.egress import Origins
+
+if TYPE_CHECKING:
+    from interlock.agent.llm.model_calls import FallbackModel
+
+
+@dataclass(frozen=True)
+class SingleCall:
+    """`origins` are the clusters and sources whose data the message may hold."""
+
+    runtime: TurnServices
+    principal: Principal
+    conversation: str
+    spend: Spend
+    origins: Origins
+
+    def ask_models(
+        self, models: Sequence[FallbackModel], system_prompt: str, content: str | list[dict[str, str]]
+    ) -> str:
+        """Return the text of the first model that answers. Raises BadInput if none does."""
+        finish_preloading()
+        from langchain_core.messages import HumanMessage
+
+        from interlock.agent.llm import model_calls
+        from interlock.agent.llm.middleware import ask_current_model
+
+        runtime = self.runtime
+        context = model_calls.ModelCallContext(
+            audit=runtime.audit,
+            policy=runtime.policy,
+            principal=self.principal,
+            conversation=self.conversation,
+            spend=self.spend,
+            redact=runtime.redactor.clean_text,
+            origins=lambda: self.origins,
+            budgets=runtime.budgets,
+            limits=runtime.limits,
+            middleware=runtime.middleware,
+        )
+        calls = model_calls.ModelCalls(model_calls.ModelFallbacks(models), context)
+        message = HumanMessage(content if isinstance(content, str) else [*content])
+        try:
+            reply = calls.try_models_in_order(
+                lambda: ask_current_model(calls, system_prompt, [message]), lambda _: None
+            )
+        except model_calls.NoModelAnswered:
+            raise BadInput(calls.fallbacks.notices[-1]) from None
+        return model_calls.extract_answer_text(reply)

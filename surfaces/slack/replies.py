@@ -1,0 +1,71 @@
+"""Decides whether a reply that does not mention the bot gets a turn. One that gets none makes nobody a requester."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.question.interruptions import is_stop_request
+from interlock.agent.question.model import MAX_QUESTION_LENGTH, Question
+from interlock.agent.runtime import Runtime
+from interlock.core.clock import SystemClock
+from interlock.core.errors import InterlockError
+from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.thread_store import ThreadStore
+from interlock.surfaces.slack.deliveries import format_alert_post_key
+from interlock.surfaces.slack.people import SlackPerson
+from interlock.surfaces.slack.settings import ChannelSettings, SlackSettings
+from interlock.surfaces.slack.thread_question import ThreadQuestion
+from interlock.surfaces.slack.thread_reader import ThreadReader
+
+
+class ReplyFilter:
+    """Code selects the replies that a model may hear, and the model judges them."""
+
+    def __init__(self, runtime: Runtime, threads: ThreadStore, reader: ThreadReader) -> None:
+        self._runtime = runtime
+        self._threads = threads
+        self._reader = reader
+        self._settings = runtime.settings.get_section(SlackSettings)
+
+    def should_answer(self, reply: ThreadQuestion, person: SlackPerson, author_name: str) -> bool:
+        """If no model judges, answer only a question, or the reply to a question of the built-in model."""
+        conversation = self._threads.find_conversation_id(reply.thread)
+        if self._runtime.has_language_model and self._can_model_hear(reply, person, conversation):
+            with suppress(InterlockError):
+                return self._ask_model(reply, person, conversation, author_name)
+        if not reply.is_plain_reply:
+            return True
+        turn = self._runtime.conversations.find_latest_turn(conversation)
+        if turn is None or turn.principal != person.principal.id or self._runtime.has_language_model:
+            return False
+        return str(turn.answer.get("brief")).endswith("?")
+
+    def _can_model_hear(self, reply: ThreadQuestion, person: SlackPerson, conversation: str) -> bool:
+        if not reply.is_plain_reply:
+            return self._settings.hear_replies
+        is_under_alert = self._is_under_alert(reply.thread, conversation)
+        if self._settings.hear_replies or is_stop_request(reply.text):
+            return is_under_alert or person.principal.id in self._threads.list_speakers(conversation)
+        turn = self._runtime.conversations.find_latest_turn(conversation)
+        if turn is None or "?" not in str(turn.answer.get("answer")):
+            return False
+        return is_under_alert or turn.principal == person.principal.id
+
+    def _is_under_alert(self, thread: Thread, conversation: str) -> bool:
+        if IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation):
+            return True
+        key = format_alert_post_key(thread.channel, thread.root)
+        return self._runtime.conversations.find_turn_by_delivery_key(key) is not None
+
+    def _ask_model(
+        self, reply: ThreadQuestion, person: SlackPerson, conversation: str, author_name: str
+    ) -> bool:
+        from interlock.agent.turn.addressee import is_meant_for_interlock
+
+        attachments = "".join(f" [{piece.source}]" for piece in reply.attached)
+        text = f"{author_name}: {reply.text}{attachments}"[:MAX_QUESTION_LENGTH]
+        channel_settings = self._settings.channels.get(reply.thread.channel, ChannelSettings())
+        question = Question(text, person.principal, conversation, cluster=channel_settings.cluster)
+        earlier_messages = self._reader.list_last_messages(reply.thread, reply.message)
+        return is_meant_for_interlock(self._runtime, question, earlier_messages)

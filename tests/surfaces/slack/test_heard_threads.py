@@ -1,0 +1,220 @@
+"""The model hears a thread: replies without a mention, corrections during a run, earlier evidence and links."""
+
+import random
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+import yaml
+
+from interlock.core.identity import Principal
+from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.thread_store import ThreadStore
+from tests.agent.incidents.conftest import alert
+from tests.fakes.changing import BO
+from tests.support.slack_incidents import post_alerts
+from tests.surfaces.slack.scripted_threads import NAMES, READ_WEB, Script, build_note_request, open_team
+
+pytestmark = pytest.mark.system
+THREADS = yaml.safe_load(Path(__file__).with_name("threads.yaml").read_text())
+WEB_SCRIPT = {"calls": [READ_WEB], "answer": "web has 2 replicas [LAST]."}
+BO_READS_NO_OBJECT = f"""@id("no-objects") forbid(principal == Interlock::Person::"{BO}", action, resource)
+when {{ context has tool && context.tool == "kubernetes_get" }};"""
+
+
+@pytest.fixture
+def start_team(slack, tmp_path, cache):
+    with ExitStack() as stack:
+        yield lambda **options: stack.enter_context(open_team(slack, tmp_path, cache, **options))
+
+
+def fire_alert(team, name):
+    post_alerts(team.runtime, alert(name, labels={"namespace": "shop"}))
+    team.root = team.slack.messages[0]["ts"]
+
+
+def read_last_answer(team):
+    threads = ThreadStore(team.runtime.store, team.runtime.clock)
+    conversation = threads.find_conversation_id(Thread(team.channel, team.root))
+    return team.runtime.conversations.find_latest_turn(conversation).answer
+
+
+@pytest.mark.parametrize("thread_name", THREADS)
+def test_each_message_of_a_working_day_is_done(start_team, thread_name):
+    team = start_team()
+    reply_count = 0
+    for step in THREADS[thread_name]:
+        if "alert" in step:
+            fire_alert(team, step["alert"])
+            continue
+        (name,) = step.keys() & NAMES
+        script = dict(step.get("model", {}))
+        if "requests" in step:
+            script["calls"] = [build_note_request(step["requests"])]
+        team.model.prompts.clear()
+        team.kube.reads.clear()
+        team.send(name, step[name], **script)
+        if script.get("is_held"):
+            continue
+        team.settle()
+        team.slack.until(lambda: all(change.state != "REQUESTED" for change in team.list_changes()))
+        if (reply_count or "alert" in THREADS[thread_name][0]) and not script.get("calls"):
+            assert set(team.kube.reads) <= {"/apis"}, step  # discovery selects the tools for a new person
+        new_replies = team.list_replies()[reply_count:]
+        reply_count += len(new_replies)
+        expected_parts = step.get("replies", [""])
+        assert len(new_replies) == len(expected_parts), (step, new_replies)
+        for part, reply in zip(expected_parts, new_replies, strict=True):
+            assert part in reply
+        for text in step.get("hears", []):
+            assert text in team.model.prompts[0]
+        if "changes" in step:
+            assert team.list_requested_notes() == step["changes"]
+
+
+def test_a_follow_up_that_needs_no_new_fact_reads_nothing_from_the_cluster(start_team):
+    team = start_team()
+    team.say("ana", "@interlock why does web in shop fail?", **WEB_SCRIPT)
+    assert team.kube.reads
+    team.kube.reads.clear()
+    team.say("ana", "so is web in shop broken or not", answer="web has 2 replicas [LAST].")
+    assert team.kube.reads == []
+    assert [claim["verified"] for claim in read_last_answer(team)["claims"]] == [True]
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_only_the_last_words_of_a_run_are_requested_despite_remarks_and_restarts(start_team, seed):
+    generator = random.Random(seed)
+    team = start_team()
+    team.send("ana", "@interlock set the note to v0", calls=[build_note_request("v0")], is_held=True)
+    for number in range(1, generator.randint(1, 8)):
+        if generator.random() < 0.4:
+            team.send("bo", f"why not purple {number}?", is_remark=True)
+        team.send("ana", f"make it v{number}", calls=[build_note_request(f"v{number}")], is_held=True)
+        if generator.random() < 0.3:
+            team.model.waiting.clear()
+            team.restart_worker()
+            assert team.model.waiting.wait(60)
+    is_stopped = seed % 2
+    team.say("ana", "stop" if is_stopped else "no, use final", calls=[build_note_request("final")])
+    assert team.list_requested_notes() == ([] if is_stopped else ["final"])
+    assert len(team.list_replies()) == 1
+    assert "purple" not in "".join(team.model.prompts)
+
+
+@pytest.mark.parametrize("is_remark", [True, False])
+def test_a_reply_makes_a_requester_only_if_it_gets_an_answer(start_team, is_remark):
+    team = start_team()
+    fire_alert(team, "WebDown")
+    team.say("bo", "I would make it purple", is_remark=is_remark)
+    team.say("ana", "set the note", calls=[build_note_request("after")])
+    (change,) = team.list_changes()
+    assert "Bo: I would make it purple" in team.model.judgement_prompts[-1]
+    assert ("purple" in "".join(team.model.prompts)) is not is_remark
+    assert (BO in change.requesters) is not is_remark
+
+
+def test_a_colleague_gets_their_own_turn_and_does_not_change_the_running_one(start_team):
+    team = start_team()
+    team.send("ana", "@interlock set the note", calls=[build_note_request("after")], is_held=True)
+    team.say("bo", "@interlock make it purple", answer="This is for Bo.")
+    (change,) = team.list_changes()
+    assert BO not in change.requesters
+    assert ["This is for Bo." in reply for reply in team.list_replies()] == [False, True]
+
+
+def test_released_settings_gain_only_stop_and_the_reply_to_a_question(start_team):
+    team = start_team(hear_replies=False)
+    team.send("ana", "@interlock look at web", is_held=True)
+    team.say("ana", "as a table")
+    assert (len(team.list_replies()), team.model.judgement_prompts) == (1, [])
+    assert "as a table" not in "".join(team.model.prompts)
+    team.say("ana", "will it last?", answer="No. Shall I draft the edit?")
+    team.say("bo", "sure thing")
+    assert (len(team.list_replies()), team.model.judgement_prompts) == (2, [])
+    team.send("ana", "yes please", is_held=True)
+    team.model.prompts.clear()
+    team.send("ana", "Stop!")
+    team.wait_until_idle()
+    assert "Stopped by Ana" in team.list_replies()[2]
+    assert team.model.prompts == []
+
+
+def test_stop_needs_no_model_and_survives_a_restart(start_team):
+    team = start_team(has_model=False)
+    team.worker.shut_down()
+    team.send("ana", "@interlock why does web fail?")
+    team.send("ana", "stop")
+    team.restart_worker()
+    team.say("ana", "@interlock stop")
+    assert ["Stopped by Ana" in reply for reply in team.list_replies()] == [True]
+    assert team.slack.answers[0]["text"] == "No question of yours is running here."
+
+
+def test_stop_outside_the_thread_ends_a_question_in_a_direct_message(start_team):
+    team = start_team()
+    team.channel = team.slack.add_channel("DANA", "UANA", "U0BOT", kind="im")
+    team.send("ana", "look at web", is_held=True)
+    team.slack.say("UANA", "DANA", "stop")
+    team.wait_until_idle()
+    assert "Stopped by Ana" in team.list_replies()[0]
+
+
+def test_a_correction_reaches_a_slash_command(start_team):
+    team = start_team()
+    team.model.scripts["set the note"] = Script(calls=[build_note_request("first")], is_held=True)
+    team.slack.command("UANA", "COPS", "/interlock", "set the note")
+    assert team.model.waiting.wait(60)
+    team.root = team.slack.messages[0]["ts"]
+    team.say("ana", "use the second", calls=[build_note_request("second")])
+    assert team.list_requested_notes() == ["second"]
+
+
+def test_if_no_model_can_judge_only_a_question_is_answered(start_team):
+    team = start_team()
+    team.say("ana", "@interlock look at web")
+    team.model.can_judge = False
+    team.say("ana", "going for lunch")
+    team.say("ana", "and staging?")
+    assert (len(team.model.judgement_prompts), len(team.list_replies())) == (2, 2)
+
+
+@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("extra_policy", ["", BO_READS_NO_OBJECT], ids=["open", "restricted"])
+def test_earlier_evidence_needs_the_rights_of_the_asker_and_the_audience(start_team, name, extra_policy):
+    team = start_team(extra_policy=extra_policy)
+    team.kube.add("shop", "web", note="zurich")
+    team.say("ana", "@interlock hello there")
+    team.say("ana", "show the deployment", **WEB_SCRIPT)
+    team.say(name, "@interlock once more", answer="web has 2 replicas [LAST].")
+    assert ("zurich" in team.model.prompts[-1]) is not bool(extra_policy)
+    for citation in read_last_answer(team)["evidence"]:
+        assert team.runtime.evidence.get(citation["ref"], Principal(f"person:{name}"))
+
+
+@pytest.mark.parametrize(
+    ("source_kind", "destination_kind", "other_members", "is_read"),
+    [
+        ("channels", "channels", ["UBO"], True),
+        ("channels", "groups", ["UGUEST"], False),
+        ("groups", "groups", [], True),
+        ("groups", "groups", ["UBO"], False),
+        ("groups", "channels", [], False),
+    ],
+)
+def test_a_linked_thread_is_read_only_if_everybody_here_may_read_it(
+    start_team, source_kind, destination_kind, other_members, is_read
+):
+    team = start_team()
+    team.slack.add_user("UGUEST", is_restricted=True)
+    team.channel = team.slack.add_channel("CTHERE", "UANA", "UCY", "U0BOT", kind=source_kind)
+    team.say("cy", "@interlock which merchants fail", answer="Mostly northwind.")
+    link = f"<https://corp.slack.com/archives/CTHERE/p1700000000000001?thread_ts={team.root}&amp;cid=CTHERE>"
+    team.channel = team.slack.add_channel("CHERE", "UANA", "U0BOT", *other_members, kind=destination_kind)
+    team.root = ""
+    team.model.scripts["same thing"] = Script(calls=[build_note_request("after")])
+    team.say("ana", f"@interlock is that the same thing as {link} ?")
+    assert ("which merchants" in team.model.prompts[-1]) is is_read
+    assert ("northwind" in team.model.prompts[-1]) is is_read
+    assert ("Not read: a linked thread" in str(read_last_answer(team)["notices"])) is not is_read
+    assert ("person:cy" in team.list_changes()[0].requesters) is is_read
