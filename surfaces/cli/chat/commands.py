@@ -17,7 +17,7 @@ KEYS = {
     "Tab": "Complete the name of a workload or namespace",
     "Up, Ctrl-R": "Recall or search earlier questions",
     "Alt-Enter": "Start a new line",
-    "Ctrl-C": "Stop the running question",
+    "Ctrl-C": "Stop the running question (or type stop)",
 }
 CORRECT_COMMAND = "/correct"
 FIX_COMMAND = "/fix"

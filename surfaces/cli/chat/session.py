@@ -7,24 +7,27 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, suppress
+from dataclasses import replace
 
 import click
 
 from interlock.agent.answers.answer import Answer, parse_stored_answer
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
+from interlock.agent.question.interruptions import can_join_message, is_stop_request, join_messages
 from interlock.agent.question.model import Question, parse_question_prompt
 from interlock.agent.question.quotes import DEFAULT_QUESTION, Quote
 from interlock.agent.runtime import Runtime
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.capabilities import is_help_request
 from interlock.agent.turn.progress_feed import stream_events_from_thread
-from interlock.core.cancellation import raise_if_stopped
+from interlock.core.cancellation import Stopped, raise_if_stopped, stop_when
 from interlock.core.errors import BadInput, InterlockError, NotServed, StoreFailed, find_similar_names
 from interlock.core.messaging.events import Event
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.change_json import CHANGES_OFF_MESSAGE, ENABLE_CHANGES_HINT
 from interlock.surfaces.cli.answer_layout import has_hidden_details, lay_out_answer, lay_out_evidence_list
 from interlock.surfaces.cli.chat.commands import COMMANDS, CORRECT_COMMAND, FIX_COMMAND, KEYS, MODEL_COMMAND
+from interlock.surfaces.cli.chat.interruptions import POLL_SECONDS, TypedInterruption
 from interlock.surfaces.cli.chat.model_choice import (
     describe_model_completions,
     list_model_names,
@@ -193,20 +196,40 @@ class ChatSession:
             quotes=quotes,
             model=self._chosen_model,
         )
-        answer = parse_stored_answer(show_progress_until_answer(self._stream_events(question)))
+        answer = self._answer_with_later_lines(question)
         self._answers = [*self._answers[-_MAX_KEPT_ANSWERS:], answer]
         self._last_turn_number = self._find_turn_number_of_offers(answer)
         self._print_last_answer(full=False)
         if answer.note:
             prompt_for_note(self._runtime, answer.note, self._conversation)
 
-    def _stream_events(self, question: Question) -> Iterator[Event]:
+    def _answer_with_later_lines(self, question: Question) -> Answer:
+        """Start again with each line that the user enters meanwhile. "Stop" acts like Ctrl-C."""
+        can_join = self._get_model_name() != BUILT_IN_MODEL and can_join_message(question.text)
+        while True:
+            interruption = TypedInterruption(can_join=can_join)
+            try:
+                answer = show_progress_until_answer(self._stream_events(question, interruption.has_arrived))
+            except Stopped:
+                if not interruption.message or is_stop_request(interruption.message):
+                    raise KeyboardInterrupt from None
+                print_wrapped(f"> {interruption.message}")
+                question = replace(question, text=join_messages([question.text, interruption.message]))
+                continue
+            if interruption.message:  # it came just after the answer
+                interruption.keep_for_next_prompt(f"{interruption.message}\n")
+            return parse_stored_answer(answer)
+
+    def _stream_events(
+        self, question: Question, is_interrupted: Callable[[], bool] = lambda: False
+    ) -> Iterator[Event]:
         """Answer in another thread, so that Ctrl-C never lands inside a transaction or an import."""
 
         def forward_events(emit: Callable[[Event], None]) -> None:
-            for event in self._runtime.ask(question):
-                raise_if_stopped()
-                emit(event)
+            with stop_when(is_interrupted, poll_seconds=POLL_SECONDS):
+                for event in self._runtime.ask(question):
+                    raise_if_stopped()
+                    emit(event)
 
         with closing(stream_events_from_thread(forward_events)) as events:
             yield from events

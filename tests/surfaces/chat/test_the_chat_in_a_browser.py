@@ -114,6 +114,21 @@ def test_a_question_can_be_stopped_and_leaves_nothing_behind(visit: Visit, chat:
     assert "2" in tab.script("document.querySelector('#newest .brief').innerText")
 
 
+def test_a_message_during_a_run_stops_it_or_joins_its_question(visit: Visit) -> None:
+    tab = visit()
+    send_each = """.forEach(text => {
+        const field = document.querySelector('#question');
+        field.value = text;
+        field.form.requestSubmit();
+    })"""
+    tab.script(f"['what is broken?', 'no wait, stop']{send_each}")
+    tab.until("document.body.innerText.includes('Stopped. Nothing more is read')")
+    tab.script(f"['how many pods', 'in ml-platform?']{send_each}")
+    tab.until(ANSWERED)
+    question = tab.script("document.querySelector('#newest h2').innerText")
+    assert " ".join(question.split()) == "how many pods in ml-platform?"
+
+
 def test_everything_works_without_a_script(visit: Visit) -> None:
     tab = visit(scripts=False)
     assert "Current problems" in tab.text()

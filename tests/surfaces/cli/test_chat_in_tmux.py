@@ -68,7 +68,7 @@ def model():
         if last_message["role"] == "tool":
             citation = last_message["content"].split()[0]
             return Reply(f"There is **feature-store** {citation}.\n\n{LONG_SENTENCE}")
-        if "slowly" in str(last_message["content"]):
+        if "slowly" in str(last_message["content"]) and "hurry" not in str(last_message["content"]):
             test_is_over.wait(300)
         return Reply(calls=(ToolCall.of("kubernetes_list", kind="deployments", namespace="ml-platform"),))
 
@@ -122,6 +122,18 @@ def test_a_conversation_with_evidence_an_interrupt_a_resize_and_a_paste(tmux, mo
     tmux.wait_for("slowly?", "Ctrl-C stops")
     tmux.run("send-keys", "C-c")
     assert "Ctrl-C stops" not in tmux.wait_for("slowly?", "Stopped.", PROMPT)
+
+    tmux.enter("think slowly")
+    tmux.wait_for("think slowly", "Ctrl-C stops")
+    tmux.enter("/model")
+    tmux.enter("stop")
+    tmux.wait_for("think slowly", "Stopped.", "Model: openai:t", PROMPT)
+
+    tmux.enter("count slowly")
+    tmux.wait_for("count slowly", "Ctrl-C stops")
+    tmux.enter("no, hurry")
+    tmux.wait_for("count slowly", "> no, hurry", "There is feature-store", PROMPT)
+    assert r"count slowly\n\nno, hurry" in json.dumps(model.requests)
 
     tmux.run(
         "load-buffer",

@@ -2,6 +2,7 @@
 
 const $ = (selector, within = document) => within.querySelector(selector);
 let asking = null, closing = false;
+const STOP_PATTERN = /^[^\p{L}\p{N}]*(?:(?:no|wait|please)[^\p{L}\p{N}]+)*stop(?:[^\p{L}\p{N}]+please)?[^\p{L}\p{N}]*$/iu;
 
 async function load(url) {
   const answer = await fetch(url, { headers: { accept: "text/html" } });
@@ -80,7 +81,7 @@ class Answering {
   }
 }
 
-async function ask(question, conversation, cluster) {
+async function ask(question, conversation, cluster, pictures) {
   const turn = new Answering(question), turns = $("#turns"), place = `/conversations/${encodeURIComponent(conversation)}`;
   $("#newest")?.removeAttribute("id");
   document.body.classList.add("asking");
@@ -90,18 +91,19 @@ async function ask(question, conversation, cluster) {
   turn.top = scrollY;
   asking = new AbortController();
   document.dispatchEvent(new Event("asking"));
+  let last = {};
   try {
+    pictures = await takePictures() ?? pictures;
     const answer = await fetch("/api/v1/ask?draft", {
       method: "POST",
       headers: { "content-type": "application/json", accept: "text/event-stream" },
-      body: JSON.stringify({ question, conversation, cluster, pictures: await takePictures() }),
+      body: JSON.stringify({ question, conversation, cluster, pictures }),
       signal: asking.signal,
     });
     if (!answer.ok) {
       const { error, hint } = await answer.json();
       return turn.end(error, hint);
     }
-    let last = {};
     for await (const event of events(answer.body)) turn.take(last = event);
     if (last.type === "answer") await settle(turn, last.answer, place);
     else turn.end(last.error || "The service ended before it had an answer", last.hint || "Ask again");
@@ -109,8 +111,14 @@ async function ask(question, conversation, cluster) {
     if (error.name === "AbortError") turn.end("Stopped. Nothing more is read for this question");
     else turn.end("The service cannot be reached", "Ask again when you are connected");
   } finally {
+    const { laterMessage } = asking;
     asking = null;
     document.dispatchEvent(new Event("asking"));
+    if (laterMessage && last.type === "answer") ask(laterMessage, conversation, cluster);
+    else if (laterMessage) {
+      turn.turn.remove();
+      ask(`${question}\n\n${laterMessage}`, conversation, cluster, pictures);
+    }
   }
 }
 
@@ -153,8 +161,13 @@ document.addEventListener("submit", event => {
   if (form.getAttribute("action") !== "/ask" || !field) return;
   event.preventDefault();
   const chosen = event.submitter?.name === "question" ? event.submitter.value : field.value;
-  if (asking || !chosen.trim()) return;
+  if (!chosen.trim() || (asking && chosen !== field.value)) return;
   if (chosen === field.value) field.value = "";
+  // A message during a run stops it. Unless it says "stop", the question starts again with that message.
+  if (asking) {
+    asking.laterMessage = STOP_PATTERN.test(chosen) ? "" : chosen.trim();
+    return asking.abort();
+  }
   $("main").classList.remove("home");
   clearHome();
   $("main").append($(".dock"));
