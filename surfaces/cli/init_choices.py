@@ -50,6 +50,11 @@ def collect_init_choices(
     ]
     other_plugins = sorted({cluster.plugin for cluster in clusters} - {"", *plugins})
     model = _choose_language_model(model, is_interactive=is_interactive)
+    reads_pictures = bool(model) and confirm_or_use_default(
+        "Let the model read screenshots? They cannot be redacted", default=False
+    )
+    if model and not is_interactive:
+        click.echo("     hint: agent.read_pictures lets the model read screenshots, which cannot be redacted")
     sources = search.find_sources(_build_cluster_settings(selected_clusters, plugins))
     folders: tuple[Path, ...] = ()
     if not search.for_chart:
@@ -71,6 +76,7 @@ def collect_init_choices(
         model=model,
         folders=folders,
         sources=sources,
+        reads_pictures=reads_pictures,
     )
 
 

@@ -165,6 +165,10 @@ def render_team_values(
         }
     if any(host in team.issuer for host in ENTRA_ISSUER_HOSTS):
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
+    if choices.reads_pictures:
+        settings["agent"] = {"read_pictures": True}
+    if team.has_slack and old_values is None:
+        settings["slack"] = {"hear_replies": True}
     values["settings"] = settings
     if old_values is None:  # an existing team keeps its queries, and the doctor states the risk
         settings["redaction"] = {"unredacted_search": {}}

@@ -89,7 +89,23 @@ def test_on_a_terminal_the_answers_decide(
     written = yaml.safe_load((machine / "interlock.yaml").read_text())
     named = {name: each["context"] for name, each in written["clusters"]["named"].items()}
     assert named == {"prod": ARN, "prod-2": "gke_shop_europe-west1_prod", "no-x-y": ODD}
-    assert written["clusters"]["exec_plugins"] == ["own-login"] and list(written) == ["clusters", "redaction"]
+    assert written["clusters"]["exec_plugins"] == ["own-login"] and list(written) == [
+        "clusters",
+        "slack",
+        "redaction",
+    ]
+
+
+@pytest.mark.parametrize("choice", ["y", ""])
+def test_it_offers_to_read_screenshots_and_turns_replies_on(interlock, tmp_path, monkeypatch, choice):
+    monkeypatch.setattr("sys.stdin", Terminal(f"{choice}\nn\n"))
+    with served(lambda _: Reply.of({}, status=404)) as model_url:
+        monkeypatch.setenv("INTERLOCK_AGENT__BASE_URL", model_url)
+        output = interlock("init", "--model", "openai:t").out
+    settings = yaml.safe_load((tmp_path / "interlock.yaml").read_text())
+    assert "read screenshots? They cannot be redacted" in output
+    assert settings["agent"].get("read_pictures", False) is bool(choice)
+    assert settings["slack"] == {"hear_replies": True}
 
 
 @pytest.mark.usefixtures("machine")

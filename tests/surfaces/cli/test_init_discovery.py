@@ -133,6 +133,7 @@ def test_a_team_gets_values_and_a_script_that_creates_their_secrets(interlock, t
     assert values["platforms"]["github"]["secretKey"] == "github-read-token"
     assert values["approvals"]["forges"]["github"]["secretKey"] == "github-write-token"
     assert values["ingress"]["className"] == "alb"
+    assert values["settings"]["slack"] == {"hear_replies": True}
     for key in ("github-read-token", "github-write-token", "slack-app-token"):
         assert f"--from-file={key}=" in script
 
