@@ -3,7 +3,8 @@
 The functions are pure: they use only the open incidents, the settings and the time.
 
 One problem causes many alerts. Alerts with the same group key (`alerts.group_by`) join one incident while it
-still accepts alerts. Alerts from the same rule or node that arrive close together also join one incident,
+still accepts alerts. After its end, it accepts only an alert with a name and group key that it had.
+Alerts from the same rule or node that arrive close together also join one incident,
 whatever their group key, so that an alert storm creates one thread. Closeness in time alone never groups
 alerts. `correlation` later corrects this grouping by cause.
 """
@@ -82,12 +83,15 @@ def find_incident_for_alert(
         key=lambda incident: incident.joined_at,
         reverse=True,
     )
-    same_group = (
+    alert_names = {label for label in storm_labels if label[0] == "alertname"}
+    same_group = [
         incident
         for incident in cluster_incidents
         if group_key in incident.group_keys
         and now - (incident.resolved_at or incident.joined_at) <= JOIN_WINDOW
-    )
+    ]
+    same_alert = (incident for incident in same_group if alert_names <= incident.storm_labels)
+    still_firing = (incident for incident in same_group if incident.resolved_at is None)
     same_storm = (
         incident
         for incident in cluster_incidents
@@ -95,4 +99,4 @@ def find_incident_for_alert(
         and now - incident.joined_at < STORM_WINDOW
         and storm_labels & incident.storm_labels
     )
-    return next((incident.id for incident in (*same_group, *same_storm)), "")
+    return next((incident.id for incident in (*same_alert, *still_firing, *same_storm)), "")

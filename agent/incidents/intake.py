@@ -303,6 +303,7 @@ class _Delivery:
             group_keys=open_incident.group_keys | {group_key},
             storm_labels=open_incident.storm_labels | extract_storm_labels(alert),
             joined_at=self._now,
+            resolved_at=open_incident.resolved_at if ends_at else None,
         )
         self._updates_by_incident[open_incident.id].begun.append(alert)
         self._updates_by_incident[open_incident.id].rules.append(rule)

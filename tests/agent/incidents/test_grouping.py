@@ -170,3 +170,13 @@ def test_rules_say_what_is_triaged_listed_and_dropped(
     senders = Senders(either_store, rules=[{"namespace": ["sandbox-*"], "care": "list"}])
     senders.send(alert(labels=labels))
     assert [each.care for each in senders.known()] == ([care] if care else [])
+
+
+def test_a_different_alert_after_the_end_opens_a_new_incident(senders: Senders) -> None:
+    senders.send(alert("A"))
+    senders.send(alert("A", status="resolved"), after=timedelta(minutes=1))
+    senders.send(alert("B"), after=timedelta(minutes=14))
+    assert [incident.state for incident in senders.known()] == ["firing", "resolved"]
+    senders.send(alert("A", startsAt="2026-11-19T03:16:00Z"), after=timedelta(minutes=2))
+    names = [{member.name for member in incident.alerts} for incident in senders.known()]
+    assert names == [{"A"}, {"B"}]
