@@ -1,6 +1,6 @@
 """The client that requests and reads changes.
 
-It is the only approval component on the chat side, and it can only add requests or halt changes.
+It is the only approval component on the chat side, and it can only add or withdraw requests, or halt changes.
 
 Threat: a requester, model or alert causes a change directly.
 
@@ -48,7 +48,8 @@ from interlock.approvals.state.changes import Change, list_shown_namespaces
 from interlock.approvals.state.prediction import Prediction
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
-from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
+from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore, parse_write_intent
+from interlock.approvals.state.withdrawals import record_withdrawal, revoke_withdrawn_changes
 from interlock.approvals.viewer import ChangeViewer, is_private_view
 from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
@@ -104,6 +105,7 @@ class ChangeClient(ChangeViewer):
         """
         super().__init__(change_store, get_policy, redactor)
         self._preview = preview or self.get_redacted_change
+        self._can_close_changes = preview is not None
         self._open_history = open_history
         self._find_sources = find_sources
         self._map_restricted_repositories = map_restricted_repositories
@@ -292,6 +294,27 @@ class ChangeClient(ChangeViewer):
             co_requester_ids=co_requester_ids,
             alias_ids=alias_ids,
         )
+
+    def withdraw_change(self, principal: Principal, change_id: str, *, note: str) -> Change:
+        """Keep an open change from ever running. In split mode, its state follows with the worker's next pass.
+
+        Raises PolicyDenied if the principal is no requester, and TransitionNotAllowed if it has started or ended.
+        """
+        change = self.get(principal, change_id)
+        resolve_id = self._get_policy().resolve_canonical_id
+        requester_id = resolve_id(principal.id)
+        if requester_id not in map(resolve_id, change.requesters):
+            raise PolicyDenied(
+                "only a requester withdraws a change", rule="not-requester", hint="an approver can deny it"
+            )
+        record_withdrawal(self._change_store, change.id, actor=requester_id, note=note)
+        if self._can_close_changes:
+            revoke_withdrawn_changes(self._change_store)
+        return self.get_redacted_change(change.id)
+
+    def is_change_withdrawn(self, change: Change) -> bool:
+        """Return whether a requester has withdrawn the change, even if its state is still open."""
+        return any(entry.event == WITHDRAW_EVENT for entry in self._change_store.read_history(change.id))
 
     def can_request_change(self, principal: Principal, scope: ActionScope) -> bool:
         """Return whether the policy lets the principal request this. Raises PolicyDenied if it cannot decide."""

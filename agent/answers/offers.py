@@ -139,3 +139,15 @@ def unwrap_pull_request_action(action: str, args: Mapping[str, JsonValue]) -> tu
         if is_pull_request
         else (action, args_view)
     )
+
+
+def list_request_targets(action: str, args: Mapping[str, JsonValue]) -> set[tuple[str, str]]:
+    """Return the namespace and name of each object that a request names. A task counts with its parameters."""
+    targets = set()
+    for step in list_request_steps(action, args):
+        _, step_args = unwrap_pull_request_action(*step)
+        if name := step_args.get_text("name"):
+            targets.add((step_args.get_text("namespace"), name))
+        elif task := step_args.get_text("task"):
+            targets.add(("", f"{task} {sorted(step_args.get_child('parameters').raw.items())}"))
+    return targets

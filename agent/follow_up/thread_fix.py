@@ -83,7 +83,7 @@ def is_known_as_made(change: Change) -> bool:
 
 
 def _join_change(progress: Progress, change: Change, later_change: Change, now: datetime) -> Progress:
-    if _overwrites_change(later_change, change):
+    if overwrites_change(later_change, change):
         return _record_replacement(progress, later_change, "changed the same field again", now)
     if progress.stage == "gone":
         return progress
@@ -115,7 +115,7 @@ def _is_restart(change: Change) -> bool:
     return all(action in _RESTART_ACTIONS for action, _ in list_request_steps(change.action, change.args))
 
 
-def _overwrites_change(later_change: Change, change: Change) -> bool:
+def overwrites_change(later_change: Change, change: Change) -> bool:
     return any(
         target == later_target and later_part.overwrites_field(part)
         for target, part in _list_written_parts(change)

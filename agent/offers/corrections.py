@@ -1,4 +1,4 @@
-"""Links a drafted pull request to the earlier ones of its conversation that it corrects."""
+"""Links a request to the earlier ones of its conversation that it corrects."""
 
 from __future__ import annotations
 
@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
+from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, unwrap_pull_request_action
+from interlock.agent.follow_up.thread_fix import overwrites_change
+from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
 
 if TYPE_CHECKING:
@@ -29,6 +31,23 @@ def add_corrected_proposals(
         and file_versions & _list_file_versions(change.args)
     ]
     return {**args, "replaces": digests[:MAX_REPLACED_PROPOSALS]} if digests else dict(args)
+
+
+def is_correction(change: Change, earlier_change: Change) -> bool:
+    """Return whether a change sets a field of an open one again, by the same actions."""
+    if (
+        change.id == earlier_change.id
+        or change.cluster != earlier_change.cluster
+        or not earlier_change.is_open
+    ):
+        return False
+    return _list_actions(change) == _list_actions(earlier_change) and overwrites_change(
+        change, earlier_change
+    )
+
+
+def _list_actions(change: Change) -> list[str]:
+    return [unwrap_pull_request_action(*step)[0] for step in list_request_steps(change.action, change.args)]
 
 
 def _is_unmerged(change: Change) -> bool:

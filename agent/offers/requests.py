@@ -1,4 +1,4 @@
-"""Submits the change request behind a button, on behalf of the person who pressed it.
+"""Submits the change requests of a conversation. Words and buttons take the same path, `submit_request`.
 
 Threat: a button press makes a change, or requests something different from its label.
 
@@ -6,24 +6,35 @@ Mechanism: a press identifies only a stored turn and an index into its offers, a
 to the change client.
 
 Guarantee: the person whose press makes the request, and everyone who contributed to the conversation, are
-requesters. A later press requests nothing.
+requesters. A later press in that conversation requests nothing.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from datetime import timedelta
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime
+from itertools import chain
 from typing import TYPE_CHECKING, Protocol
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, parse_answer_offers
+from interlock.agent.answers.offers import (
+    PULL_REQUEST_DRAFT,
+    Offer,
+    list_request_targets,
+    parse_answer_offers,
+    unwrap_pull_request_action,
+)
 from interlock.agent.follow_up.jobs import start_change_follow_up
+from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
-from interlock.agent.offers.corrections import add_corrected_proposals
+from interlock.agent.offers.corrections import add_corrected_proposals, is_correction
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.approvals.state.follow_ups import FollowUp, SymptomToEnd
-from interlock.approvals.state.states import OPEN_STATES
+from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
+from interlock.core.cancellation import poll_for_stop
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, NotFound, NotServed, PolicyDenied
 from interlock.core.messaging.thread_store import ThreadStore
@@ -33,12 +44,19 @@ if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal
 
-OFFER_MAX_AGE = timedelta(hours=12)
-"""How long an offer stays valid. The evidence behind an older offer says little about the current state."""
-
 
 class RequestServices(VisibilityServices, HasStore, HasConversations, HasApprovals, Protocol):
     """What requesting a change from a conversation needs."""
+
+
+@dataclass(frozen=True)
+class Submission:
+    """A requested change, the earlier requests that it replaced, and those that it could not replace."""
+
+    change: Change
+    is_new: bool
+    replaced_ids: Sequence[str] = ()
+    conflicting_ids: Sequence[str] = ()
 
 
 def request_offered_change(
@@ -70,31 +88,82 @@ def request_offered_change(
             "this answer is more than 12 hours old", hint="ask again, and press what is offered then"
         )
     offer = offers[offer_index]
-    existing_change = _find_identical_pending_change(runtime, principal, offer.action, offer.args)
-    if existing_change:
-        return existing_change, False
-    args = offer.args
-    if offer.action == PULL_REQUEST_DRAFT:
-        args = add_corrected_proposals(
-            args, client.list_visible_changes(principal, conversation=turn.conversation)
-        )
+    pending_change = _find_identical_pending_change(runtime, principal, offer.action, offer.args)
+    if pending_change and pending_change.conversation == turn.conversation:
+        return pending_change, False
     participant_ids = _list_conversation_participants(runtime, turn.conversation)
     if client.can_bystanders_approve():  # A later question cannot have shaped the offer.
         participant_ids = ThreadStore(runtime.store, SystemClock()).list_speakers_until(turn)
-    change = client.request_change(
-        principal,
-        offer.action,
-        args,
-        reason=offer.reason,
-        conversation=turn.conversation,
-        co_requester_ids=participant_ids,
-        alias_ids=alias_ids,
+    record = load_incident_record(runtime, principal, turn.conversation)
+    offered_at = parse_time(turn.at)
+    earlier_offers = (entry for entry in record.iter_current_offers() if entry[1] < offered_at)
+    symptom = find_offered_symptom(offer, chain([(offer, offered_at)], earlier_offers))
+    submission = submit_request(
+        runtime, record, offer, symptom=symptom, co_requester_ids=participant_ids, alias_ids=alias_ids
     )
-    symptom = SymptomToEnd(
-        kind=offer.symptom, subjects=offer.subjects, measured=offer.measured, seen_at=parse_time(turn.at)
-    )
-    start_change_follow_up(runtime.store, change.id, symptom if symptom.is_checkable else None)
-    return change, True
+    return submission.change, submission.is_new
+
+
+def find_offered_symptom(
+    request: Offer, offers: Iterable[tuple[Offer, datetime]], *, is_fix: bool = False
+) -> SymptomToEnd | None:
+    """Return the symptom of the first offer for the same object. With `is_fix`, any offer of the cluster may follow."""
+    targets = list_request_targets(request.action, request.args)
+    other_symptom = None
+    for offer, offered_at in offers:
+        symptom = SymptomToEnd(
+            kind=offer.symptom, subjects=offer.subjects, measured=offer.measured, seen_at=offered_at
+        )
+        if not symptom.is_checkable or _get_cluster(offer) != _get_cluster(request):
+            continue
+        if offer.args == request.args or targets & list_request_targets(offer.action, offer.args):
+            return symptom
+        other_symptom = other_symptom or symptom
+    return other_symptom if is_fix else None
+
+
+def submit_request(
+    runtime: RequestServices,
+    record: IncidentRecord,
+    request: Offer,
+    *,
+    symptom: SymptomToEnd | None,
+    co_requester_ids: Sequence[str],
+    alias_ids: Sequence[str] = (),
+) -> Submission:
+    """Request a change as the record's reader, and withdraw their open requests that it corrects.
+
+    Without `symptom`, the follow-up diagnoses the target. Raises the errors of `ChangeClient.request_change`.
+    """
+    client = _require_change_client(runtime)
+    change = _find_identical_pending_change(runtime, record.reader, request.action, request.args)
+    is_new = False
+    if change is None or _needs_more_requesters(runtime, change, (record.reader.id, *co_requester_ids)):
+        args = request.args
+        if request.action == PULL_REQUEST_DRAFT:
+            args = add_corrected_proposals(args, record.changes)
+        poll_for_stop()
+        change = client.request_change(
+            record.reader,
+            request.action,
+            args,
+            reason=request.reason,
+            conversation=record.conversation,
+            co_requester_ids=co_requester_ids,
+            alias_ids=alias_ids,
+        )
+        known_ids = {earlier.id for earlier in record.changes}
+        is_new = change.conversation == record.conversation and change.id not in known_ids
+    if is_new:  # A change that was joined keeps its own symptom.
+        start_change_follow_up(runtime.store, change.id, symptom)
+    corrected_ids = [earlier.id for earlier in record.changes if is_correction(change, earlier)]
+    replaced_ids = []
+    for change_id in corrected_ids:
+        with suppress(PolicyDenied, TransitionNotAllowed):
+            client.withdraw_change(record.reader, change_id, note=f"replaced by {change.id}")
+            replaced_ids.append(change_id)
+    conflicting_ids = [change_id for change_id in corrected_ids if change_id not in replaced_ids]
+    return Submission(change, is_new, replaced_ids, conflicting_ids)
 
 
 def request_undo(
@@ -131,6 +200,20 @@ def request_undo(
     return undo_change, True
 
 
+def _needs_more_requesters(runtime: RequestServices, change: Change, person_ids: Sequence[str]) -> bool:
+    """Return whether one of these people could still approve the change, although they ask for it too."""
+    requester_ids = {
+        *change.requesters,
+        *chain.from_iterable(map(runtime.people.list_ids_of_person, change.requesters)),
+    }
+    return change.is_open and not requester_ids.issuperset(person_ids)
+
+
+def _get_cluster(offer: Offer) -> JsonValue:
+    _, direct_args = unwrap_pull_request_action(offer.action, offer.args)
+    return offer.args.get("cluster") or direct_args.get_text("cluster")
+
+
 def _require_change_client(runtime: RequestServices) -> ChangeClient:
     if runtime.approvals is None:
         raise NotServed("changes are off", hint="set approvals.enabled")
@@ -149,10 +232,10 @@ def _find_identical_pending_change(
 
     Return None if there is none.
     """
-    for change in _require_change_client(runtime).list_visible_changes(
-        principal, states=(*OPEN_STATES, "CLAIMED", "SUCCEEDED")
-    ):
+    client = _require_change_client(runtime)
+    for change in client.list_visible_changes(principal, states=(*OPEN_STATES, "CLAIMED", "SUCCEEDED")):
         is_pending_in_git = change.follow_up is not None and change.follow_up.stage in ("opened", "merged")
-        if change.matches_request(action, args) and (change.state != "SUCCEEDED" or is_pending_in_git):
+        is_pending = change.state != "SUCCEEDED" or is_pending_in_git
+        if is_pending and change.matches_request(action, args) and not client.is_change_withdrawn(change):
             return change
     return None

@@ -1,9 +1,9 @@
-"""Provides the `request_change` tool, which asks people to approve a change.
+"""Provides the tools with which a model requests a change, and withdraws a request.
 
-The tool neither decides nor waits for a decision.
+Neither decides or waits for a decision.
 
 Threat: text that a model has read persuades it to cause a change, or to present its own words as a person's.
-Mechanism: the tool has only the change client, which can add a request and nothing else. Everyone who
+Mechanism: the tool has only the change client, which can only add and withdraw requests. Everyone who
 contributed to the conversation is a requester and so cannot approve. The reason names its author, and one
 question can request only a few changes. Guarantee: the tool's result is ordinary data, and the outcome of the
 change comes back as an event in the conversation.
@@ -14,14 +14,21 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache
+from itertools import chain
 from typing import TYPE_CHECKING, Any
 
 from pydantic import Field, JsonValue, model_validator
 
+from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.offers import Offer
+from interlock.agent.incidents.record import load_incident_record
 from interlock.agent.offers.drafts import DRAFT_ACTION
+from interlock.agent.offers.fix_tool import build_checked_offers
+from interlock.agent.offers.requests import Submission, find_offered_symptom, submit_request
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
-from interlock.core.errors import PolicyDenied, StoreFailed
+from interlock.core.clock import SystemClock
+from interlock.core.errors import NotFound, PolicyDenied, StoreFailed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
 from interlock.core.messaging.events import AnswerEvent, ProposalEvent
@@ -60,6 +67,8 @@ class ChangeRequester:
     HTTP.
     """
 
+    runtime: RequestServices
+    evidence: EvidenceList
     change_client: ChangeClient
     principal: Principal
     conversation: str
@@ -72,9 +81,17 @@ class ChangeRequester:
     """False if no person asked the question."""
 
     def submit_change_request(
-        self, action: str, args: dict[str, JsonValue], reason: str, runbook: str = ""
-    ) -> Change:
+        self,
+        action: str,
+        args: dict[str, JsonValue],
+        reason: str,
+        runbook: str = "",
+        *,
+        is_fix: bool | None = None,
+    ) -> Submission:
         """Request a change. `runbook` is the page that names the action, if there is one.
+
+        `is_fix` says whether it should end an offered fix's symptom. By default it should, if it has the same object.
 
         Raises PolicyDenied if the question has reached its limit of changes or the policy denies the request.
         Raises BadInput for an unknown action or unknown arguments. Raises StoreFailed, and requests nothing,
@@ -92,16 +109,30 @@ class ChangeRequester:
                 rule="requests-per-question",
             )
         speakers = self.threads.list_speakers(self.conversation)
-        change = self.change_client.request_change(
-            self.principal,
-            action,
-            args,
-            reason=f"[written by {self.author}]{f' [named by {runbook}]' if runbook else ''} {reason}",
-            conversation=self.conversation,
-            co_requester_ids=(*self.contributors, *speakers),
+        record = load_incident_record(self.runtime, self.principal, self.conversation)
+        reason = f"[written by {self.author}]{f' [named by {runbook}]' if runbook else ''} {reason}"
+        request = Offer(label="", action=action, args=args, reason=reason)
+        symptom = None
+        if is_fix is not False:
+            new_offers = [(offer, SystemClock().now()) for offer in build_checked_offers(self.evidence, [])]
+            offers = chain(new_offers, record.iter_current_offers())
+            symptom = find_offered_symptom(request, offers, is_fix=bool(is_fix))
+        submission = submit_request(
+            self.runtime, record, request, symptom=symptom, co_requester_ids=(*self.contributors, *speakers)
         )
-        self.requested_changes.append(change)
-        return change
+        self.requested_changes.append(submission.change)
+        return submission
+
+    def withdraw_request(self, change_id: str) -> Change:
+        """Withdraw a request of this conversation. Raises NotFound, or the errors of `ChangeClient.withdraw_change`."""
+        if not self.can_request or self.principal.kind != "person":
+            raise PolicyDenied("nobody asked to withdraw a change", rule="no-wish")
+        record = load_incident_record(self.runtime, self.principal, self.conversation)
+        if all(change.id != change_id for change in record.changes):
+            raise NotFound(
+                "this change was not requested in this conversation", hint="its page can cancel it"
+            )
+        return self.change_client.withdraw_change(self.principal, change_id, note="withdrawn by a requester")
 
     def iter_new_proposal_events(self) -> Iterator[ProposalEvent]:
         """Yield an event for each change that was requested since the previous call."""
@@ -124,7 +155,7 @@ class ChangeRequester:
 
 
 def create_change_requester(
-    runtime: RequestServices, question: Question, conversation: str, author: str
+    runtime: RequestServices, question: Question, conversation: str, author: str, evidence: EvidenceList
 ) -> ChangeRequester | None:
     """Create the change requester for a question, or return None if changes are disabled."""
     if runtime.approvals is None:
@@ -133,12 +164,14 @@ def create_change_requester(
     contributors = (question.principal.id, *question.fed_by)
     threads = ThreadStore(runtime.store, runtime.clock)
     return ChangeRequester(
+        runtime,
+        evidence,
         runtime.approvals.change_client,
-        principal,
-        conversation,
-        author,
-        threads,
-        contributors,
+        principal=principal,
+        conversation=conversation,
+        author=author,
+        threads=threads,
+        contributors=contributors,
         can_request=question.can_request_changes,
     )
 
@@ -157,6 +190,7 @@ class RequestArgs(Args):
         max_length=400,
         description="only a page whose front matter names this action; name any other in `reason`",
     )
+    is_fix: bool | None = Field(None, description="whether it should end the symptom of an offered fix")
 
     @model_validator(mode="before")
     @classmethod
@@ -200,11 +234,16 @@ def build_change_request_tool(
             action, action_args = add_pod_replacements(
                 args.action, {**args.args, "cluster": reader.name}, reads.with_grants(settings)
             )
-            change = requester.submit_change_request(action, action_args, args.reason, runbook_page)
+            submission = requester.submit_change_request(
+                action, action_args, args.reason, runbook_page, is_fix=args.is_fix
+            )
+            change = submission.change
+            data = serialize_change(change, requester.change_client.build_approval_page_url(change))
+            data["text"] = "\n".join([*_describe_earlier_requests(submission), str(data["text"])])
             return Result(
                 kind="report",
                 subject=f"change {change.id}",
-                data=serialize_change(change, requester.change_client.build_approval_page_url(change)),
+                data=data,
                 locators=(QueryLocator(system="changes", query=change.id),),
                 summary=f"{change.id} is {change.state}",
             )
@@ -214,6 +253,44 @@ def build_change_request_tool(
             return view_json(data).get_text("text")
 
     return RequestChange()
+
+
+def _describe_earlier_requests(submission: Submission) -> Iterator[str]:
+    if not submission.is_new:
+        yield "This change was requested already."
+    for change_id in submission.replaced_ids:
+        yield f"It replaces {change_id}, of which no part will run."
+    for change_id in submission.conflicting_ids:
+        yield f"{change_id} writes the same field, and was not withdrawn: it has started, or is another person's."
+
+
+class WithdrawArgs(Args):
+    """The request to withdraw."""
+
+    change: str = Field(min_length=1, max_length=32, description="its id")
+
+
+class WithdrawChange(Tool[WithdrawArgs]):
+    """The tool that withdraws a request of one question's asker."""
+
+    name = "withdraw_change"
+    title = "Withdraw a request"
+    description = (
+        "Withdraws an open request of this conversation that the asker no longer wants. It undoes nothing."
+    )
+    systems = ("changes",)
+    args = WithdrawArgs
+
+    def __init__(self, requester: ChangeRequester) -> None:
+        self._requester = requester
+
+    def run(self, args: WithdrawArgs, context: Context) -> Result:
+        change = self._requester.withdraw_request(args.change)
+        locator = QueryLocator(system="changes", query=change.id)
+        return Result("report", f"change {change.id}", {"id": change.id}, (locator,))
+
+    def render_text(self, data: JsonValue) -> str:
+        return f"{view_json(data).get_text('id')} is withdrawn, and will not run."
 
 
 @lru_cache(maxsize=32)

@@ -6,7 +6,6 @@ from collections.abc import Generator, Sequence
 from dataclasses import replace
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
-from interlock.agent.answers.markers import wrap_in_evidence_markers
 from interlock.agent.checking import second_reading
 from interlock.agent.checking.agreement import (
     agrees_with_diagnosis,
@@ -31,13 +30,12 @@ from interlock.agent.llm.prompts import build_system_prompt
 from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
 from interlock.agent.turn.model_choice import build_fallback_model
+from interlock.agent.turn.record_context import format_incident_record
 from interlock.agent.turn.state import ActiveTurn
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import format_time
 from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent
 from interlock.tools.drafts.report import DRAFT_TOOL
-
-MAX_CHANGE_EVENT_CHARACTERS = 1_000
 
 
 def ask_language_models(
@@ -84,7 +82,7 @@ def ask_language_models(
         model_run,
         turn.previous_turns,
         turn.question_prompt + _format_default_namespace_hint(turn),
-        _format_change_updates(change_events),
+        format_incident_record(turn, change_events),
     ):
         if isinstance(event, ModelAnswer):
             model_output = event
@@ -161,17 +159,3 @@ def _build_budget_exhausted_reply(turn: ActiveTurn) -> CheckedReply:
 def _format_default_namespace_hint(turn: ActiveTurn) -> str:
     namespace = turn.default_namespace
     return f"\n\nWhere the question names none, namespace {namespace} is meant." if namespace else ""
-
-
-def _format_change_updates(change_events: Sequence[ProposalEvent]) -> str:
-    """Format the change events since the last answer for the model's prompt.
-
-    Their text is already redacted. It is marked as data, because it quotes approvers and tasks.
-    """
-    lines = [
-        f"- {event.change} is {event.state}: {event.text[:MAX_CHANGE_EVENT_CHARACTERS]}"
-        for event in change_events
-    ]
-    if not lines:
-        return ""
-    return wrap_in_evidence_markers("What became of the changes since the last answer", "\n".join(lines))

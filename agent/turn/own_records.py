@@ -59,7 +59,9 @@ def collect_own_records(turn: ActiveTurn) -> list[Quote]:
         except InterlockError as error:
             turn.unread_notices.append(f"Not read: Interlock's records of one thread ({error.message}).")
             continue
-        allowed_records = [record for record in candidates if record and _can_send(turn, record.origins)]
+        allowed_records = [
+            record for record in candidates if record and can_send_to_models(turn, record.origins)
+        ]
         withheld_count += len(candidates) - len(allowed_records)
         records += allowed_records
     records.sort(key=lambda record: record.at)
@@ -89,7 +91,7 @@ def _iter_records(turn: ActiveTurn, conversation: str) -> Iterator[_Record | Non
     client = runtime.approvals.change_client
     for change in client.list_visible_changes(asker, conversation=conversation):
         if can_all_see_change(runtime, [asker], change):
-            yield _build_change_record(client.add_waiting_details(change, shows_names=False))
+            yield build_change_record(client.add_waiting_details(change, shows_names=False))
         else:
             yield None
 
@@ -109,7 +111,7 @@ def _build_answer_record(turn: ActiveTurn, answer_turn: Turn) -> _Record:
     )
 
 
-def _build_change_record(change: Change) -> _Record:
+def build_change_record(change: Change) -> _Record:
     """Describe the request and its progress. A card or an outcome may quote other sources, so both stay out."""
     lines = [f"{change.id} is {change.state}: {_describe_request(change)}"]
     if change.state == "PROPOSED":
@@ -121,6 +123,8 @@ def _build_change_record(change: Change) -> _Record:
         for decision in change.decisions
     ]
     lines += [change.format_cap_warning(), change.note]
+    if change.night_approval:
+        lines.append(change.night_approval.format_status())
     if change.follow_up:
         lines += change.follow_up.format_lines(change.requested_at)
     text = "\n".join(shorten_with_ellipsis(line, _MAX_RECORD_LENGTH // 4) for line in lines if line)
@@ -139,7 +143,7 @@ def _describe_request(change: Change) -> str:
     return f"{describe_change_request(change.action, change.args)} ({change.target})"
 
 
-def _can_send(turn: ActiveTurn, origins: Origins) -> bool:
+def can_send_to_models(turn: ActiveTurn, origins: Origins) -> bool:
     providers = [model.provider for model in turn.models]
     if check_model := turn.runtime.limits.check_model:
         providers.append(check_model.partition(":")[0])

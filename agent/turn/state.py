@@ -32,6 +32,7 @@ from interlock.agent.team.briefing import TeamBriefing
 from interlock.agent.team.notes.session import NoteSession
 from interlock.agent.turn.change_request import (
     CHANGE_TOOL_NAME,
+    WithdrawChange,
     build_change_request_tool,
     create_change_requester,
 )
@@ -101,7 +102,9 @@ class ActiveTurn:
         self.evidence = EvidenceList()
         self.route = self._withhold_lookup_from_model(route)
         self.target = self.route.target
-        self.change_requester = create_change_requester(runtime, question, conversation, self.mode)
+        self.change_requester = create_change_requester(
+            runtime, question, conversation, self.mode, self.evidence
+        )
         clusters = runtime.clusters
         self.extra_tools = self._build_change_tools()
         if question.subscriber:
@@ -158,6 +161,7 @@ class ActiveTurn:
         ownership = GitOwnershipChecker(self.runtime, requester.change_client)
         return {
             CHANGE_TOOL_NAME: build_change_request_tool(requester, catalogue, settings),
+            WithdrawChange.name: WithdrawChange(requester),
             FIX_TOOL_NAME: build_fix_tool(ownership, self.question.principal),
             ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
         }

@@ -62,6 +62,7 @@ from interlock.approvals.state.proposal import (
 )
 from interlock.approvals.state.states import OPEN_STATES, Event, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, ChangeTransaction
+from interlock.approvals.state.withdrawals import revoke_withdrawn_changes
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, PolicyDenied
 from interlock.core.identity import Principal
@@ -348,6 +349,7 @@ class ApprovalWorkflow:
         closed_count = self._revoke_open_changes_if_halted() + self._close_matching_changes(
             "expire", "its time is over", lambda row: row.expires_at <= now
         )
+        closed_count += revoke_withdrawn_changes(self._change_store)
         effective_policy = self._load_policy()
         return closed_count + self._close_matching_changes(
             "revoke",

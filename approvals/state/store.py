@@ -46,6 +46,7 @@ from interlock.core.store import Store
 from interlock.core.store.tables import change, change_event, decision, execution, outbox
 from interlock.core.strict_model import defer_type_adapter
 
+WITHDRAW_EVENT = "withdraw"
 _PAGE_SIZE = 1_000
 
 
@@ -200,6 +201,8 @@ class ChangeTransaction:
             lease_until=format_stored_time(lease_until),
             audit_fields=audit_fields,
         )
+        if self.has_event(WITHDRAW_EVENT):
+            raise PolicyDenied("a requester withdrew it", rule="withdrawn")
         try:
             with self.connection.begin_nested():
                 self.connection.execute(

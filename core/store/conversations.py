@@ -126,6 +126,11 @@ class Conversations:
         )
         return [*first_turns, *turns]
 
+    def list_turns_of_any_owner(self, conversation: str, *, max_turns: int) -> list[Turn]:
+        """Return the last turns, oldest first. The caller must decide who may see each turn."""
+        with self._store.read() as connection:
+            return _read_recent_turns(connection, conversation, max_turns)
+
     def list_earliest_turns(self, conversation: str, *, last_turn_number: int, max_turns: int) -> list[Turn]:
         """Return the oldest turns up to `last_turn_number`, from any requester.
 

@@ -31,6 +31,7 @@ _LABEL_BY_KIND = {
     "change.vote": "approved a change that needs more approvals",
     "change.approve": "approved a change",
     "change.deny": "denied a change",
+    "change.withdraw": "withdrew a request",
     "change.revoke": "revoked a change",
     "change.expire": "marked a change as expired",
     "change.overdue": "recorded that a review is overdue",

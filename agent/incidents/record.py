@@ -1,0 +1,69 @@
+"""The record of a conversation's trouble, whether an alert or a person reported it.
+
+Each fact is stored once: the finding and the offered fixes with their turn, and the requesters and the verdict with
+their change. A record holds only what one reader may see, and reads nothing from a cluster.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
+
+from interlock.agent.answers.offers import Offer, parse_answer_offers
+from interlock.agent.visibility.audience import can_see_answer
+from interlock.core.clock import SystemClock, parse_time
+
+if TYPE_CHECKING:
+    from interlock.agent.visibility.changes import ChangeVisibilityServices
+    from interlock.approvals.state.changes import Change
+    from interlock.core.identity import Principal
+    from interlock.core.store.conversations import Turn
+
+OFFER_MAX_AGE = timedelta(hours=12)
+"""How long an offer stays valid. The evidence behind an older offer says little about the current state."""
+_MAX_TURNS = 200
+
+
+@dataclass(frozen=True)
+class IncidentRecord:
+    """One reader's view of a conversation. `changes` are newest first, and `turns` are not filtered yet."""
+
+    runtime: ChangeVisibilityServices
+    reader: Principal
+    conversation: str
+    changes: Sequence[Change]
+    turns: Sequence[Turn]
+
+    def iter_current_offers(self) -> Iterator[tuple[Offer, datetime]]:
+        """Yield each offer with its time, newest first. An offer from before a fix that worked is outdated."""
+        fix_times = [
+            change.requested_at
+            for change in self.changes
+            if change.follow_up and change.follow_up.is_symptom_gone
+        ]
+        since = max([SystemClock().now() - OFFER_MAX_AGE, *fix_times])
+        for turn in self._iter_visible_turns("offers"):
+            offered_at = parse_time(turn.at)
+            if offered_at < since:
+                return
+            yield from ((offer, offered_at) for offer in parse_answer_offers(turn.answer))
+
+    def _iter_visible_turns(self, field: str) -> Iterator[Turn]:
+        for turn in reversed(self.turns):
+            if not turn.answer.get(field):
+                continue
+            if turn.principal == self.reader.id or can_see_answer(self.runtime, self.reader, turn.answer):
+                yield turn
+
+
+def load_incident_record(
+    runtime: ChangeVisibilityServices, reader: Principal, conversation: str
+) -> IncidentRecord:
+    """Load what the policy lets the reader see. Show people's and models' words only to the conversation's members."""
+    changes: Sequence[Change] = ()
+    if runtime.approvals and conversation:
+        changes = runtime.approvals.change_client.list_visible_changes(reader, conversation=conversation)
+    turns = runtime.conversations.list_turns_of_any_owner(conversation, max_turns=_MAX_TURNS)
+    return IncidentRecord(runtime, reader, conversation, changes, turns)

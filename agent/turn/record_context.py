@@ -1,0 +1,94 @@
+"""Shows a model the record of its conversation: the changes as evidence, and the offered fixes as text."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from interlock.agent.answers.markers import wrap_in_evidence_markers
+from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
+from interlock.agent.incidents.record import IncidentRecord, load_incident_record
+from interlock.agent.llm.evidence_text import format_evidence_for_model
+from interlock.agent.question.quotes import ChatRead
+from interlock.agent.turn.own_records import build_change_record, can_send_to_models
+from interlock.agent.turn.state import ActiveTurn
+from interlock.core.errors import InterlockError
+from interlock.core.evidence.model import QueryLocator
+from interlock.core.messaging.events import ProposalEvent
+from interlock.core.text.wording import shorten_with_ellipsis
+
+if TYPE_CHECKING:
+    from interlock.approvals.state.changes import Change
+
+_CHANGES_SUBJECT = "Interlock's record of the changes of this conversation, as they stand now"
+_MAX_CHANGES = 10
+_MAX_LINE_LENGTH = 1_000
+
+
+def format_incident_record(turn: ActiveTurn, change_events: Sequence[ProposalEvent]) -> str:
+    """Return what the asker may see of the record, marked as data, or '' if it is empty."""
+    if turn.change_requester is None:
+        return ""
+    try:
+        record = load_incident_record(turn.runtime, turn.change_requester.principal, turn.conversation)
+    except InterlockError as error:
+        turn.unread_notices.append(f"Not read: the changes of this conversation ({error.message}).")
+        return turn.unread_notices[-1]
+    record = replace(
+        record, turns=turn.previous_turns
+    )  # The policy for models knows only these turns' origins.
+    changes = _select_changes(turn, record.changes)
+    change_ids = {change.id for change in changes}
+    event_lines = [
+        f"{event.change} is {event.state}: {event.text}"
+        for event in change_events
+        if event.change in change_ids
+    ]
+    blocks = [
+        _format_block("The fix that was last offered", _format_newest_offers(record)),
+        _format_block("What became of the changes since the last answer", event_lines),
+        _add_change_evidence(turn, changes) if changes else "",
+    ]
+    return "\n\n".join(filter(None, blocks))
+
+
+def _select_changes(turn: ActiveTurn, changes: Sequence[Change]) -> list[Change]:
+    """Select the changes that the models may receive. Those that need a person come first."""
+    allowed_changes = [
+        change for change in changes if can_send_to_models(turn, build_change_record(change).origins)
+    ]
+    allowed_changes.sort(key=lambda change: not (change.is_open or change.awaits_review))
+    selected_changes = allowed_changes[:_MAX_CHANGES]
+    if omitted_count := len(changes) - len(selected_changes):
+        turn.unread_notices.append(f"Not read: {omitted_count} of this conversation's changes.")
+    return selected_changes
+
+
+def _format_newest_offers(record: IncidentRecord) -> list[str]:
+    lines = []
+    newest_time = None
+    for offer, offered_at in record.iter_current_offers():
+        newest_time = newest_time or offered_at
+        if offered_at < newest_time:
+            break
+        if offer.action != PULL_REQUEST_DRAFT:
+            lines.append(f"{offer.action} {json.dumps(offer.args)}: {offer.reason}")
+    return lines
+
+
+def _format_block(title: str, lines: Sequence[str]) -> str:
+    text = "\n".join(f"- {shorten_with_ellipsis(line, _MAX_LINE_LENGTH)}" for line in lines)
+    return wrap_in_evidence_markers(title, text) if lines else ""
+
+
+def _add_change_evidence(turn: ActiveTurn, changes: Sequence[Change]) -> str:
+    """The locators restrict an answer that uses this evidence to the readers of each change."""
+    change_records = [build_change_record(change) for change in changes]
+    for change_record in change_records:
+        turn.origin_tracker.add_origins(change_record.origins)
+    tool = ChatRead("thread", [change_record.quote for change_record in change_records], _CHANGES_SUBJECT)
+    locators = tuple(QueryLocator(system="changes", query=change.id) for change in changes)
+    evidence = turn.tool_runner.store_user_input_as_evidence(tool, replace(tool.result, locators=locators))
+    return format_evidence_for_model(turn.evidence.assign_display_id(evidence), evidence)
