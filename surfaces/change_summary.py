@@ -237,10 +237,11 @@ def format_team_note(note: Note, names: DisplayNames) -> str:
 
 
 def format_request_conditions(change: Change, names: DisplayNames) -> list[str]:
-    """Return the small print of a request: the requesters with their stable ids, risk and quorum."""
+    """Return the small print of a request: its risk, and who approves. The page has the ids and what it touches."""
     if not (card := change.card):
         return []
-    requesters = ", ".join(map(names.format_name_with_id, card.requesters))
+    # Anybody can choose a display name, so the person who asked keeps their id.
+    requesters = "".join(map(names.format_name_with_id, change.requesters[:1]))
     lines = [
         f"Risk {card.risk}; needs {card.quorum}; expires {change.expires_at:%Y-%m-%d %H:%M} UTC",
         f"Requested by {requesters}{' (automation)' if card.automated else ''}",
@@ -249,10 +250,6 @@ def format_request_conditions(change: Change, names: DisplayNames) -> list[str]:
         lines.append(f"Owners: {card.owner_names}")
     if change.approvers and change.approvers.known_ids:
         lines.append(f"Can still approve: {change.approvers.format_names(names)}")
-    if card.radius:
-        lines.append(f"Touches: {summarize_impact(card.radius, max_count=6, max_length=160)}")
-    if card.owner:
-        lines.append(f"Managed by {card.owner}")
     return lines
 
 

@@ -114,6 +114,8 @@ def _describe_incident_impact(postmortem: Postmortem) -> Iterator[str]:
         f"{format_short_age(end, incident.began_at)}, until {end:%Y-%m-%d %H:%M}" if end else "it goes on"
     )
     yield f"From {incident.began_at:%Y-%m-%d %H:%M} UTC; {duration_text}"
+    if postmortem.symptom:
+        yield f"At triage: {postmortem.symptom}"
     yield f"Cluster {incident.cluster}, namespaces: {', '.join(incident.namespaces) or 'none named'}"
     alert_names = [*dict.fromkeys(alert.name for alert in incident.alerts)]
     severity = f", severity {incident.severity}" if incident.severity else ""

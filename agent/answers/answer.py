@@ -186,6 +186,10 @@ class Answer(StrictModel):
         """Return the evidence with the given display id, or None."""
         return next((evidence for evidence in self.evidence if evidence.id == display_id), None)
 
+    def find_last_evidence(self, tool: str) -> Shown | None:
+        """Return the newest cited evidence of a tool, or None."""
+        return next((evidence for evidence in reversed(self.evidence) if evidence.tool == tool), None)
+
 
 def parse_stored_answer(stored_answer: Mapping[str, JsonValue]) -> Answer:
     """Parse the answer in an event or a stored turn written by any release. Missing fields get empty values."""

@@ -75,7 +75,9 @@ def name_suspect_of_alert(reply: Reply, situation: Situation, reader: Reader) ->
     is_unexplained = problem.check == COMPARISON_CHECK_ID or is_only_logged_warning(problem)
     if not (is_unexplained and comparison.finds_harm_in(problem.subject)):
         return reply
-    return _cite_suspect_sources(lead_with_comparison(reply, comparison), comparison)
+    # The sections of the checks explain a warning that the reply does not report.
+    reply = lead_with_comparison(replace(reply, sections=()), comparison)
+    return _cite_suspect_sources(reply, comparison)
 
 
 def _cite_suspect_sources(reply: Reply, comparison: SubjectComparison) -> Reply:

@@ -20,13 +20,13 @@ _MIN_POINTS, _MIN_LOG_LINES, _MIN_LOG_SECONDS, _MAX_LABEL_LENGTH = 3, 8, 60, 70
 _QUESTIONS_WITH_LIMIT = frozenset({"memory", "cpu", "disk", "gpu-memory"})
 
 
-def build_metric_chart(evidence: Evidence) -> Chart | None:
+def build_metric_chart(evidence: Evidence, series_name: str = "") -> Chart | None:
     """Draw the series of a range query with the highest latest values. An instant query gives None."""
     report = evidence.parse_data(MeasurementReport)
     start = parse_time_or_none(report.start)
     end = parse_time_or_none(report.end)
     query_step = report.step
-    rows = report.series
+    rows = [row for row in report.series if series_name in row.name or len(report.series) == 1]
     if not (start and end and query_step and rows):
         return None
     span = (end - start).total_seconds()

@@ -9,13 +9,11 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.charts.curves import METRIC_TOOLS, list_charted_differences
-from interlock.agent.charts.marks import is_first_problem_named
+from interlock.agent.charts.curves import METRIC_TOOLS
 from interlock.agent.charts.plot_request import find_plotted_metric
 from interlock.agent.context.names import CONTROLLER_KINDS, parse_object_ref
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
-from interlock.core.text.linear_regex import contains_whole_name
 from interlock.tools.diagnose.problem import Symptom
 from interlock.tools.diagnose.report.data import DiagnosisReport
 
@@ -30,33 +28,14 @@ _METRIC_BY_SYMPTOM: Mapping[str, str] = {
 
 
 def select_chart_evidence(
-    evidence_list: EvidenceList, cited_ids: Collection[str], model_text: str | None, *, is_plot_request: bool
+    evidence_list: EvidenceList, cited_ids: Collection[str], *, is_plot_request: bool
 ) -> dict[str, Evidence]:
-    """Return the cited evidence, and the uncited evidence that shows what the answer is about.
-
-    That is a comparison with a difference in a workload that a language model names, and for a request for a
-    plot, every metric query and comparison.
-    """
+    """Return the cited evidence and, for a request for a plot, every metric query and comparison."""
     return {
         display_id: evidence
         for display_id, evidence in evidence_list.list_with_display_ids()
-        if display_id in cited_ids
-        or (is_plot_request and evidence.tool in (*METRIC_TOOLS, "compare"))
-        or (model_text and evidence.tool == "compare" and _names_changed_workload(model_text, evidence))
+        if display_id in cited_ids or (is_plot_request and evidence.tool in (*METRIC_TOOLS, "compare"))
     }
-
-
-def find_reported_diagnosis(evidence: Mapping[str, Evidence], reply: CheckedReply) -> Evidence | None:
-    """Return the diagnosis whose first problem the built-in model reports without giving a verdict."""
-    for display_id in reply.claims[0].evidence if reply.claims else ():
-        source = evidence.get(display_id)
-        if (
-            source
-            and source.tool == "diagnose"
-            and is_first_problem_named(source.parse_data(DiagnosisReport).problems, reply.brief)
-        ):
-            return source
-    return None
 
 
 def measure_symptom(diagnosis: Evidence, call_tool: CallTool) -> Evidence | None:
@@ -82,10 +61,3 @@ def _measure_workload(metric: str, namespace: str, name: str, call_tool: CallToo
     with suppress(InterlockError):  # the answer is complete without a chart
         return call_tool("metrics_measure", {"question": metric, "namespace": namespace, "name": name})
     return None
-
-
-def _names_changed_workload(text: str, comparison: Evidence) -> bool:
-    return any(
-        contains_whole_name(text, difference.workload.name)
-        for difference in list_charted_differences(comparison)
-    )

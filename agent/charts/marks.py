@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
 from interlock.agent.answers.charts import ChartMark, MarkKind
-from interlock.agent.context.suspect_activity import select_suspect_activity
 from interlock.core.evidence.model import Evidence
 from interlock.core.formats.json_view import JsonView
-from interlock.core.text.linear_regex import contains_whole_name
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.changes.fields import shorten_old_and_new_values
 from interlock.tools.changes.model import Change
-from interlock.tools.diagnose.problem import Problem, RemedyKind
+from interlock.tools.diagnose.problem import RemedyKind
 from interlock.tools.diagnose.report.data import DiagnosisReport
 
 if TYPE_CHECKING:
@@ -36,14 +34,6 @@ def label_change(change: Change) -> str:
         if field.known:
             label += " {} → {}".format(*shorten_old_and_new_values(field))
     return shorten_with_ellipsis(label, _MAX_LABEL_LENGTH)
-
-
-def is_first_problem_named(problems: Sequence[Problem], brief: str) -> bool:
-    """Return whether a brief without a verdict reports the first problem of a diagnosis, and not something else."""
-    return any(
-        problem.state != "healthy" and contains_whole_name(brief, problem.subject.name)
-        for problem in problems[:1]
-    )
 
 
 def iter_diagnosis_marks(diagnosis: Evidence) -> Iterator[ChartMark]:
@@ -72,16 +62,24 @@ def iter_diagnosis_marks(diagnosis: Evidence) -> Iterator[ChartMark]:
                 yield ChartMark(kind=kind, at=change.at, label=label_change(change))
 
 
-def iter_activity_marks(dependencies: Evidence, model_text: str | None) -> Iterator[ChartMark]:
+def iter_activity_marks(dependencies: Evidence, suspect: ChartMark | None) -> Iterator[ChartMark]:
     """Yield the suspect, then the other changes near the onset."""
     from interlock.tools.dependencies.tool import DependencyReport
 
     activities = dependencies.parse_data(DependencyReport).activities
-    suspect = select_suspect_activity(activities, model_text)
-    others = [row for row in activities if row is not suspect and row.relevance >= _MIN_MARKED_RELEVANCE]
-    for activity in filter(None, [suspect, *others[:_MAX_OTHER_CHANGES]]):
-        kind: MarkKind = "suspect" if activity is suspect else "change"
-        yield ChartMark(kind=kind, at=activity.at, label=label_activity(activity))
+    if suspect:
+        yield suspect
+    others = [
+        row
+        for row in activities
+        if row.relevance >= _MIN_MARKED_RELEVANCE and not is_marked_activity(row, suspect)
+    ]
+    for activity in others[:_MAX_OTHER_CHANGES]:
+        yield ChartMark(kind="change", at=activity.at, label=label_activity(activity))
+
+
+def is_marked_activity(activity: Activity, mark: ChartMark | None) -> bool:
+    return mark is not None and mark.at == activity.at and mark.label == label_activity(activity)
 
 
 def iter_alert_marks(alert: Mapping[str, JsonValue]) -> Iterator[ChartMark]:

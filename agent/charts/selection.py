@@ -7,16 +7,16 @@ when the answer's audience is decided.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from math import ceil
 
 from pydantic import JsonValue
 
 from interlock.agent.answers.charts import Chart, ChartMark
+from interlock.agent.answers.finding import Finding
 from interlock.agent.charts import curves, marks
 from interlock.agent.charts.summary import summarize_chart
 from interlock.core.evidence.model import Evidence
-from interlock.core.text.linear_regex import contains_whole_name
 from interlock.tools.compare.model import ComparisonReport
 
 MAX_CHARTS = 3
@@ -32,8 +32,9 @@ class ChartSources:
     """The evidence that the answer cites or that was read for a chart, by display id."""
     diagnosis_id: str = ""
     """The diagnosis that the answer agrees with, if it found a problem."""
-    model_text: str | None = None
-    """The summary that a language model wrote. None for the built-in model."""
+    finding: Finding = field(default_factory=Finding)
+    named_series: Mapping[str, str] = field(default_factory=dict)
+    """What a language model wants drawn. If it names any, nothing else is drawn."""
     alert: Mapping[str, JsonValue] | None = None
     is_plot_request: bool = False
 
@@ -43,12 +44,34 @@ class ChartSources:
 
 def build_answer_charts(sources: ChartSources) -> list[Chart]:
     """Return up to `MAX_CHARTS` charts, each with its marks and its text alternative."""
+    charts = list(_iter_named_charts(sources)) if sources.named_series else _list_usual_charts(sources)
+    event_marks = list(_iter_marks(sources)) if charts else []
+    return [_add_marks_and_summary(chart, event_marks) for chart in charts[:MAX_CHARTS]]
+
+
+def _list_usual_charts(sources: ChartSources) -> list[Chart]:
     charts = list(_iter_metric_charts(sources))[: MAX_CHARTS - 1]
     charts += _iter_comparison_charts(sources, needs_symptom=not charts)
     if sources.diagnosis_id and not any(chart.kind == "bars" for chart in charts):
         charts += _list_pod_log_charts(sources)[:1]
-    event_marks = list(_iter_marks(sources)) if charts else []
-    return [_add_marks_and_summary(chart, event_marks) for chart in charts[:MAX_CHARTS]]
+    return charts
+
+
+def _iter_named_charts(sources: ChartSources) -> Iterator[Chart]:
+    for display_id, name in sources.named_series.items():
+        evidence = sources.evidence.get(display_id)
+        if evidence and (chart := _build_named_chart(evidence, name)):
+            yield _cite_evidence(chart, display_id)
+
+
+def _build_named_chart(evidence: Evidence, name: str) -> Chart | None:
+    if evidence.tool in curves.METRIC_TOOLS:
+        return curves.build_metric_chart(evidence, name)
+    if evidence.tool == "pod_logs":
+        return curves.build_pod_log_chart(evidence)
+    differences = curves.list_charted_differences(evidence) if evidence.tool == "compare" else []
+    charts = filter(None, map(curves.build_difference_chart, differences))
+    return next((chart for chart in charts if all(word in chart.title for word in name.split())), None)
 
 
 def _iter_metric_charts(sources: ChartSources) -> Iterator[Chart]:
@@ -65,11 +88,9 @@ def _iter_comparison_charts(sources: ChartSources, *, needs_symptom: bool) -> It
         differences = curves.list_charted_differences(comparison)
         if not differences and not sources.is_plot_request:
             continue
-        if (model_text := sources.model_text) is not None:
-            differences.sort(key=lambda entry: not contains_whole_name(model_text, entry.workload.name))
         charts = [curves.build_comparison_volume_chart(comparison)]
         if differences and needs_symptom:
-            position = 1 if sources.is_plot_request and sources.model_text is None else 0
+            position = 1 if sources.is_plot_request else 0
             charts.insert(position, curves.build_difference_chart(differences[0]))
         yield from (_cite_evidence(chart, display_id) for chart in charts if chart)
         return
@@ -91,13 +112,13 @@ def _iter_marks(sources: ChartSources) -> Iterator[_SourcedMark]:
     """Yield the marks. Of several onsets or suspects, the first is the most reliable."""
     for display_id, comparison in sources.list_evidence_of_tools("compare"):
         report = comparison.parse_data(ComparisonReport)
-        if report.is_significant and (onset := report.onset):
+        if report.is_significant and (onset := sources.finding.onset or report.onset):
             yield ChartMark(kind="onset", at=onset, label="onset"), display_id
     if diagnosis := sources.evidence.get(sources.diagnosis_id):
         yield from ((mark, sources.diagnosis_id) for mark in marks.iter_diagnosis_marks(diagnosis))
-    for display_id, dependencies in sources.list_evidence_of_tools("dependencies")[:1]:
+    for display_id, dependencies in sources.list_evidence_of_tools("dependencies")[-1:]:
         yield from (
-            (mark, display_id) for mark in marks.iter_activity_marks(dependencies, sources.model_text)
+            (mark, display_id) for mark in marks.iter_activity_marks(dependencies, sources.finding.suspect)
         )
     yield from ((mark, "") for mark in marks.iter_alert_marks(sources.alert or {}))
 

@@ -17,6 +17,7 @@ from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import parse_file_excerpts
 from interlock.core.clock import parse_time
 from interlock.core.text.whole_values import contains_whole_value
+from interlock.tools.changes.model import Change
 from interlock.tools.dependencies.activity import Activity
 from interlock.tools.knowledge.history_report import (
     SHORT_SHA_LENGTH,
@@ -93,22 +94,24 @@ def suggest_rollback(suspect: Activity, reader: Reader) -> tuple[Command, ...]:
     return (Command("rollout-undo", target, arguments),)
 
 
+def get_value_in_code(change: Change) -> str:
+    """Return the first value that a change set, or ''. Code often has the tag of an image alone."""
+    field = change.fields[0] if change.fields else None
+    if field is None or not (field.known and field.new):
+        return ""
+    return field.new.rpartition(":")[2] if field.path.endswith(".image") else field.new
+
+
 def _find_commit(suspect: Activity, reader: Reader) -> _CitedSource | None:
     """Return the newest commit before the rollout that writes its new value into a file of the workload's name."""
-    field = suspect.change.fields[0] if suspect.change and suspect.change.fields else None
-    if (
-        field is None
-        or not (field.known and field.new)
-        or not _is_named_in_code(suspect.subject.name, reader)
-    ):
+    new_value = get_value_in_code(suspect.change) if suspect.change else ""
+    if not new_value or not _is_named_in_code(suspect.subject.name, reader):
         return None
-    # Code often has the tag of an image alone.
-    new_value = field.new.rpartition(":")[2] if field.path.endswith(".image") else field.new
     since = suspect.at - _MAX_COMMIT_AGE
     call = reader.calls.call_tool("iac_history", query=new_value, since=f"{since:%Y-%m-%d}")
     commits = HistoryReport.model_validate(call.evidence.data).commits if call.evidence else []
     for commit in commits:
-        path = _find_edited_path(commit, new_value, suspect.subject.name)
+        path = find_edited_path(commit, new_value, suspect.subject.name)
         if path and parse_time(commit.merged_at or commit.when) <= suspect.at:
             sha = commit.sha[:SHORT_SHA_LENGTH]
             sentence = f"{sha} by {commit.author}, “{commit.subject}”, sets {new_value} in {path}."
@@ -124,7 +127,7 @@ def _is_named_in_code(workload_name: str, reader: Reader) -> bool:
     return bool(parse_file_excerpts(reader.calls.call_tool("iac_search", query=workload_name, limit=3)))
 
 
-def _find_edited_path(commit: CommitEntry, new_value: str, workload_name: str) -> str:
+def find_edited_path(commit: CommitEntry, new_value: str, workload_name: str) -> str:
     for hunk in commit.hunks:
         path_names = {segment.partition(".")[0] for segment in hunk.path.split("/")}
         if hunk.sign == "+" and contains_whole_value(hunk.text, new_value) and workload_name in path_names:

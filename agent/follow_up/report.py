@@ -16,10 +16,11 @@ from interlock.agent.answers.answer import ClaimOut, build_shown_evidence, parse
 from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
 from interlock.agent.charts.summary import summarize_chart
 from interlock.agent.follow_up.measurement import describe_value, format_probe_value, get_probe_unit
-from interlock.agent.interfaces import HasConversations
+from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
+from interlock.agent.interfaces import HasApprovals, HasConversations
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.visibility.audience import VisibilityServices
-from interlock.agent.visibility.call_records import add_call_records
+from interlock.agent.visibility.call_records import add_call_records, read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.errors import Forbidden
@@ -36,10 +37,11 @@ if TYPE_CHECKING:
 REPORTED_STAGES = ("gone", "not_helped", "unknown")
 SECOND_LOOK = "again"
 LESSON = "lesson"
+TURN_KEY_PREFIX = "follow:"
 _EVIDENCE_ID = "E1"
 
 
-class ReportServices(VisibilityServices, HasConversations, Protocol):
+class ReportServices(VisibilityServices, HasApprovals, HasConversations, Protocol):
     """What adding a turn to a conversation needs."""
 
 
@@ -55,7 +57,7 @@ class RecoveryReport:
 
 def build_turn_key(change_id: str, occasion: str) -> str:
     """Return the key under which the follow-up stores a turn, so that a retry adds no second one."""
-    return f"follow:{change_id}:{occasion}"
+    return f"{TURN_KEY_PREFIX}{change_id}:{occasion}"
 
 
 def list_follow_up_turns(runtime: HasConversations, change_id: str) -> list[Turn]:
@@ -77,9 +79,19 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     full_text = f"{report.progress.milestones[-1].text} {comparison}"
     # Good news is shown inside the change's message, which has the verdict already.
     brief = comparison if report.progress.is_symptom_gone else full_text
-    answer = parse_stored_answer(
-        {"mode": BUILT_IN_MODEL, "brief": brief, "answer": f"{full_text} [{_EVIDENCE_ID}]"}
+    text = f"{full_text} [{_EVIDENCE_ID}]"
+    origins = OriginTracker(runtime, report.symptom.cluster)
+    finding_calls = []
+    finding, finding_turn = load_incident_record(runtime, requester, change.conversation).find_change_finding(
+        change
     )
+    remaining_work = describe_remaining_work(finding, change)
+    if finding_turn and remaining_work and report.progress.is_symptom_gone:
+        brief += f" {remaining_work}"
+        text += f" {remaining_work}"
+        finding_calls = read_call_records(finding_turn.answer)
+        origins.add_turn_origins([finding_turn])
+    answer = parse_stored_answer({"mode": BUILT_IN_MODEL, "brief": brief, "answer": text})
     details = {
         "claims": [ClaimOut(text=comparison, evidence=[_EVIDENCE_ID], verified=True)],
         "evidence": [build_shown_evidence(_EVIDENCE_ID, report.evidence)],
@@ -87,8 +99,9 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
         "limits": list(report.evidence.limits),
     }
     answer_json = answer.model_copy(update=details).model_dump(mode="json")
-    stored_answer = add_call_records(answer_json, [report.evidence], (), ObjectNames(), runtime.sources)
-    origins = OriginTracker(runtime, report.symptom.cluster)
+    stored_answer = add_call_records(
+        answer_json, [report.evidence], finding_calls, ObjectNames(), runtime.sources
+    )
     origins.add_evidence_origins(report.evidence)
     turn = Turn(change.conversation, f"Did {change.id} help?", stored_answer, origins.to_json(), key=key)
     with suppress(Forbidden):  # another person's own conversation; the change's page still has the verdict

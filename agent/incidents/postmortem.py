@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.finding import Finding, read_stored_finding
 from interlock.agent.incidents.answers import list_turns_since_triage
 from interlock.agent.incidents.fix import list_incident_changes
 from interlock.agent.incidents.incident import Incident
@@ -53,6 +54,7 @@ class Postmortem:
     links: Mapping[str, str]
     evidence: Sequence[str]
     model_finding: str = ""
+    symptom: str = ""
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the postmortem in the JSON shape that docs/reference/json.md describes."""
@@ -80,6 +82,7 @@ def assemble_postmortem(
     turns = list_turns_since_triage(runtime, incident, triaged_by)
     answer = JsonView(turns[0].answer if turns else {})
     verdict = answer.get_child("verdict")
+    finding = read_stored_finding(answer.raw) or Finding(causes=tuple(verdict.get_string_list("cause_chain")))
     concurrent_changes = list_incident_changes(runtime, incident, reader)
     changes = _select_own_changes(runtime, incident, concurrent_changes)
     ruled_out = list_confirmed_exclusions(incident, turns[0], turns[1:], concurrent_changes) if turns else []
@@ -91,7 +94,8 @@ def assemble_postmortem(
     ]
     return Postmortem(
         incident=incident,
-        causes=verdict.get_string_list("cause_chain"),
+        causes=finding.causes,
+        symptom=finding.symptom,
         ruled_out=ruled_out,
         timeline=sorted(moments, key=lambda moment: moment.at),
         changes=changes,

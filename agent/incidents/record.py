@@ -11,9 +11,18 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from interlock.agent.answers.offers import Offer, parse_answer_offers
+from interlock.agent.answers.finding import Finding, read_stored_finding
+from interlock.agent.answers.offers import (
+    PULL_REQUEST,
+    PULL_REQUEST_UNDO,
+    Offer,
+    list_request_targets,
+    parse_answer_offers,
+)
+from interlock.agent.question.model import read_stored_question
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.clock import SystemClock, parse_time
+from interlock.core.messaging.outbox import FINDING_FIELD
 
 if TYPE_CHECKING:
     from interlock.agent.visibility.changes import ChangeVisibilityServices
@@ -50,6 +59,20 @@ class IncidentRecord:
                 return
             yield from ((offer, offered_at) for offer in parse_answer_offers(turn.answer))
 
+    def find_change_finding(self, change: Change) -> tuple[Finding, Turn | None]:
+        """Return the last finding before a request that blames its object or offers a fix for it, and that turn."""
+        targets = list_request_targets(change.action, change.args)
+        for turn in self._iter_visible_turns(FINDING_FIELD):
+            finding = read_stored_finding(turn.answer) or Finding()
+            age = change.requested_at - parse_time(turn.at)
+            is_same_cluster = read_stored_question(turn).cluster in ("", change.cluster)
+            offers = parse_answer_offers(turn.answer)
+            is_offered = any(targets & list_request_targets(offer.action, offer.args) for offer in offers)
+            is_related = is_same_cluster and (is_offered or _changes_origin(change, finding))
+            if finding.symptom and is_related and timedelta() <= age <= OFFER_MAX_AGE:
+                return finding, turn
+        return Finding(), None
+
     def _iter_visible_turns(self, field: str) -> Iterator[Turn]:
         for turn in reversed(self.turns):
             if not turn.answer.get(field):
@@ -67,3 +90,16 @@ def load_incident_record(
         changes = runtime.approvals.change_client.list_visible_changes(reader, conversation=conversation)
     turns = runtime.conversations.list_turns_of_any_owner(conversation, max_turns=_MAX_TURNS)
     return IncidentRecord(runtime, reader, conversation, changes, turns)
+
+
+def describe_remaining_work(finding: Finding, change: Change) -> str:
+    """Say what a change leaves to do, or return ''. A pull request corrects the code itself."""
+    is_direct = change.action not in (PULL_REQUEST, PULL_REQUEST_UNDO)
+    return finding.remaining_work if is_direct and _changes_origin(change, finding) else ""
+
+
+def _changes_origin(change: Change, finding: Finding) -> bool:
+    origin = finding.origin
+    return origin is not None and (origin.namespace, origin.name) in list_request_targets(
+        change.action, change.args
+    )

@@ -6,6 +6,7 @@ from collections.abc import Generator, Sequence
 from dataclasses import replace
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
+from interlock.agent.charts.named_series import CHART_PROMPT, parse_named_series, remove_chart_lines
 from interlock.agent.checking import second_reading
 from interlock.agent.checking.agreement import (
     agrees_with_diagnosis,
@@ -74,7 +75,8 @@ def ask_language_models(
             can_request_changes=bool(turn.change_requester),
             allows_steps=runtime.settings.get_section(ApprovalsSettings).steps,
             can_draft=DRAFT_TOOL not in offering.omitted_tools,
-        ),
+        )
+        + CHART_PROMPT,
         initial_context=initial_context,
     )
     model_output = ModelAnswer("", failed=True)
@@ -92,7 +94,8 @@ def ask_language_models(
     turn.mode = fallbacks.name
     if model_output.failed:
         return None
-    text = redact(model_output.text)
+    text = remove_chart_lines(redact(model_output.text))
+    turn.named_series = parse_named_series(model_output.text)
     if not text:
         turn.notices.append(NO_MODEL_TEXT_NOTICE)
         return _build_budget_exhausted_reply(turn)
@@ -133,7 +136,9 @@ def _check_and_repair_reply(
         text,
         checker,
         lambda instruction: (
-            request_corrected_answer(model_calls, model_output, instruction) if limits.repair else ""
+            remove_chart_lines(request_corrected_answer(model_calls, model_output, instruction))
+            if limits.repair
+            else ""
         ),
         reviewer.review_commands,
     )

@@ -12,21 +12,23 @@ from interlock.agent.answers.answer import (
     collect_answer_limits,
     extract_diagnosis_verdict,
     list_cited_evidence,
+    parse_stored_answer,
 )
 from interlock.agent.answers.charts import Chart
 from interlock.agent.answers.code_citations import put_cited_code_first
 from interlock.agent.answers.drafts import AnswerDraft
+from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import Offer
 from interlock.agent.backends.metrics import list_available_metric_tools
 from interlock.agent.charts.curves import METRIC_TOOLS
 from interlock.agent.charts.evidence import (
-    find_reported_diagnosis,
     measure_plotted_metric,
     measure_symptom,
     select_chart_evidence,
 )
 from interlock.agent.charts.plot_request import is_plot_request
 from interlock.agent.charts.selection import ChartSources, build_answer_charts
+from interlock.agent.incidents.finding import derive_finding
 from interlock.agent.offers.drafts import offer_draft
 from interlock.agent.offers.fix_tool import build_checked_offers
 from interlock.agent.offers.followed_runbook import is_team_runbook
@@ -91,6 +93,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     cited_evidence = list_cited_evidence(
         turn.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts)
     )
+    turn.finding = _derive_turn_finding(turn, reply, verdict, cited_evidence)
     if charts := _build_charts(turn, reply, verdict, {evidence.id for evidence in cited_evidence}):
         cited_evidence = list_cited_evidence(
             turn.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts, *charts)
@@ -267,25 +270,40 @@ def _build_change_offers(turn: ActiveTurn, reply: CheckedReply) -> list[Offer]:
     return [Offer.model_validate(redact(offer.model_dump(mode="json"))[0]) for offer in offers]
 
 
+def _derive_turn_finding(
+    turn: ActiveTurn, reply: CheckedReply, verdict: DiagnosisOut | None, cited_evidence: Sequence[Shown]
+) -> Finding:
+    data_by_id = {display_id: evidence.data for display_id, evidence in turn.evidence.list_with_display_ids()}
+    answer = parse_stored_answer({"mode": turn.mode, "brief": reply.brief, "answer": reply.text})
+    answer = answer.model_copy(
+        update={"claims": reply.claims, "verdict": verdict, "evidence": cited_evidence}
+    )
+    return derive_finding(answer, lambda evidence: view_json(data_by_id[evidence.id]), turn.prompt_time)
+
+
 def _build_charts(
     turn: ActiveTurn, reply: CheckedReply, verdict: DiagnosisOut | None, cited_ids: set[str]
 ) -> list[Chart]:
     """Return the charts of a reply. They are drawn from redacted evidence, never from the reply's text."""
-    model_text = None if turn.mode == BUILT_IN_MODEL else reply.text.partition("\n\n")[0]
+    is_built_in = turn.mode == BUILT_IN_MODEL
     wants_plot = is_plot_request(turn.question_text)
-    evidence = select_chart_evidence(turn.evidence, cited_ids, model_text, is_plot_request=wants_plot)
+    if not (is_built_in or wants_plot or turn.named_series):
+        return []
+    evidence = select_chart_evidence(
+        turn.evidence, {*cited_ids, *turn.named_series}, is_plot_request=wants_plot
+    )
     diagnosis = None
     if verdict and verdict.state != "healthy":
         diagnosis = _select_diagnosis(turn, reply)
-    elif model_text is None:
-        diagnosis = find_reported_diagnosis(evidence, reply)
+    elif verdict is None:
+        diagnosis = evidence.get(turn.finding.diagnosis_id)
     if list_available_metric_tools(turn.tool_runner) and not any(
         entry.tool in METRIC_TOOLS for entry in evidence.values()
     ):
         measurement = None
-        if wants_plot and model_text is not None:
+        if wants_plot and not is_built_in and not turn.named_series:
             measurement = measure_plotted_metric(turn.question_text, reply, turn.tool_runner.call_tool)
-        elif diagnosis and model_text is None and not turn.spend.stop_reason:
+        elif diagnosis and is_built_in and not turn.spend.stop_reason:
             with limit_source_wait(turn.runtime.limits.source_seconds):
                 measurement = measure_symptom(diagnosis, turn.tool_runner.call_tool)
         if measurement:
@@ -293,7 +311,15 @@ def _build_charts(
     diagnosis_id = turn.evidence.get_display_id(diagnosis.id) if diagnosis else ""
     if diagnosis:
         evidence[diagnosis_id] = diagnosis
-    return build_answer_charts(ChartSources(evidence, diagnosis_id, model_text, turn.alert, wants_plot))
+    sources = ChartSources(
+        evidence,
+        diagnosis_id,
+        finding=turn.finding,
+        named_series=turn.named_series,
+        alert=turn.alert,
+        is_plot_request=wants_plot,
+    )
+    return build_answer_charts(sources)
 
 
 def _select_diagnosis_verdict(turn: ActiveTurn, reply: CheckedReply) -> DiagnosisOut | None:

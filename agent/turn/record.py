@@ -11,6 +11,7 @@ from interlock.agent.question.model import ALERT_QUESTION, Question, StoredQuest
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.agent.visibility.call_records import add_call_records
 from interlock.core.errors import StoreFailed
+from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.store.conversations import Turn
 
 NOT_STORED_MESSAGE = "not in the audit log: our own database could not be written"
@@ -20,8 +21,11 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
     """Build the turn to store, including its call records and data origins."""
     evidence = (evidence_entry for _, evidence_entry in turn.evidence.list_with_display_ids())
     uncited_calls = [*turn.uncited_calls, *turn.tool_runner.failed_calls]
+    answer_json = answer.model_dump(mode="json")
+    if finding_json := turn.finding.model_dump(mode="json", exclude_defaults=True):
+        answer_json[FINDING_FIELD] = finding_json
     stored_answer = add_call_records(
-        answer.model_dump(mode="json"),
+        answer_json,
         evidence,
         uncited_calls,
         turn.tool_runner.object_names,

@@ -10,6 +10,7 @@ from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.finding import Finding
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.context.calls import CompletedCall, QuestionCalls
 from interlock.agent.context.reader import Reader
@@ -96,6 +97,8 @@ class ActiveTurn:
         self.frame: Frame = "incident"
         self.initial_evidence_count = 0
         self.step_marks: set[str] = set()
+        self.finding = Finding()
+        self.named_series: dict[str, str] = {}
         self.uncited_calls: list[CallRecord] = []
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend

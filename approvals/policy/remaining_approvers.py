@@ -7,6 +7,7 @@ each decision itself.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
@@ -20,6 +21,10 @@ from interlock.core.text.wording import format_count
 MAX_NAMED_APPROVERS = 5
 MAX_CHECKED_PEOPLE = 200
 """Each person may cost a request to the directory."""
+_CO_REQUESTER_SHORTAGE = (
+    "Too few known approvers are left: those who took part in the request or its conversation count as requesters."
+    " Have another approver sign in, or cancel it and let one person ask in a new thread."
+)
 
 
 def find_remaining_approvers(
@@ -42,10 +47,13 @@ def find_remaining_approvers(
         missing_groups -= effective_policy.get_groups(person.id)
         if len(approver_ids) > max(MAX_NAMED_APPROVERS, needed_count) and not missing_groups:
             break
+    shortage = "" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups)
+    if shortage and _count_requesting_approvers(people, proposal, effective_policy) > 1:
+        shortage = _CO_REQUESTER_SHORTAGE
     return RemainingApprovers(
         known_ids=tuple(sorted(approver_ids[:MAX_NAMED_APPROVERS])),
         may_have_more=may_have_more or len(approver_ids) > MAX_NAMED_APPROVERS,
-        shortage="" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups),
+        shortage=shortage,
     )
 
 
@@ -82,6 +90,15 @@ def _iter_eligible_people(
         if is_allowed and not effective_policy.lacks_address(person.id):
             excluded_ids |= effective_policy.collect_linked_ids(person.id)
             yield person
+
+
+def _count_requesting_approvers(
+    people: Sequence[Principal], proposal: Proposal, effective_policy: EffectivePolicy
+) -> int:
+    requester_ids = effective_policy.collect_linked_ids(*proposal.requesters)
+    requesters = [person for person in people if person.id in requester_ids]
+    approvers = _iter_eligible_people(requesters, replace(proposal, requesters=()), (), effective_policy)
+    return len(list(approvers))
 
 
 def _describe_shortage(needed_count: int, approver_count: int, missing_groups: set[str]) -> str:

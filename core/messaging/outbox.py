@@ -27,6 +27,8 @@ CALL_RECORDS_FIELD = "uncited"
 
 The records decide who may see the answer. Events never contain this field.
 """
+FINDING_FIELD = "finding"
+"""The field of a stored answer that holds what it found. Events never contain it either."""
 _EXPIRED_ANSWER: dict[str, JsonValue] = {"answer": "", "limits": ["this answer has passed its retention"]}
 
 
@@ -84,7 +86,9 @@ def _load_events_with_answers(connection: Connection, rows: Sequence[Row[Any]]) 
         else ()
     )
     answers = {
-        row.id: {key: value for key, value in row.answer.items() if key != CALL_RECORDS_FIELD}
+        row.id: {
+            key: value for key, value in row.answer.items() if key not in (CALL_RECORDS_FIELD, FINDING_FIELD)
+        }
         for row in turn_rows
     }
     return [

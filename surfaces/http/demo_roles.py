@@ -14,6 +14,7 @@ from fastapi.responses import RedirectResponse, Response
 from starlette.concurrency import run_in_threadpool
 from typing_extensions import override
 
+from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
 from interlock.surfaces.auth.authn import Authenticator, Caller
@@ -55,7 +56,11 @@ def _find_page_of_role(runtime: Runtime, role: str) -> str:
     changes = runtime.approvals.change_client.list_visible_changes(runtime.principal, limit=1)
     if role == APPROVER:
         return f"/changes/{changes[0].id}" if changes else "/changes"
-    return f"/conversations/{changes[0].conversation}#newest" if changes and changes[0].conversation else "/"
+    if not changes or not changes[0].conversation:
+        return "/"
+    reports = list_follow_up_turns(runtime, changes[0].id)
+    anchor = f"turn-{reports[0].number}" if reports else "newest"
+    return f"/conversations/{changes[0].conversation}#{anchor}"
 
 
 def _read_role(request: Request) -> str:

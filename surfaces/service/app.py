@@ -53,6 +53,7 @@ from interlock.surfaces.http.feedback import FeedbackRoutes
 from interlock.surfaces.http.metrics import ServiceMetrics
 from interlock.surfaces.http.notes import NoteRoutes
 from interlock.surfaces.http.outage import OutageGate
+from interlock.surfaces.http.pages.chat.change_finding import render_change_finding
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.chat.incident_routes import IncidentPages
 from interlock.surfaces.http.pages.chat.offers import OfferRoutes
@@ -234,9 +235,11 @@ def _add_page_routes(
     auth, site = chat.auth, chat.site
     list_notes = partial(list_notes_about_change, chat.runtime)
     after_decision = DemoFollowUpWorker(chat.runtime).finish_change if chat.runtime.demo else None
-    app.include_router(
-        ChangePages(backends, change_auth, site, list_notes, after_decision=after_decision).build_router()
+    render_finding = partial(render_change_finding, chat.runtime)
+    change_pages = ChangePages(
+        backends, change_auth, site, list_notes, after_decision=after_decision, render_finding=render_finding
     )
+    app.include_router(change_pages.build_router())
     app.include_router(ChatPages(chat, incidents).build_router())
     app.include_router(IncidentPages(chat, incidents).build_router())
     app.include_router(OfferRoutes(chat, incidents).build_router())

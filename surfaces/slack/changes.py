@@ -181,7 +181,8 @@ class SlackChangeNotifier:
         # BadInput: the app was removed from the channel or the message was deleted, so nobody can be notified.
         with suppress(BadInput):
             if posted := self._poster.find_posted_message(key):
-                self._poster.replace_message_content(posted, content)
+                with suppress(BadInput):  # the replies below must still tell the outcome
+                    self._poster.replace_message_content(posted, content)
             else:
                 self._poster.post_content_once(thread, content, key=key, claim_duration=MAX_CALL_DURATION)
                 if change.state == "DENIED":  # a request that was refused at once: the new message says so

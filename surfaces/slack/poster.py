@@ -46,6 +46,8 @@ _DUPLICATE_SEARCH_WINDOW = timedelta(hours=1)
 STATUS_UPDATE_INTERVAL_SECONDS = 1.5
 """Slack accepts about 50 updates a minute from an app (tier 3). This leaves 10 for the messages of changes."""
 Content = Mapping[str, JsonValue]
+_MAX_UPDATE_TEXT_BYTES = 4_000
+"""Slack refuses an update with a longer `text`. People read the blocks, which stay whole."""
 
 
 class SlackPoster:
@@ -131,6 +133,8 @@ class SlackPoster:
         """
         method = (self._api.retrying_client if should_wait else self._api.no_retry_client).chat_update
         supported_content = {name: value for name, value in content.items() if not name.startswith("unfurl")}
+        if isinstance(text := content.get("text"), str):
+            supported_content["text"] = text.encode()[:_MAX_UPDATE_TEXT_BYTES].decode(errors="ignore")
         update = partial(self._api.call_method, method, channel=posted.thread.channel, ts=posted.id)
         *preferred_variants, last_variant = list_message_variants(supported_content)
         for variant in preferred_variants:

@@ -5,6 +5,7 @@ conditions.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import cache
 from itertools import pairwise
@@ -253,7 +254,7 @@ def _name_workload_writers(reader: ChangeReader, changes: Sequence[Change]) -> I
 
 
 def _find_rollouts(reader: ChangeReader) -> Iterator[Change]:
-    """Yield the newest rollout of each Deployment, StatefulSet and DaemonSet.
+    """Yield the newest rollout of each Deployment, StatefulSet and DaemonSet, and the one that it rolled back.
 
     If the reader has target objects, yield only their rollouts, including earlier ones. A rollout is skipped
     if its time or the revision before it is unknown.
@@ -273,8 +274,13 @@ def _find_rollouts(reader: ChangeReader) -> Iterator[Change]:
                 revision_object
             )
     for owner in filter(reader.is_target, revision_objects_by_owner):
-        revision_pairs = list(pairwise(list_revisions(revision_objects_by_owner[owner])))
-        for previous, revision in revision_pairs if reader.target_refs else revision_pairs[-1:]:
+        revision_pairs = _pair_revisions(list_revisions(revision_objects_by_owner[owner]))
+        if revision_pairs and not reader.target_refs:
+            previous, newest = revision_pairs[-1]
+            revision_pairs = (
+                revision_pairs[-2:] if _is_rollback_revision(newest, previous) else revision_pairs[-1:]
+            )
+        for previous, revision in revision_pairs:
             is_rollback = _is_rollback_revision(revision, previous)
             if revision is not revision_pairs[-1][1] and (
                 is_rollback or revision.number != previous.number + 1
@@ -291,6 +297,18 @@ def _find_rollouts(reader: ChangeReader) -> Iterator[Change]:
                     revision=revision.number or None, previous_revision=previous.number or None, note=revision.change_cause,
                     fields=build_template_field_changes(differences, revision.template),
                 )  # fmt: skip
+
+
+def _pair_revisions(revisions: Sequence[Revision]) -> list[tuple[Revision, Revision]]:
+    """Pair each revision with the one before. A rollback renumbers a ReplicaSet, which lists its former numbers."""
+    revision_by_number = {
+        int(number): replace(revision, number=int(number))
+        for revision in revisions
+        for number in revision.earlier_numbers.split(",")
+        if number.isdecimal() and len(number) < 10 and int(number) < revision.number
+    }
+    history = sorted([*revision_by_number.values(), *revisions], key=lambda revision: revision.number)
+    return list(pairwise(history))
 
 
 def _is_rollback_revision(revision: Revision, previous: Revision) -> bool:

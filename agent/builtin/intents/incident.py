@@ -56,8 +56,12 @@ def answer_follow_up(
     kind = follow_up.kind if follow_up else classify_follow_up(question.tokens)
     if kind in _FIXED_TEXTS and not (question.subjects and not question.is_follow_up):
         return Reply((Statement(_FIXED_TEXTS[kind]),), subjects=previous.subjects)
-    asks_if_over = kind == "over" and not incident and (question.is_follow_up or not question.subjects)
-    if asks_if_over and (ended := find_ended_comparison(previous.comparison, sources.reader)):
+    may_have_ended = not incident and (question.is_follow_up or not question.subjects)
+    is_open_question = kind in ("", "open") and not (question.namespace or _has_own_intent(question, kind))
+    asks_about_end = may_have_ended and (kind == "over" or is_open_question)
+    if asks_about_end and (ended := find_ended_comparison(previous.comparison, sources.reader)):
+        if is_open_question:
+            return build_needs_model_reply()
         return lead_with_comparison(Reply((), subjects=previous.subjects), ended)
     if incident is None or kind == "other" or (not kind and is_draft_request(question.text)):
         return None

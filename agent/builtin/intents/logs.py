@@ -110,7 +110,7 @@ def answer_logs_events_or_monitors_question(question: ParsedQuestion, sources: S
                 log,
                 search_terms,
                 scope_name,
-                question.lookback_minutes,
+                _choose_search_minutes(question, search_terms),
                 reader.now,
                 errors_only=errors_only,
                 subject_ref=target,
@@ -297,6 +297,10 @@ def _build_log_excerpt_reply(
     )
 
 
+def _choose_search_minutes(question: ParsedQuestion, search_terms: Sequence[str]) -> int:
+    return question.lookback_minutes or (30 * 24 * 60 if search_terms else 60)
+
+
 def _search_logs(
     question: ParsedQuestion, target: ObjectRef | None, search_terms: Sequence[str], reader: Reader
 ) -> Log:
@@ -317,7 +321,7 @@ def _search_logs(
         "text": max(search_terms, key=len, default=""),
         "level": "error" if question.contains_any_phrase(*_ERROR_WORDS) else "",
     }
-    args["since_minutes"] = question.lookback_minutes or (30 * 24 * 60 if search_terms else 60)
+    args["since_minutes"] = _choose_search_minutes(question, search_terms)
     log = parse_log_result(reader.calls.call_tool("log_search", **args))
     if not log.lines and (target or question.namespace):
         pod_log = parse_log_result(reader.calls.call_tool("log_search", **args, source="pods"))

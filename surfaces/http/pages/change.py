@@ -114,6 +114,7 @@ def render_change_page(
         if change.card
         else _render_request_without_preview(change, view),
         _render_team_notes(view),
+        view.finding,
         _render_requester_reason(change),
         render_section("Status", standing) if awaits_decision else None,
         _render_card_details(change.card, view) if change.card else None,

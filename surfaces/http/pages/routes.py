@@ -28,7 +28,7 @@ from interlock.surfaces.http.pages.change import render_change_page
 from interlock.surfaces.http.pages.change_list import render_change_list_page, render_changes_disabled_page
 from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.forms import ChangePageView
-from interlock.surfaces.http.pages.html import render_tag
+from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.navigation import Site
 from interlock.surfaces.http.pages.responses import (
     Form,
@@ -69,7 +69,9 @@ class ChangePages:
         list_notes: Callable[[Sequence[Principal], Change], Sequence[Note]] | None = None,
         *,
         after_decision: Callable[[str], None] | None = None,
+        render_finding: Callable[[Principal, Change], Html] | None = None,
     ) -> None:
+        self._render_finding = render_finding
         self._list_notes = list_notes
         self._after_decision = after_decision
         self._backends = backends
@@ -245,6 +247,7 @@ class ChangePages:
             hint=problem.hint if problem else None,
             entered_reason=entered_reason,
             notes=tuple(self._list_notes([caller.principal], change)) if self._list_notes else (),
+            finding=self._render_finding(caller.principal, change) if self._render_finding else None,
             can_rehearse=can_rehearse,
             is_rehearsed=can_rehearse and "rehearse" in request.query_params,
         )

@@ -78,7 +78,7 @@ def answer(runtime: Runtime) -> Answer:
     [
         (
             "error rate of checkout-api?",
-            f"9 % of the requests to checkout-api fail. That is more than yesterday (0.4 %) and a week ago (0.4 %) {AT}."
+            f"9 % of the requests to checkout-api fail (server errors, five-minute mean). That is more than yesterday (0.4 %) and a week ago (0.4 %) {AT}."
             " It has been higher than before since 13:20 UTC (40 minutes ago).",
         ),
         (

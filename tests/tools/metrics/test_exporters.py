@@ -68,7 +68,15 @@ FAILING = ("spring", "billing", "ranker", "cart", "meshed", "bare", "linked", "r
     ("question", "name", "namespace", "sentence"),
     [
         ("memory", "api", "shop", "api uses 59 % of its memory limit"),
-        *(("error-rate", name, "shop", f"30 % of the requests to {name} fail") for name in FAILING),
+        *(
+            (
+                "error-rate",
+                name,
+                "shop",
+                f"30 % of the requests to {name} fail (server errors, five-minute mean)",
+            )
+            for name in FAILING
+        ),
         *(("traffic", name, "shop", f"Requests to {name}: 100 a second") for name in FAILING),
         ("gpu-memory", "train", "ml", "The fullest GPU of train has 98.8 % of its memory in use"),
         (

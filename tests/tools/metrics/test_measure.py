@@ -10,7 +10,7 @@ from interlock.tools.metrics.questions.catalogue import QUESTIONS
 from tests.tools.metrics.conftest import Ask
 
 NOW = {
-    "error-rate checkout-api": "9 % of the requests to checkout-api fail",
+    "error-rate checkout-api": "9 % of the requests to checkout-api fail (server errors, five-minute mean)",
     "latency checkout-api": "checkout-api answers 95 % of its requests within 583 ms",
     "traffic checkout-api": "Requests to checkout-api: 50 a second",
     "memory ledger-api": "ledger-api uses 92 % of its memory limit",

@@ -41,7 +41,7 @@ def find_high_error_rates(context: DiagnosisContext) -> Iterator[Finding]:
 
 def build_error_rate_brief(finding: Finding) -> Brief:
     return Brief(
-        f"fails {finding.facts['share']} of its requests",
+        f"fails {finding.facts['share']} of its requests (server errors, five-minute mean)",
         "look at what it calls: its own log gives no reason",
     )
 

@@ -197,7 +197,7 @@ QUESTIONS = (
         "error-rate",
         "share of requests that fail",
         "ratio",
-        "$value of the requests to $name fail",
+        "$value of the requests to $name fail (server errors, five-minute mean)",
         tuple(server.build_error_rate_measure() for server in _REQUEST_METRICS),
     ),
     MetricQuestion(

@@ -12,6 +12,7 @@ from functools import cached_property
 from urllib.parse import quote
 
 from interlock.agent.answers.answer import Answer, Shown, parse_stored_answer
+from interlock.agent.follow_up.report import TURN_KEY_PREFIX
 from interlock.agent.question.model import read_stored_question
 from interlock.approvals.state.changes import Change
 from interlock.core.formats.json_view import JsonView
@@ -66,6 +67,8 @@ class TurnView:
         """The question as the user typed it. For an alert, the alert's name comes first."""
         question = read_stored_question(self.turn)
         text = question.text
+        if self.turn.key.startswith(TURN_KEY_PREFIX):
+            return f"Interlock follows up: {text}"
         alert = question.alert
         return f"Alert {JsonView(alert).get_text('name')}: {text}" if alert else text
 

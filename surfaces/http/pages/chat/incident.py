@@ -173,7 +173,7 @@ def _render_recent_changes(incident: IncidentData) -> Html:
     Then list the rollout that started each other problem, and any other observations.
     """
     turn_view, diagnosis, timeline = incident.turn_view, incident.diagnosis, incident.timeline
-    if incident.problem is None and (activities := incident.list_activities()):
+    if (incident.problem is None or incident.suspect) and (activities := incident.list_activities()):
         return render_activities(activities, incident.suspect, turn_view.now)
     entries = timeline.entries if timeline else ()
     listed_keys = {(timeline_entry.subject.name, timeline_entry.at) for timeline_entry in entries}

@@ -6,8 +6,9 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
-from interlock.agent.charts.marks import is_first_problem_named
-from interlock.agent.context.suspect_activity import select_suspect_activity
+from interlock.agent.answers.finding import Finding, read_stored_finding
+from interlock.agent.charts.marks import is_marked_activity
+from interlock.agent.incidents.finding import derive_finding
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import contains_whole_name
@@ -20,6 +21,7 @@ from interlock.tools.dependencies.tool import DependencyReport
 from interlock.tools.diagnose.problem import Problem, parse_problems
 
 _MAX_ACTIVITIES, _MIN_RELEVANCE = 5, 0.15
+_ORIGIN_LABEL = "fault starts here"
 _OBJECT_NAME_PATTERN = re.compile(r"[a-z0-9][a-z0-9.-]{0,252}")
 _VARIABLES_BY_KIND = {
     "Deployment": ("APP", "NAME", "WORKLOAD", "DEPLOYMENT", "DEPLOY"),
@@ -41,18 +43,17 @@ class IncidentData:
     turn_view: TurnView
 
     @cached_property
+    def finding(self) -> Finding:
+        view = self.turn_view
+        return read_stored_finding(view.turn.answer) or derive_finding(view.answer, view.load_data, view.now)
+
+    @cached_property
     def diagnosis(self) -> JsonView:
         """The full diagnosis, or else the verdict in the answer. It is empty if the answer is about something else."""
-        answer, report = self.turn_view.answer, self._load_last_report("diagnose")
-        verdict = answer.verdict
-        if verdict is None:
-            return (
-                report
-                if answer.is_built_in
-                and is_first_problem_named(parse_problems(dict(report.raw)), answer.brief)
-                else JsonView({})
-            )
-        if report:
+        verdict = self.turn_view.answer.verdict
+        evidence = self.turn_view.answer.find_evidence(self.finding.diagnosis_id)
+        report = self.turn_view.load_data(evidence) if evidence else JsonView({})
+        if report or verdict is None:
             return report
         return JsonView({"verdict": verdict.model_dump(mode="json"), "chains": [list(verdict.cause_chain)]})
 
@@ -77,9 +78,8 @@ class IncidentData:
     @cached_property
     def suspect(self) -> Activity | None:
         """The activity that the charts mark as the suspect."""
-        answer = self.turn_view.answer
-        model_text = None if answer.is_built_in else answer.first_paragraph
-        return select_suspect_activity(self._dependencies.activities, model_text)
+        activities = self._dependencies.activities
+        return next((row for row in activities if is_marked_activity(row, self.finding.suspect)), None)
 
     def list_activities(self) -> list[Activity]:
         """Return the suspect, then the other activities near the onset."""
@@ -120,15 +120,16 @@ class IncidentData:
             if row.get_bool("is_significant")
         }
         problem = self.problem
-        if problem and (problem.affects or problem.cause):
-            origin = problem.subject
-            affected |= {problem.subject, *problem.affects}
-            calls += [(workload, problem.subject) for workload in problem.affects]
-            if problem.cause and problem.cause.certainty != "coincident" and problem.cause.subject != origin:
-                origin = problem.cause.subject
-                calls.append((problem.subject, origin))
-            return ServiceMap(list(dict.fromkeys(calls)), affected, origin, "fault starts here")
-        return ServiceMap(calls, affected, self.suspect.workload if self.suspect else None, "suspect change")
+        origin = self.finding.origin
+        if problem is None or origin is None or self.finding.suspect:
+            return ServiceMap(
+                calls, affected, origin, "suspect change" if self.finding.suspect else _ORIGIN_LABEL
+            )
+        affected |= {problem.subject, *problem.affects}
+        calls += [(workload, problem.subject) for workload in problem.affects]
+        if origin != problem.subject:
+            calls.append((problem.subject, origin))
+        return ServiceMap(list(dict.fromkeys(calls)), affected, origin, _ORIGIN_LABEL)
 
     def build_runbook_variables(self) -> dict[str, str]:
         """Return the values of a runbook's usual shell variables for the workload that has the problem."""
@@ -158,7 +159,5 @@ class IncidentData:
         )
 
     def _load_last_report(self, tool: str) -> JsonView:
-        for evidence in reversed(self.turn_view.answer.evidence):
-            if evidence.tool == tool:
-                return self.turn_view.load_data(evidence)
-        return JsonView({})
+        evidence = self.turn_view.answer.find_last_evidence(tool)
+        return self.turn_view.load_data(evidence) if evidence else JsonView({})

@@ -1,0 +1,34 @@
+"""Defines what an investigation found. It is stored with its turn, and pages, charts and postmortems display it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import datetime
+
+from pydantic import JsonValue
+
+from interlock.agent.answers.charts import ChartMark
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.messaging.outbox import FINDING_FIELD
+from interlock.core.strict_model import StrictModel
+
+
+class Finding(StrictModel):
+    """The symptom, its cause, and the work that outlasts a fix. Code writes all of it from the cited evidence."""
+
+    symptom: str = ""
+    onset: datetime | None = None
+    causes: tuple[str, ...] = ()
+    origin: ObjectRef | None = None
+    """The object in which the fault starts."""
+    suspect: ChartMark | None = None
+    """The change to `origin`, if only its timing points to it."""
+    diagnosis_id: str = ""
+    """The display id of the diagnosis that the answer reports. Another cited one explains nothing."""
+    remaining_work: str = ""
+    """What is left to do after `origin` was mended in the cluster only."""
+
+
+def read_stored_finding(answer: Mapping[str, JsonValue]) -> Finding | None:
+    """Return the finding of a stored answer, or None if it has none. Answers of version 0.4 and earlier have none."""
+    return Finding.model_validate(answer[FINDING_FIELD]) if FINDING_FIELD in answer else None

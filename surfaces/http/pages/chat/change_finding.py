@@ -1,0 +1,33 @@
+"""Shows an approver the harm and the cause behind a change, as far as they may read its evidence."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from interlock.agent.citations.sentences import strip_citations
+from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
+from interlock.core.errors import NotFound, PolicyDenied
+from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
+from interlock.surfaces.http.pages.layout import render_section
+
+if TYPE_CHECKING:
+    from interlock.agent.runtime import Runtime
+    from interlock.approvals.state.changes import Change
+    from interlock.core.identity import Principal
+
+
+def render_change_finding(runtime: Runtime, viewer: Principal, change: Change) -> Html:
+    if not change.conversation:
+        return EMPTY_HTML
+    finding, _ = load_incident_record(runtime, viewer, change.conversation).find_change_finding(change)
+    texts = [finding.symptom, *finding.causes[:3], describe_remaining_work(finding, change)]
+    paragraphs = [render_tag("p", strip_citations(text)) for text in texts if text]
+    client = IncidentClient(runtime)
+    if incident_id := client.incidents.find_id_by_conversation(change.conversation):
+        with suppress(NotFound, PolicyDenied):
+            incident = client.get(viewer, incident_id)
+            link = render_tag("a", "Open the incident and its evidence", href=f"/incidents/{incident.id}")
+            paragraphs.append(render_tag("p", link))
+    return render_section("What was found before the request", *paragraphs) if paragraphs else EMPTY_HTML
