@@ -10,6 +10,7 @@ from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.finding import Finding
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.context.calls import CompletedCall, QuestionCalls
 from interlock.agent.context.reader import Reader
@@ -32,6 +33,7 @@ from interlock.agent.team.briefing import TeamBriefing
 from interlock.agent.team.notes.session import NoteSession
 from interlock.agent.turn.change_request import (
     CHANGE_TOOL_NAME,
+    WithdrawChange,
     build_change_request_tool,
     create_change_requester,
 )
@@ -95,13 +97,17 @@ class ActiveTurn:
         self.frame: Frame = "incident"
         self.initial_evidence_count = 0
         self.step_marks: set[str] = set()
+        self.finding = Finding()
+        self.named_series: dict[str, str] = {}
         self.uncited_calls: list[CallRecord] = []
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend
         self.evidence = EvidenceList()
         self.route = self._withhold_lookup_from_model(route)
         self.target = self.route.target
-        self.change_requester = create_change_requester(runtime, question, conversation, self.mode)
+        self.change_requester = create_change_requester(
+            runtime, question, conversation, self.mode, self.evidence
+        )
         clusters = runtime.clusters
         self.extra_tools = self._build_change_tools()
         if question.subscriber:
@@ -158,6 +164,7 @@ class ActiveTurn:
         ownership = GitOwnershipChecker(self.runtime, requester.change_client)
         return {
             CHANGE_TOOL_NAME: build_change_request_tool(requester, catalogue, settings),
+            WithdrawChange.name: WithdrawChange(requester),
             FIX_TOOL_NAME: build_fix_tool(ownership, self.question.principal),
             ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
         }
