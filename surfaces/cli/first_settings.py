@@ -23,10 +23,6 @@ _FILE_HEADER = """\
 _REDACTION_SECTION = f"""\
 # Nobody's filter reaches a store's unredacted data. To allow it: {{"logs:NAME": [GROUP]}} (docs/concepts/redaction.md).
 {WITHHOLDING_LINE}"""
-_SLACK_SECTION = """\
-# Add the tokens here to connect Slack (docs/connect/slack.md). A language model then hears replies without a mention.
-slack:
-  hear_replies: true"""
 _TEAM_SETTINGS_EXAMPLE = """\
 # For a team (docs/operate/sign-in.md, docs/operate/policy.md): sign-in, and who may do what by groups of the identity provider.
 # serve: {host: 0.0.0.0, public_url: "https://interlock.corp.example"}
@@ -74,7 +70,6 @@ def render_initial_settings(choices: InitChoices) -> str:
         path_setting,
         *sections,
         source_sections,
-        _SLACK_SECTION,
         _REDACTION_SECTION,
         _TEAM_SETTINGS_EXAMPLE,
     ]
@@ -110,6 +105,9 @@ def _render_model_section(choices: InitChoices) -> Iterator[str]:
     yield f"{comment_prefix}  model: {_quote_yaml_string(choices.model or EXAMPLE_MODEL_NAME)}"
     picture_prefix = "" if choices.reads_pictures else "# "
     yield f"{comment_prefix}  {picture_prefix}read_pictures: true  # screenshots cannot be redacted"
+    yield "# Once Slack is connected, the model hears replies without a mention (docs/guides/conversations.md)."
+    yield f"{comment_prefix}slack:"
+    yield f"{comment_prefix}  hear_replies: true"
 
 
 def _render_knowledge_section(choices: InitChoices) -> Iterator[str]:

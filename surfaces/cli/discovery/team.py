@@ -165,10 +165,7 @@ def render_team_values(
         }
     if any(host in team.issuer for host in ENTRA_ISSUER_HOSTS):
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
-    if choices.reads_pictures:
-        settings["agent"] = {"read_pictures": True}
-    if team.has_slack and old_values is None:
-        settings["slack"] = {"hear_replies": True}
+    settings |= _build_chat_settings(choices, hears_replies=team.has_slack and old_values is None)
     values["settings"] = settings
     if old_values is None:  # an existing team keeps its queries, and the doctor states the risk
         settings["redaction"] = {"unredacted_search": {}}
@@ -176,6 +173,15 @@ def render_team_values(
         values = _merge_with_old_values(values, old_values)
     header = "# Written by `interlock init --team`. deploy/chart/values.yaml lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
+
+
+def _build_chat_settings(choices: InitChoices, *, hears_replies: bool) -> dict[str, JsonValue]:
+    settings: dict[str, JsonValue] = {}
+    if choices.reads_pictures:
+        settings["agent"] = {"read_pictures": True}
+    if hears_replies:
+        settings["slack"] = {"hear_replies": True}
+    return settings
 
 
 def _merge_with_old_values(values: Mapping[str, JsonValue], old_values: JsonView) -> dict[str, JsonValue]:

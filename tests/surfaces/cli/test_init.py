@@ -89,11 +89,7 @@ def test_on_a_terminal_the_answers_decide(
     written = yaml.safe_load((machine / "interlock.yaml").read_text())
     named = {name: each["context"] for name, each in written["clusters"]["named"].items()}
     assert named == {"prod": ARN, "prod-2": "gke_shop_europe-west1_prod", "no-x-y": ODD}
-    assert written["clusters"]["exec_plugins"] == ["own-login"] and list(written) == [
-        "clusters",
-        "slack",
-        "redaction",
-    ]
+    assert written["clusters"]["exec_plugins"] == ["own-login"] and list(written) == ["clusters", "redaction"]
 
 
 @pytest.mark.parametrize("choice", ["y", ""])
