@@ -149,6 +149,12 @@ class ThreadStore:
             row = connection.execute(select(posted).where(posted.c.key == key)).first()
         return _convert_row_to_posted_message(row) if row else None
 
+    def find_post_time(self, key: str) -> datetime | None:
+        """Return when the message with this key was sent, by our own clock."""
+        with self._store.read() as connection:
+            timestamp = connection.scalar(select(posted.c.at).where(posted.c.key == key))
+        return datetime.fromisoformat(timestamp) if timestamp else None
+
     def find_post_threads_by_prefix(self, prefix: str) -> dict[str, Thread]:
         """Return, by key, the thread of each sent or started message whose key begins with `prefix`."""
         query = select(posted).where(posted.c.key.startswith(prefix, autoescape=True))

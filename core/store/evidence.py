@@ -20,7 +20,7 @@ from pydantic import JsonValue, TypeAdapter
 from sqlalchemy import ColumnElement, Connection, insert, select
 
 from interlock.core.errors import Forbidden, NotFound, StoreFailed
-from interlock.core.evidence.model import Evidence
+from interlock.core.evidence.model import Evidence, EvidenceId
 from interlock.core.principal import Principal
 from interlock.core.store import Store
 from interlock.core.store.compression import compress_evidence, decompress_evidence
@@ -71,7 +71,7 @@ class EvidenceStore:
     def save_copy(self, evidence: Evidence, full_text: str | None, new_owner: Principal) -> Evidence:
         """Return another principal's copy of the evidence, stored once. The caller must check that they may read it."""
         digest = sha256(f"{evidence.id} {new_owner.id}".encode()).hexdigest()
-        copy = replace(evidence, id=f"ev_{digest[:16]}", principal=new_owner.id, handle=None)
+        copy = replace(evidence, id=EvidenceId(f"ev_{digest[:16]}"), principal=new_owner.id, handle=None)
         with suppress(NotFound):
             return self.get(copy.id, new_owner)
         with self._store.write() as connection:

@@ -9,7 +9,7 @@ repeated.
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from pydantic import JsonValue
@@ -22,6 +22,7 @@ from interlock.agent.question.quotes import DEFAULT_QUESTION
 from interlock.agent.question.watches import Subscriber
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_answer
+from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
@@ -168,6 +169,8 @@ class Answerer:
             return
         thread = self._get_or_start_thread(question)
         text = f"Stopped by {self._people.get_display_name(stopped_by)}. Ask again to go on."
+        if stopped_by == question.user:
+            text += "".join(self._withdraw_requests(question, thread))
         self._poster.post_content_once(
             thread, build_text_message(text, bold=False), key=f"{question.key}:answer"
         )
@@ -189,6 +192,24 @@ class Answerer:
         self._poster.post_content_once(
             direct_thread, build_text_message(reason), key=f"{question.key}:failed"
         )
+
+    def _withdraw_requests(self, question: ThreadQuestion, thread: Thread) -> Iterator[str]:
+        """Withdraw what the asker has requested since the run began, and yield a line for each change."""
+        started_at = self._threads.find_post_time(f"{question.key}:status")
+        conversation = self._threads.find_conversation_id(thread)
+        if not (self._runtime.approvals and started_at and conversation):
+            return
+        client = self._runtime.approvals.change_client
+        asker = self._people.resolve_person(question.user).principal
+        for change in client.list_visible_changes(asker, conversation=conversation):
+            if change.requesters[0] != asker.id or change.requested_at < started_at or not change.is_open:
+                continue
+            try:
+                client.withdraw_change(asker, change.id, note="its question was stopped")
+            except TransitionNotAllowed:
+                yield f"\n{change.id} has already started."
+            else:
+                yield f"\n{change.id} is withdrawn."
 
     def _has_started(self, question: ThreadQuestion) -> bool:
         return self._poster.find_posted_message(f"{question.key}:status") is not None

@@ -41,6 +41,7 @@ class Script:
     calls: tuple = ()
     is_remark: bool = False
     is_held: bool = False
+    calls_before_hold: bool = False
 
 
 @dataclass
@@ -67,10 +68,11 @@ class ThreadModel:
         self.prompts.append(prompt)
         question = next(message.text for message in reversed(messages) if isinstance(message, HumanMessage))
         script = self._find_script(question.partition("BEGIN EVIDENCE")[0])
-        if script.is_held:
+        has_called = isinstance(messages[-1], ToolMessage)
+        if script.is_held and (has_called or not script.calls_before_hold):
             self.waiting.set()
             assert self.released.wait(60)
-        if script.calls and not isinstance(messages[-1], ToolMessage):
+        if script.calls and not has_called:
             return Says(calls=tuple(map(tuple, script.calls)))
         display_ids = re.findall(r"\[(E\d+)\] \w+", prompt) or [""]
         return Says(script.answer.replace("LAST", display_ids[-1]))

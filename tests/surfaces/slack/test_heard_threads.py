@@ -1,18 +1,21 @@
 """The model hears a thread: replies without a mention, corrections during a run, earlier evidence and links."""
 
 import random
+import re
 from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
 import yaml
 
+from evals.scripted import Says, ScriptedModel
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import BO
-from tests.support.slack_incidents import post_alerts
+from tests.support.slack_incidents import CHANNEL, post_alerts
+from tests.surfaces.slack.conftest import Served
 from tests.surfaces.slack.scripted_threads import NAMES, READ_WEB, Script, build_note_request, open_team
 
 pytestmark = pytest.mark.system
@@ -72,6 +75,29 @@ def test_each_message_of_a_working_day_is_done(start_team, thread_name):
             assert team.list_requested_notes() == step["changes"]
 
 
+def test_a_follow_up_can_cite_the_diagnosis_of_the_alert_but_takes_no_verdict_from_it(slack, serving):
+    prompts = []
+
+    def cite_diagnosis(messages, tools):
+        if not tools:
+            return Says("1 holds")
+        prompts.append(messages[-1].text)
+        citation = re.search(r"(\[E\d+\]) diagnose", prompts[-1])[1]
+        return Says(f"feature-store is killed for memory {citation}.")
+
+    with serving(model=lambda: ScriptedModel(script=cite_diagnosis), over_http=True, **CHANNEL) as (
+        service,
+        runtime,
+    ):
+        post_alerts(runtime, alert())
+        Served(slack, service, runtime).ask("what was the cause again", thread=slack.messages[0]["ts"])
+        triage, follow_up = (runtime.conversations.find_turn_by_number(number).answer for number in (1, 2))
+    assert triage["verdict"]
+    assert follow_up["verdict"] is None
+    assert follow_up["claims"][0]["verified"]
+    assert "diagnose" in prompts[-1].partition("Evidence of earlier answers")[2]
+
+
 def test_a_follow_up_that_needs_no_new_fact_reads_nothing_from_the_cluster(start_team):
     team = start_team()
     team.say("ana", "@interlock why does web in shop fail?", **WEB_SCRIPT)
@@ -100,6 +126,30 @@ def test_only_the_last_words_of_a_run_are_requested_despite_remarks_and_restarts
     assert team.list_requested_notes() == ([] if is_stopped else ["final"])
     assert len(team.list_replies()) == 1
     assert "purple" not in "".join(team.model.prompts)
+
+
+@pytest.mark.parametrize(
+    ("text", "open_notes"), [("stop", []), ("use second", ["second"]), ("use first", ["first"])]
+)
+def test_a_message_just_after_the_request_withdraws_replaces_or_keeps_it(start_team, text, open_notes):
+    team = start_team()
+    team.send(
+        "ana", "@interlock set it", calls=[build_note_request("first")], is_held=True, calls_before_hold=True
+    )
+    (first_change,) = team.list_changes()
+    team.say("ana", text, calls=list(map(build_note_request, open_notes)))
+    assert [
+        change.args["annotations"]["note"] for change in team.list_changes() if change.is_open
+    ] == open_notes
+    assert first_change.id in team.model.prompts[-1]
+
+
+def test_stop_leaves_the_request_of_an_earlier_message_open(start_team):
+    team = start_team()
+    team.say("ana", "@interlock set it", calls=[build_note_request("first")])
+    team.send("ana", "now read all logs", is_held=True)
+    team.say("ana", "stop")
+    assert [change.is_open for change in team.list_changes()] == [True]
 
 
 @pytest.mark.parametrize("is_remark", [True, False])
