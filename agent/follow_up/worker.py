@@ -121,6 +121,8 @@ class FollowUpWorker:
         try:
             change = self._client.get_redacted_change(change_id)
         except (NotFound, BadInput):
+            change = None
+        if change is None or change.id != change_id:  # A joined change has its own follow-up.
             with self._runtime.store.write() as connection:
                 self._follow_ups.save(connection, change_id, previous_progress, ended=True)
             return

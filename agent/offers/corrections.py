@@ -36,7 +36,7 @@ def add_corrected_proposals(
 def is_correction(change: Change, earlier_change: Change) -> bool:
     """Return whether a change sets a field of an open one again, by the same actions."""
     if (
-        change.id == earlier_change.id
+        change.args == earlier_change.args
         or change.cluster != earlier_change.cluster
         or not earlier_change.is_open
     ):

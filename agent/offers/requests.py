@@ -138,7 +138,7 @@ def submit_request(
     client = _require_change_client(runtime)
     change = _find_identical_pending_change(runtime, record.reader, request.action, request.args)
     is_new = False
-    if change is None or _needs_more_requesters(runtime, change, (record.reader.id, *co_requester_ids)):
+    if change is None or _should_join(runtime, change, record, co_requester_ids):
         args = request.args
         if request.action == PULL_REQUEST_DRAFT:
             args = add_corrected_proposals(args, record.changes)
@@ -156,13 +156,14 @@ def submit_request(
         is_new = change.conversation == record.conversation and change.id not in known_ids
     if is_new:  # A change that was joined keeps its own symptom.
         start_change_follow_up(runtime.store, change.id, symptom)
-    corrected_ids = [earlier.id for earlier in record.changes if is_correction(change, earlier)]
+    corrected_changes = [earlier for earlier in record.changes if is_correction(change, earlier)]
     replaced_ids = []
-    for change_id in corrected_ids:
-        with suppress(PolicyDenied, TransitionNotAllowed):
-            client.withdraw_change(record.reader, change_id, note=f"replaced by {change.id}")
-            replaced_ids.append(change_id)
-    conflicting_ids = [change_id for change_id in corrected_ids if change_id not in replaced_ids]
+    for earlier in corrected_changes:
+        if earlier.conversation == record.conversation:  # Otherwise this conversation only joined it.
+            with suppress(PolicyDenied, TransitionNotAllowed):
+                client.withdraw_change(record.reader, earlier.id, note=f"replaced by {change.id}")
+                replaced_ids.append(earlier.id)
+    conflicting_ids = [earlier.id for earlier in corrected_changes if earlier.id not in replaced_ids]
     return Submission(change, is_new, replaced_ids, conflicting_ids)
 
 
@@ -200,13 +201,17 @@ def request_undo(
     return undo_change, True
 
 
-def _needs_more_requesters(runtime: RequestServices, change: Change, person_ids: Sequence[str]) -> bool:
-    """Return whether one of these people could still approve the change, although they ask for it too."""
+def _should_join(
+    runtime: RequestServices, change: Change, record: IncidentRecord, co_requester_ids: Sequence[str]
+) -> bool:
+    """Return whether an open change lacks this conversation, or one of its people as a requester."""
     requester_ids = {
         *change.requesters,
         *chain.from_iterable(map(runtime.people.list_ids_of_person, change.requesters)),
     }
-    return change.is_open and not requester_ids.issuperset(person_ids)
+    has_everyone = requester_ids.issuperset((record.reader.id, *co_requester_ids))
+    is_in_record = any(known.id == change.id for known in record.changes)
+    return change.is_open and not (has_everyone and is_in_record)
 
 
 def _get_cluster(offer: Offer) -> JsonValue:

@@ -274,10 +274,9 @@ def _derive_turn_finding(
     turn: ActiveTurn, reply: CheckedReply, verdict: DiagnosisOut | None, cited_evidence: Sequence[Shown]
 ) -> Finding:
     data_by_id = {display_id: evidence.data for display_id, evidence in turn.evidence.list_with_display_ids()}
+    new_evidence = [evidence for evidence in cited_evidence if evidence.id not in turn.evidence.earlier_ids]
     answer = parse_stored_answer({"mode": turn.mode, "brief": reply.brief, "answer": reply.text})
-    answer = answer.model_copy(
-        update={"claims": reply.claims, "verdict": verdict, "evidence": cited_evidence}
-    )
+    answer = answer.model_copy(update={"claims": reply.claims, "verdict": verdict, "evidence": new_evidence})
     return derive_finding(answer, lambda evidence: view_json(data_by_id[evidence.id]), turn.prompt_time)
 
 

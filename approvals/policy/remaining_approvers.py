@@ -21,10 +21,6 @@ from interlock.core.text.wording import format_count
 MAX_NAMED_APPROVERS = 5
 MAX_CHECKED_PEOPLE = 200
 """Each person may cost a request to the directory."""
-_CO_REQUESTER_SHORTAGE = (
-    "Too few known approvers are left: those who took part in the request or its conversation count as requesters."
-    " Have another approver sign in, or cancel it and let one person ask in a new thread."
-)
 
 
 def find_remaining_approvers(
@@ -47,9 +43,18 @@ def find_remaining_approvers(
         missing_groups -= effective_policy.get_groups(person.id)
         if len(approver_ids) > max(MAX_NAMED_APPROVERS, needed_count) and not missing_groups:
             break
-    shortage = "" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups)
-    if shortage and _count_requesting_approvers(people, proposal, effective_policy) > 1:
-        shortage = _CO_REQUESTER_SHORTAGE
+    problem = "" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups)
+    shortage = ""
+    if problem and _count_requesting_approvers(people, proposal, effective_policy) > 1:
+        shortage = (
+            f"Too few approvers are left: {problem}. Those who took part in the conversation count as requesters."
+            " Have another approver sign in, or cancel this and let one person ask in a new thread."
+        )
+    elif problem:
+        shortage = (
+            f"Too few approvers have signed in yet: {problem}. It knows the people whom the settings name,"
+            f" or who signed in within {SIGNIN_TTL.days} days."
+        )
     return RemainingApprovers(
         known_ids=tuple(sorted(approver_ids[:MAX_NAMED_APPROVERS])),
         may_have_more=may_have_more or len(approver_ids) > MAX_NAMED_APPROVERS,
@@ -105,12 +110,7 @@ def _describe_shortage(needed_count: int, approver_count: int, missing_groups: s
     if approver_count < needed_count:
         people = f"only {approver_count}" if approver_count else "nobody"
         approvals = format_count(needed_count, "more approval")
-        problem = f"it needs {approvals}, and Interlock knows {people} who can approve"
-    elif missing_groups:
-        problem = f"Interlock knows nobody of {', '.join(sorted(missing_groups))} who can approve"
-    else:
-        return ""
-    return (
-        f"Too few approvers have signed in yet: {problem}. It knows the people whom the settings name,"
-        f" or who signed in within {SIGNIN_TTL.days} days."
-    )
+        return f"it needs {approvals}, and Interlock knows {people} who can approve"
+    if missing_groups:
+        return f"Interlock knows nobody of {', '.join(sorted(missing_groups))} who can approve"
+    return ""

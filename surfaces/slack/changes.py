@@ -128,7 +128,7 @@ class SlackChangeNotifier:
         except (BadInput, NotFound, UnknownName):  # one invalid or deleted row must not hold up the others
             return
         if thread:
-            self._show_change(thread, change)
+            self._show_change(thread, change, conversation)
         self._announce_overdue_review(thread, change)
         if event.state == "CLAIMED":
             self._warn_capped_proposals(change.cluster)
@@ -156,15 +156,18 @@ class SlackChangeNotifier:
         """Update the changes that await approval, because one more execution may have used up a cap."""
         for change in self._client.list_capped_proposals(cluster):
             if posted := self._poster.find_posted_message(_build_message_key(change)):
-                self._show_change(posted.thread, change)
+                self._show_change(posted.thread, change, change.conversation)
 
-    def _show_change(self, thread: Thread, change: Change) -> None:
+    def _show_change(self, thread: Thread, change: Change, conversation: str) -> None:
+        """A conversation that joined the change gets its own messages, but no turn of the other conversation."""
+        has_joined = conversation != change.conversation
+        key_suffix = f":{conversation}" if has_joined else ""
         readers = self._channels.list_reader_principals(thread.channel)
         is_visible = readers is not None and can_all_see_change(self._runtime, readers, change)
         change = self._client.add_waiting_details(change, shows_names=is_visible)
         if readers and is_visible:
             change = self._client.add_request_target(change, readers)
-        turns = self._list_visible_turns(change, readers)
+        turns = [] if has_joined else self._list_visible_turns(change, readers)
         good_news_keys = {
             build_turn_key(change.id, occasion) for occasion in _list_good_news_occasions(change)
         }
@@ -177,7 +180,7 @@ class SlackChangeNotifier:
             recovery_turns=[turn for turn in turns if turn.key in good_news_keys],
         )
         setback_turns = [turn for turn in turns if turn.key not in good_news_keys]
-        key = _build_message_key(change)
+        key = _build_message_key(change) + key_suffix
         # BadInput: the app was removed from the channel or the message was deleted, so nobody can be notified.
         with suppress(BadInput):
             if posted := self._poster.find_posted_message(key):
@@ -188,9 +191,10 @@ class SlackChangeNotifier:
                 if change.state == "DENIED":  # a request that was refused at once: the new message says so
                     return
             if outcome_text := describe_request_outcome(change, hidden=not is_visible):
-                self._post_reply(thread, outcome_text, f"outcome:{change.id}")
-            self._post_setback(thread, change, setback_turns, hidden=not is_visible)
-            self._send_hidden_explanation(thread, change, turns)
+                self._post_reply(thread, outcome_text, f"outcome:{change.id}{key_suffix}")
+            self._post_setback(thread, change, setback_turns, hidden=not is_visible, key_suffix=key_suffix)
+            if not has_joined:
+                self._send_hidden_explanation(thread, change, turns)
 
     def _list_visible_turns(self, change: Change, readers: Sequence[Principal] | None) -> list[Turn]:
         if change.follow_up is None or readers is None:
@@ -198,7 +202,9 @@ class SlackChangeNotifier:
         turns = list_follow_up_turns(self._runtime, change.id)
         return [turn for turn in turns if can_all_see_answer(self._runtime, readers, turn.answer)]
 
-    def _post_setback(self, thread: Thread, change: Change, turns: Sequence[Turn], *, hidden: bool) -> None:
+    def _post_setback(
+        self, thread: Thread, change: Change, turns: Sequence[Turn], *, hidden: bool, key_suffix: str
+    ) -> None:
         """Reply with the follow-up's reports, or else with one line. Slack notifies nobody of an edit."""
         for turn in turns:
             key = f"follow-up:{turn.number}"
@@ -206,7 +212,7 @@ class SlackChangeNotifier:
                 content = build_answer_message(self._runtime, turn)
                 self._poster.post_content_once(thread, content, key=key, claim_duration=MAX_CALL_DURATION)
         if not turns and (text := describe_setback(change, hidden=hidden)):
-            self._post_reply(thread, text, f"setback:{change.id}:{change.state}")
+            self._post_reply(thread, text, f"setback:{change.id}:{change.state}{key_suffix}")
 
     def _post_reply(self, thread: Thread, text: str, key: str) -> None:
         content = build_text_message(text, bold=False)

@@ -91,6 +91,8 @@ class WebApi:
 
     def _chat_update(self, given: dict[str, Any], channel: dict[str, Any]) -> dict[str, Any]:
         message = self._own(given, channel)
+        if len(given.get("text") or "") > 4_000:
+            raise Refusal("msg_too_long")
         changed = self._written(given, channel)
         self._workspace.note(
             message.update,

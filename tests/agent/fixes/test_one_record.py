@@ -175,7 +175,8 @@ def play_conversation(thread, seed, *, uses_buttons):
     return change.args, change.card.diff, change.requesters, thread.read_probe(change.id), list_stages(change)
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.matrix(keep=2)
 def test_words_and_buttons_give_the_same_proposal_and_verdict(tmp_path, cache, seed):
     results = []
     for uses_buttons in (True, False):
@@ -236,3 +237,20 @@ def test_every_later_turn_sees_the_approver_and_the_verdict(thread):
         thread.send_message(person, READ_CALL)
         assert f"{change.id} is SUCCEEDED" in thread.shop.prompt
         assert f"{CY}: approve" in thread.shop.prompt
+
+
+@pytest.mark.parametrize("is_split", [False, True])
+def test_a_press_in_another_conversation_joins_and_its_correction_leaves_the_change_open(thread, is_split):
+    change_id = thread.request_in_words(STEP, BO)
+    thread.conversation = "cv_other"
+    if is_split:
+        thread.restart_chat()
+    thread.press_button(thread.offer_fix(STEP))
+    thread.gate.worker.run_single_pass()
+    clock = FollowUpClock(thread.runtime)
+    clock.passes(0.1, change_id)
+    assert clock.calls == ["ask"]
+    assert ANA in thread.read_change(change_id).requesters
+    assert not thread.read_probe(change_id)
+    thread.request_in_words(build_step("256"))
+    assert f"{change_id} writes the same field" in thread.shop.tool_results[-1]

@@ -10,6 +10,7 @@ import pytest
 from sqlalchemy import create_engine, insert, text, update
 from sqlalchemy.exc import ProgrammingError
 
+from interlock.approvals.state.withdrawals import record_withdrawal
 from interlock.core.store import Store, open_store
 from interlock.core.store import tables as t
 from tests.approvals.gate.world import World
@@ -100,3 +101,16 @@ def test_the_chat_side_may_halt_everything(split: Split) -> None:
     with pytest.raises(Exception, match="halted"):
         split.approvals.executor.execute_change(change.id)
     assert split.approvals.board.written == []
+
+
+@pytest.mark.parametrize("is_executor_first", [True, False])
+def test_the_chat_side_may_withdraw_an_approved_change(split: Split, is_executor_first: bool) -> None:
+    change = split.approvals.approved("ana")
+    record_withdrawal(split.chat.change_store, change.id, actor="oidc:ana", note="not wanted")
+    if is_executor_first:
+        split.approvals.executor.execute_change(change.id)
+    else:
+        split.approvals.workflow.close_invalid_changes()
+    assert split.chat.state(change) == "REVOKED"
+    assert split.approvals.board.written == []
+    assert split.chat.audit.verify().intact

@@ -123,7 +123,7 @@ def test_without_the_switch_a_remark_makes_a_requester_and_the_thread_is_told(se
     with serve_team() as served:
         thread_text = request_after_remark(served)
     assert REMARK in prompts[0]
-    assert "have signed in yet: it needs 1 more approval, and Interlock knows nobody who" in thread_text
+    assert "are left: it needs 1 more approval, and Interlock knows nobody who" in thread_text
 
 
 @pytest.mark.parametrize("is_on", [True, False])

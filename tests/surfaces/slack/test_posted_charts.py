@@ -7,6 +7,7 @@ from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.chat_threads import Thread, ThreadMessage
 from interlock.core.messaging.thread_store import ThreadStore
+from interlock.surfaces.slack.blocks import build_text_message
 from interlock.surfaces.slack.poster import open_slack_poster
 from interlock.surfaces.slack.service import open_slack_service
 from tests.agent.fixes.conftest import opened
@@ -51,3 +52,11 @@ def test_the_chart_of_before_and_after_a_fix_is_posted_once(slack, tmp_path, cac
             (report,) = list_follow_up_turns(shop.runtime, change.id)
             poster.update_message(post, ThreadMessage("Orders wait", findings_turn_id=report.number))
             assert list_charts(slack.messages[0]) == [chart]
+
+
+def test_a_long_update_is_accepted_and_keeps_its_blocks(slack, tmp_path, cache):
+    with opened(tmp_path, cache, settings_for(slack)) as runtime:
+        poster = open_slack_poster(runtime)
+        post = poster.post_message(Thread("COPS"), ThreadMessage("Running"), key="long")
+        poster.replace_message_content(post, build_text_message("output\n" * 700 + "it failed"))
+    assert "it failed" in str(slack.messages["COPS"][-1]["blocks"])

@@ -38,14 +38,21 @@ def test_a_language_model_chooses_the_suspect_but_none_of_the_numbers(open_clust
     def script(messages, _tools):
         context = "\n".join(message.text for message in messages)
         cited_id = re.search(r"arcades-scoring rolled out[^\n]*\[(E\d+)", context)
+        comparison_id = re.search(r"outcome=declined_issuer in[^\n]*\[(E\d+)", context)
         return Says(
             f"arcades-api declines 12345 % since arcades-scoring rolled out [{cited_id and cited_id[1]}]."
+            + (f"\n\nChart: {comparison_id[1]} arcades-api" if comparison_id and names_chart else "")
         )
 
     runtime = open_cluster(
         repo_root / "replay/incidents/issuer_declines", model=lambda: ScriptedModel(script=script)
     )
-    chart = answered(runtime, QUESTION)["charts"][0]
+    names_chart = False
+    assert "charts" not in answered(runtime, QUESTION)
+    names_chart = True
+    answer = answered(runtime, QUESTION)
+    assert "Chart:" not in answer["answer"]
+    (chart,) = answer["charts"]
     assert max(chart["series"][0]["values"]) == 1 and "12345" not in chart["summary"]
     assert ("suspect", "arcades-scoring rollout: image 3.4.0 → 3.4.1") in list_marks(chart)
 

@@ -111,14 +111,18 @@ class IncidentData:
 
     def build_service_map(self) -> ServiceMap:
         """Map the calls that the dependency map read, or else the workloads that the diagnosed problem affects."""
-        calls = [
-            call for call in list_workload_calls(self._dependencies.edges) if all(map(self._can_show, call))
-        ]
         affected = {
             ObjectRef(*(row.get_text("workload", key) for key in ("kind", "namespace", "name")))
             for row in self.comparison.get_children("differences")
             if row.get_bool("is_significant")
         }
+        text = self.turn_view.answer.answer
+        named_workloads = {ref for ref in affected if contains_whole_name(text, ref.name)}
+        calls = [
+            call
+            for call in list_workload_calls(self._dependencies.edges)
+            if all(ref in named_workloads or self._can_show(ref) for ref in call)
+        ]
         problem = self.problem
         origin = self.finding.origin
         if problem is None or origin is None or self.finding.suspect:
