@@ -134,7 +134,7 @@ ANSWERS = {
         (["how far can tide-table scale?"], "is below its maximum: it scales from 3 to 6 pods and has 4 now"),
     ],
     "logs": [
-        (["grep the logs of tide-table for c57"], "I found 1 log line with “c57” in tide-table."),
+        (["grep the logs of tide-table for c57"], "I found 1 log line with “c57” in tide-table in the last 30 days."),
         (["how many errors did tide-table log in the last 6 hours?"], "I found 2 error lines"),
     ],
     "inventory": [(["on which node is pilot-pager?"], "rack-2")],

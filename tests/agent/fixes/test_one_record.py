@@ -22,6 +22,8 @@ from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.settings import Settings
+from interlock.surfaces.http.pages.chat.change_finding import render_change_finding
+from tests.agent.fixes.conftest import WHY, ask, opened, settings_in
 from tests.fakes.changing import ANA, BO, CY, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.http_service import served
@@ -254,3 +256,12 @@ def test_a_press_in_another_conversation_joins_and_its_correction_leaves_the_cha
     assert not thread.read_probe(change_id)
     thread.request_in_words(build_step("256"))
     assert f"{change_id} writes the same field" in thread.shop.tool_results[-1]
+
+
+def test_an_approver_sees_the_finding_only_if_they_may_read_its_evidence(tmp_path, cache):
+    no_logs = f"""@id("no-logs") forbid(principal == Interlock::Person::"{CY}", action, resource)
+    when {{ context has tool && ["pod_logs", "log_search"].contains(context.tool) }};"""
+    with opened(tmp_path, cache, settings_in(tmp_path, no_logs)) as runtime:
+        change, _ = request_offered_change(runtime, Principal(ANA), ask(runtime, WHY).number, 0)
+        assert "128Mi" in render_change_finding(runtime, Principal(BO), change).markup
+        assert not render_change_finding(runtime, Principal(CY), change).markup

@@ -59,4 +59,4 @@ def test_a_long_update_is_accepted_and_keeps_its_blocks(slack, tmp_path, cache):
         poster = open_slack_poster(runtime)
         post = poster.post_message(Thread("COPS"), ThreadMessage("Running"), key="long")
         poster.replace_message_content(post, build_text_message("output\n" * 700 + "it failed"))
-    assert "it failed" in str(slack.messages["COPS"][-1]["blocks"])
+    assert "it failed" in str(slack.messages[-1]["blocks"])
