@@ -125,7 +125,7 @@ def test_a_message_during_a_run_stops_it_or_joins_its_question(visit: Visit) -> 
     tab.until("document.body.innerText.includes('Stopped. Nothing more is read')")
     tab.script(f"['how many pods', 'in ml-platform?']{send_each}")
     tab.until(ANSWERED)
-    question = tab.script("document.querySelector('#newest h2').innerText")
+    question = tab.script("document.querySelector('#newest :is(h1, h2)').innerText")
     assert " ".join(question.split()) == "how many pods in ml-platform?"
 
 

@@ -93,6 +93,7 @@ def test_on_a_terminal_the_answers_decide(
 
 
 @pytest.mark.parametrize("choice", ["y", ""])
+@pytest.mark.system
 def test_it_offers_to_read_screenshots_and_turns_replies_on(interlock, tmp_path, monkeypatch, choice):
     monkeypatch.setattr("sys.stdin", Terminal(f"{choice}\nn\n"))
     with served(lambda _: Reply.of({}, status=404)) as model_url:
