@@ -18,9 +18,10 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.text_file import decode_text
-from interlock.tools.edits.fields import EditRefused
+from interlock.tools.edits.fields import build_shared_value_error
+from interlock.tools.edits.model import FileEdit
 from interlock.tools.edits.rendering import DeliverySource
-from interlock.tools.edits.search import FileEdit, RenderBaseline
+from interlock.tools.edits.search import RenderBaseline
 from interlock.tools.rendering.basis.manifests import parse_manifests
 from interlock.tools.rendering.kubernetes.deliveries import (
     Delivery,
@@ -35,7 +36,6 @@ from interlock.tools.rendering.kubernetes.kustomizations import (
 MAX_OTHER_ENVIRONMENTS = 8
 """Maximum number of other environments that are rendered. If more of them read the file, it counts as shared.
 """
-_SHARED_VALUE_HINT = "set the value for this environment alone, by hand; from then on it can be changed here"
 _BASE_FOLDER_NAMES = frozenset({"base", "bases"})
 _ARGO_API_GROUP, _FLUX_API_GROUP = "argoproj.io", "kustomize.toolkit.fluxcd.io"
 
@@ -85,11 +85,6 @@ def require_no_symlink_to_file(snapshot: Snapshot, path: str, location: str) -> 
             raise build_shared_value_error(location, f"the link {link}")
 
 
-def build_shared_value_error(location: str, shared_with: str) -> EditRefused:
-    """Build the refusal for a value that is shared with something else."""
-    return EditRefused(f"the value at {location} is shared with {shared_with}", hint=_SHARED_VALUE_HINT)
-
-
 def _has_custom_values_file(source: DeliverySource) -> bool:
     """Return whether a chart is installed with a values file in addition to its defaults."""
     defaults = [] if source.delivery.path is None else [posixpath.join(source.folder, "values.yaml")]
@@ -107,7 +102,7 @@ def _is_affected_by_edit(other_source: DeliverySource, edit: FileEdit) -> bool:
     try:
         return bool(
             RenderBaseline(other_source).find_unexpected_differences(
-                other_source.render_manifests(edit.apply_to_source(other_source))
+                other_source.render_manifests(edit.apply_to_files(other_source.files))
             )
         )
     except BadInput:
