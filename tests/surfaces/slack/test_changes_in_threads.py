@@ -144,11 +144,12 @@ def test_one_person_with_two_accounts_in_slack_does_not_approve_their_own_reques
 def test_whoever_spoke_in_the_thread_before_is_a_requester_and_does_not_approve(served: Served) -> None:
     root, _, _ = asked(served, "UBO")
     served.slack.say("UANA", "COPS", "<@U0BOT> set it again", thread=root)
-    served.slack.until(lambda: len(cards(served, root)) == 2, 60)
-    assert served.runtime.approvals
-    change = served.runtime.approvals.change_client.get_redacted_change(
-        cards(served, root)[1]["text"].split()[0]
+    served.slack.until(
+        lambda: sum("was asked for" in reply["text"] for reply in served.slack.thread("COPS", root)) == 2, 60
     )
+    assert served.runtime.approvals
+    (card,) = cards(served, root)  # The equal request joins the open one.
+    change = served.runtime.approvals.change_client.get_redacted_change(card["text"].split()[0])
     assert {"person:ana", "person:bo"} <= {*change.requesters}
     with pytest.raises(PolicyDenied, match="own-request"):
         decide(served, "bo", change, "approve")
