@@ -252,7 +252,7 @@ def test_way_13_a_conversation_that_is_gone_back_to_runs_nothing_again(
             for _ in runtime.ask("set the note", continued=again):
                 pass
         found = runtime.approvals.change_client.list_visible_changes(ANA)
-        assert sorted(change.state for change in found) == ["PROPOSED", "REVOKED"]  # the second has joined
+        assert [change.state for change in found] == ["PROPOSED"]  # the second call gets the open change
     assert kube.real_writes == []
     agreed = world.approved("ana")
     world.executor.execute_change(agreed.id)
