@@ -1,4 +1,4 @@
-"""Gives a summary of a channel what Interlock itself answered and changed there.
+"""Gives a summary of a channel, or a link to a thread, what Interlock itself answered and changed there.
 
 Threat: a summary repeats an answer or a change to a reader or a model that may not get it.
 Mechanism: a record is used only if the asker may see it and every model may receive it. The summary then inherits
@@ -8,7 +8,7 @@ its call records and origins, whether it cites the record or not.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING
@@ -49,17 +49,19 @@ class _Record:
     origins: Origins
 
 
-def collect_own_records(turn: ActiveTurn) -> list[Quote]:
-    """Return the answers and changes of the summarized conversations, oldest first. Report what is left out."""
+def collect_own_records(turn: ActiveTurn, conversations: Iterable[str]) -> list[Quote]:
+    """Return the answers and changes of these conversations, oldest first. Report what is left out."""
     records: list[_Record] = []
     withheld_count = 0
-    for conversation in turn.question.summarized_conversations:
+    for conversation in dict.fromkeys(conversations):
         try:
             candidates = list(_iter_records(turn, conversation))
         except InterlockError as error:
             turn.unread_notices.append(f"Not read: Interlock's records of one thread ({error.message}).")
             continue
-        allowed_records = [record for record in candidates if record and _can_send(turn, record.origins)]
+        allowed_records = [
+            record for record in candidates if record and can_send_to_models(turn, record.origins)
+        ]
         withheld_count += len(candidates) - len(allowed_records)
         records += allowed_records
     records.sort(key=lambda record: record.at)
@@ -89,7 +91,7 @@ def _iter_records(turn: ActiveTurn, conversation: str) -> Iterator[_Record | Non
     client = runtime.approvals.change_client
     for change in client.list_visible_changes(asker, conversation=conversation):
         if can_all_see_change(runtime, [asker], change):
-            yield _build_change_record(client.add_waiting_details(change, shows_names=False))
+            yield build_change_record(client.add_waiting_details(change, shows_names=False))
         else:
             yield None
 
@@ -109,7 +111,7 @@ def _build_answer_record(turn: ActiveTurn, answer_turn: Turn) -> _Record:
     )
 
 
-def _build_change_record(change: Change) -> _Record:
+def build_change_record(change: Change) -> _Record:
     """Describe the request and its progress. A card or an outcome may quote other sources, so both stay out."""
     lines = [f"{change.id} is {change.state}: {_describe_request(change)}"]
     if change.state == "PROPOSED":
@@ -121,6 +123,8 @@ def _build_change_record(change: Change) -> _Record:
         for decision in change.decisions
     ]
     lines += [change.format_cap_warning(), change.note]
+    if change.night_approval:
+        lines.append(change.night_approval.format_status())
     if change.follow_up:
         lines += change.follow_up.format_lines(change.requested_at)
     text = "\n".join(shorten_with_ellipsis(line, _MAX_RECORD_LENGTH // 4) for line in lines if line)
@@ -139,7 +143,7 @@ def _describe_request(change: Change) -> str:
     return f"{describe_change_request(change.action, change.args)} ({change.target})"
 
 
-def _can_send(turn: ActiveTurn, origins: Origins) -> bool:
+def can_send_to_models(turn: ActiveTurn, origins: Origins) -> bool:
     providers = [model.provider for model in turn.models]
     if check_model := turn.runtime.limits.check_model:
         providers.append(check_model.partition(":")[0])

@@ -7,6 +7,7 @@ each decision itself.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
@@ -42,10 +43,22 @@ def find_remaining_approvers(
         missing_groups -= effective_policy.get_groups(person.id)
         if len(approver_ids) > max(MAX_NAMED_APPROVERS, needed_count) and not missing_groups:
             break
+    problem = "" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups)
+    shortage = ""
+    if problem and _count_requesting_approvers(people, proposal, effective_policy) > 1:
+        shortage = (
+            f"Too few approvers are left: {problem}. Those who took part in the conversation count as requesters."
+            " Have another approver sign in, or cancel this and let one person ask in a new thread."
+        )
+    elif problem:
+        shortage = (
+            f"Too few approvers have signed in yet: {problem}. It knows the people whom the settings name,"
+            f" or who signed in within {SIGNIN_TTL.days} days."
+        )
     return RemainingApprovers(
         known_ids=tuple(sorted(approver_ids[:MAX_NAMED_APPROVERS])),
         may_have_more=may_have_more or len(approver_ids) > MAX_NAMED_APPROVERS,
-        shortage="" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups),
+        shortage=shortage,
     )
 
 
@@ -84,16 +97,20 @@ def _iter_eligible_people(
             yield person
 
 
+def _count_requesting_approvers(
+    people: Sequence[Principal], proposal: Proposal, effective_policy: EffectivePolicy
+) -> int:
+    requester_ids = effective_policy.collect_linked_ids(*proposal.requesters)
+    requesters = [person for person in people if person.id in requester_ids]
+    approvers = _iter_eligible_people(requesters, replace(proposal, requesters=()), (), effective_policy)
+    return len(list(approvers))
+
+
 def _describe_shortage(needed_count: int, approver_count: int, missing_groups: set[str]) -> str:
     if approver_count < needed_count:
         people = f"only {approver_count}" if approver_count else "nobody"
         approvals = format_count(needed_count, "more approval")
-        problem = f"it needs {approvals}, and Interlock knows {people} who can approve"
-    elif missing_groups:
-        problem = f"Interlock knows nobody of {', '.join(sorted(missing_groups))} who can approve"
-    else:
-        return ""
-    return (
-        f"Too few approvers have signed in yet: {problem}. It knows the people whom the settings name,"
-        f" or who signed in within {SIGNIN_TTL.days} days."
-    )
+        return f"it needs {approvals}, and Interlock knows {people} who can approve"
+    if missing_groups:
+        return f"Interlock knows nobody of {', '.join(sorted(missing_groups))} who can approve"
+    return ""

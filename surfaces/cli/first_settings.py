@@ -49,6 +49,7 @@ class InitChoices:
     folders: tuple[Path, ...]
     sources: DiscoveredSources
     upstream_prefixes: tuple[str, ...] = ()
+    reads_pictures: bool = False
 
 
 def render_initial_settings(choices: InitChoices) -> str:
@@ -102,6 +103,11 @@ def _render_model_section(choices: InitChoices) -> Iterator[str]:
     comment_prefix = "" if choices.model else "# "
     yield f"{comment_prefix}agent:"
     yield f"{comment_prefix}  model: {_quote_yaml_string(choices.model or EXAMPLE_MODEL_NAME)}"
+    picture_prefix = "" if choices.reads_pictures else "# "
+    yield f"{comment_prefix}  {picture_prefix}read_pictures: true  # screenshots cannot be redacted"
+    yield "# Once Slack is connected, the model hears replies without a mention (docs/guides/conversations.md)."
+    yield f"{comment_prefix}slack:"
+    yield f"{comment_prefix}  hear_replies: true"
 
 
 def _render_knowledge_section(choices: InitChoices) -> Iterator[str]:
