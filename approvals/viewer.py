@@ -191,6 +191,7 @@ class ChangeViewer(ChangeReader):
         """
         if change.state != "PROPOSED" or change.card is None or change.card.solo:
             return change
+        note = change.note
         try:
             effective_policy = self._get_policy()
             row, _ = self._change_store.get(change.id)
@@ -199,7 +200,7 @@ class ChangeViewer(ChangeReader):
             if ended_count := len(change.decisions) - len(voter_ids):
                 shortfall = describe_missing_approvals(proposal, change.decisions, effective_policy)
                 reason = f"not counted: {format_count(ended_count, 'approval')} by {_ENDED_VOTERS}"
-                change = replace(change, note="; ".join(filter(None, (shortfall, reason))))
+                note = "; ".join(filter(None, (shortfall, reason)))
             proposal = replace(proposal, requesters=(*proposal.requesters, *proposal.joiners))
             can_read = partial(_can_read_sources, effective_policy, row=row)
             approvers = find_remaining_approvers(proposal, voter_ids, effective_policy, can_read)
@@ -208,7 +209,7 @@ class ChangeViewer(ChangeReader):
             return change
         if not shows_names:
             approvers = approvers.model_copy(update={"known_ids": ()})
-        return replace(change, approvers=approvers, owner_notice=notice)
+        return replace(change, note=note, approvers=approvers, owner_notice=notice)
 
 
 def _list_row_namespaces(row: ChangeRow) -> list[str]:

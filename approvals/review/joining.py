@@ -21,7 +21,7 @@ from interlock.approvals.registry import find_action
 from interlock.approvals.review.night_approval import remove_night_offer
 from interlock.approvals.state.decisions import SEAL_FIELD, Signer
 from interlock.approvals.state.proposal import ChangeRequest, Proposal, parse_stored_request
-from interlock.approvals.state.store import ChangeRow, ChangeStore, ChangeTransaction
+from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore, ChangeTransaction
 from interlock.approvals.state.targets import RecordEntry
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.json_view import JsonView
@@ -69,7 +69,7 @@ class JoiningRequest:
 
     def _can_join(self, transaction: ChangeTransaction) -> bool:
         row = transaction.row
-        if row.state not in _JOINABLE_STATES or transaction.has_event("withdraw"):
+        if row.state not in _JOINABLE_STATES or transaction.has_event(WITHDRAW_EVENT):
             return False
         # A person who may not read the change must not see who else asked for it, and why.
         if self.request.hides_details or parse_stored_request(row.request).sources != self.request.sources:
@@ -90,6 +90,8 @@ class JoiningRequest:
             raise PolicyDenied("the night rule allows only one requester", rule="night-rule")
         shortfall = decide_who_must_sign(row, proposal, decisions, self.effective_policy)
         own_transaction = transaction.include_change(self.proposal.id)
+        if own_transaction.has_event(WITHDRAW_EVENT):
+            raise PolicyDenied("its requester withdrew it", rule="withdrawn")
         own_transaction.end_as_joined(row, self.request)
         card = {name: value for name, value in (row.card or {}).items() if name != SEAL_FIELD}
         card["requesters"] = [*proposal.requesters, *proposal.joiners]

@@ -135,7 +135,9 @@ def _build_operation(action_name: str, args: ActionArgs) -> Operation:
     return Operation(action_name, target)
 
 
-def _read_entry(connection: Connection, row: Row[Any], targets: set[Target]) -> RecordEntry | None:
+def _read_entry(
+    connection: Connection, row: Row[*tuple[Any, ...]], targets: set[Target]
+) -> RecordEntry | None:
     proposal = parse_and_verify_proposal(bytes(row.proposal or b""), row.digest)
     operations = list_operations(proposal)
     if proposal.id != row.id or targets.isdisjoint(operation.target for operation in operations):
@@ -160,7 +162,9 @@ def _find_denial(decisions: tuple[Decision, ...]) -> Objection | None:
     return None
 
 
-def _find_cancellation(connection: Connection, row: Row[Any], proposal: Proposal) -> Objection | None:
+def _find_cancellation(
+    connection: Connection, row: Row[*tuple[Any, ...]], proposal: Proposal
+) -> Objection | None:
     if not row.cancelled_by or row.cancelled_by == proposal.requesters[0]:
         return None
     cancelled_at = proposal.made_at
