@@ -330,6 +330,8 @@ def _check_access_and_target_state(validated: ValidatedProposal, record: Sequenc
     requester = effective_policy.resolve_canonical_id(proposal.requesters[0])
     try:
         observed = action.read_current_state(args, connection.context)
+        if action.normalize_args(args, connection.context) != args:  # An equal run would go unnoticed.
+            raise BadInput("an earlier version or another template gave its arguments; request it again")
         connection.access_reviewer.require_access(
             requester,
             sorted(effective_policy.get_groups(requester)),

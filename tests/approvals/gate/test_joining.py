@@ -106,3 +106,12 @@ def test_a_parameter_that_spells_its_default_makes_no_other_call(shop):
     assert shop.request_action(build_task_step("us")).id != first.id
     as_step = shop.request_steps(build_task_step("eu"))
     assert [shop.run_change(change).state for change in (first, as_step)] == ["SUCCEEDED", "STALE"]
+
+
+def test_a_proposal_whose_parameter_has_become_the_default_is_stale(shop):
+    change = shop.request_action(build_task_step("eu"))
+    template = TEMPLATE | {"parameters": {"tenant": {"pattern": "(?s).*", "default": "eu"}}}
+    shop.settings = ApprovalsSettings(
+        tasks={"reindex": {"template": template, "namespace": "shop", "secret": "search"}}
+    )
+    assert "gave its arguments" in shop.run_change(change).note
