@@ -95,3 +95,10 @@ def test_night_approvals_that_wrote_nothing_need_no_review_and_leave_the_cap(sho
 def test_a_colleagues_cancellation_counts_as_a_denial(shop, name, keeps_night_rule):
     shop.workflow.revoke_change(shop.decider(name).principal, shop.scale("ana", 20).id, "not this")
     assert ("night_rule" in shop.scale("ana", 20).card.need) == keeps_night_rule
+
+
+def test_a_withdrawal_by_a_colleague_who_joined_counts_as_a_denial(shop):
+    change = shop.scale("ana", 20)
+    shop.scale("ben", 20)
+    shop.change_client.withdraw_change(shop.who("ben"), change.id, note="withdrawn")
+    assert "night_rule" not in shop.scale("ana", 20).card.need
