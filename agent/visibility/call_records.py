@@ -3,9 +3,9 @@
 The records are stored with the turn and determine who else may see the answer.
 
 Threat: an answer contains more than it cites. Mechanism: besides the cited evidence, the records cover the
-namespace of each object that the answer names, and the failed calls, whose errors it may quote. Unless every
-statement of a language model is verified, they also cover that model's own calls and the earlier answers that
-it was given. Reads of single namespaces for the initial context count as the model's own calls.
+namespace of each object that the answer names, and the failed calls, whose errors it may quote. They cover the
+earlier answers that a language model was given and, unless every statement is verified, that model's own calls.
+Reads of single namespaces for the initial context count as the model's own calls.
 
 Limit: the diagnosis and the cluster-wide reads of the initial context count only if the answer cites them or
 names one of their objects.
@@ -72,13 +72,14 @@ def list_uncited_calls(
 ) -> list[CallRecord]:
     """Return the calls whose results a language model's reply may repeat without citing them.
 
-    These are the calls behind `model_evidence` and the earlier answers. Return none if the reply has claims,
-    all of them are verified, and it states no limits.
+    The calls behind `model_evidence` are left out if the reply has claims, all of them are verified, and it states
+    no limits. Those of the earlier answers always count, because the check does not see all their evidence.
     """
+    earlier_calls = [call for turn in previous_turns for call in read_call_records(turn.answer)]
     if not reply.limits and reply.claims and all(claim.verified for claim in reply.claims):
-        return []
+        return earlier_calls
     model_calls = (call for evidence in model_evidence for call in evidence.list_call_records())
-    return [*model_calls, *(call for turn in previous_turns for call in read_call_records(turn.answer))]
+    return [*model_calls, *earlier_calls]
 
 
 def add_call_records(

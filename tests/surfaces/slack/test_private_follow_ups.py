@@ -1,0 +1,20 @@
+"""An answer keeps the restrictions of the earlier answers that its model was given."""
+
+import pytest
+
+from tests.fakes.changing import BO
+from tests.surfaces.slack.scripted_threads import READ_WEB, open_team
+
+BO_READS_NO_OBJECT = f"""@id("no-objects") forbid(principal == Interlock::Person::"{BO}", action, resource)
+when {{ context has tool && context.tool == "kubernetes_get" }};"""
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("extra_policy", ["", BO_READS_NO_OBJECT], ids=["open", "restricted"])
+def test_a_private_answer_is_not_repeated_in_the_channel(slack, tmp_path, cache, extra_policy):
+    with open_team(slack, tmp_path, cache, extra_policy=extra_policy) as team:
+        team.kube.add("shop", "web", note="zurich")
+        team.say("ana", "@interlock show web", calls=[READ_WEB], answer="The note of web is zurich [LAST].")
+        team.say("ana", "@interlock put that in one line", answer="As said, the note is zurich [LAST].")
+        channel_messages = [message for message in slack.messages if message["channel"] == team.channel]
+        assert ("As said" in str(channel_messages)) is not bool(extra_policy)
