@@ -22,10 +22,15 @@ def _read_assets(*names: str) -> str:
     """Join asset files without their indentation and comment lines, because every page carries them."""
     texts = ((_ASSETS_DIR / name).read_text(encoding="utf-8") for name in names)
     lines = (line.strip() for text in texts for line in text.splitlines())
-    return "".join(f"{line}\n" for line in lines if line and not line.startswith("//"))
+    return "".join(_end_line(line) for line in lines if line and not line.startswith("//"))
 
 
-STYLE = re.sub(r"\s?([;{}])\s?|(?<=:) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
+def _end_line(line: str) -> str:
+    """Keep the line break only where it may end a statement or a comment."""
+    return line if line.endswith((";", "{", ",")) and "//" not in line else f"{line}\n"
+
+
+STYLE = re.sub(r"\s?([;{}])\s?|(?<=[:,]) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
 LOCAL_TIMES_SCRIPT = _read_assets("times.js")
 CHAT_SCRIPT = _read_assets("times.js", "chat.js", "pictures.js", "plots.js", "live.js")
 
