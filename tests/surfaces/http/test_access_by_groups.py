@@ -59,7 +59,10 @@ class Split:
 
     def request(self, headers: dict[str, str]) -> dict[str, Any]:
         """The change as the approvals side made or refused it."""
-        self.kube.add("shop", "web", note="before")
+        earlier_changes = self.approvals.change_store.list_changes_in_states(())
+        self.kube.add(
+            "shop", "web", note=f"before {len(earlier_changes)}"
+        )  # It joins no other test's request.
         with self.chat.client(headers=headers) as client:
             name = client.post(CHANGES, json=ASKED).json()["id"]
             assert self.approvals.workflow is not None
