@@ -5,6 +5,7 @@ An action whose fields are not known counts as a write of the whole object.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -14,6 +15,8 @@ from interlock.approvals.framework.field_merge import DIRECTIVE, find_entry_key,
 from interlock.core.formats.json_view import JsonView
 
 _WHOLE_OBJECT = ""
+_MAP_KEY_PATTERN = re.compile(r"(?:^data|metadata\.labels|metadata\.annotations)\..")
+"""A key of these maps may contain dots, and has no fields below it."""
 _PATH_BY_ACTION = {
     "scale": "spec.replicas.",
     "rollout-undo": "spec.template.",
@@ -34,6 +37,8 @@ class WrittenField:
 
     def overwrites_field(self, earlier: WrittenField) -> bool:
         if not (self.path.startswith(earlier.path) or earlier.path.startswith(self.path)):
+            return False
+        if self.path != earlier.path and all(map(_MAP_KEY_PATTERN.search, (self.path, earlier.path))):
             return False
         if self.old_text and earlier.old_text:
             return self.old_text in earlier.new_text or earlier.new_text in self.old_text

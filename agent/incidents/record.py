@@ -7,7 +7,7 @@ their change. A record holds only what one reader may see, and reads nothing fro
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
@@ -85,11 +85,22 @@ def load_incident_record(
     runtime: ChangeVisibilityServices, reader: Principal, conversation: str
 ) -> IncidentRecord:
     """Load what the policy lets the reader see. Show people's and models' words only to the conversation's members."""
-    changes: Sequence[Change] = ()
-    if runtime.approvals and conversation:
-        changes = runtime.approvals.change_client.list_visible_changes(reader, conversation=conversation)
+    changes = list_conversation_changes(runtime, reader, conversation)
     turns = runtime.conversations.list_turns_of_any_owner(conversation, max_turns=_MAX_TURNS)
     return IncidentRecord(runtime, reader, conversation, changes, turns)
+
+
+def list_conversation_changes(
+    runtime: ChangeVisibilityServices, reader: Principal, conversation: str
+) -> list[Change]:
+    """Return the visible changes. A withdrawn one counts as revoked before the worker has closed it."""
+    if not (runtime.approvals and conversation):
+        return []
+    client = runtime.approvals.change_client
+    return [
+        replace(change, state="REVOKED") if change.is_open and client.is_change_withdrawn(change) else change
+        for change in client.list_visible_changes(reader, conversation=conversation)
+    ]
 
 
 def describe_remaining_work(finding: Finding, change: Change) -> str:

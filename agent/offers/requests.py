@@ -12,7 +12,6 @@ requesters. A later press in that conversation requests nothing.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 from itertools import chain
@@ -158,13 +157,27 @@ def submit_request(
         start_change_follow_up(runtime.store, change.id, symptom)
     corrected_changes = [earlier for earlier in record.changes if is_correction(change, earlier)]
     replaced_ids = []
+    note = f"replaced by {change.id}" if change.is_open else "a requester asked for another value"
     for earlier in corrected_changes:
-        if earlier.conversation == record.conversation:  # Otherwise this conversation only joined it.
-            with suppress(PolicyDenied, TransitionNotAllowed):
-                client.withdraw_change(record.reader, earlier.id, note=f"replaced by {change.id}")
-                replaced_ids.append(earlier.id)
+        if withdraw_own_request(runtime, record.reader, earlier, record.conversation, note=note):
+            replaced_ids.append(earlier.id)
     conflicting_ids = [earlier.id for earlier in corrected_changes if earlier.id not in replaced_ids]
     return Submission(change, is_new, replaced_ids, conflicting_ids)
+
+
+def withdraw_own_request(
+    runtime: RequestServices, principal: Principal, change: Change, conversation: str, *, note: str
+) -> bool:
+    """Return whether the change was withdrawn. One that somebody else began in another conversation stays open."""
+    own_ids = (principal.id, *runtime.people.list_ids_of_person(principal.id))
+    began_here = bool(conversation) and change.conversation == conversation
+    if not began_here and change.requesters[0] not in own_ids:
+        return False
+    try:
+        _require_change_client(runtime).withdraw_change(principal, change.id, note=note)
+    except (PolicyDenied, TransitionNotAllowed):
+        return False
+    return True
 
 
 def request_undo(

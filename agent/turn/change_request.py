@@ -128,6 +128,7 @@ class ChangeRequester:
         if not self.can_request or self.principal.kind != "person":
             raise PolicyDenied("nobody asked to withdraw a change", rule="no-wish")
         record = load_incident_record(self.runtime, self.principal, self.conversation)
+        change_id = self.change_client.get(self.principal, change_id).id  # it may have joined another
         if all(change.id != change_id for change in record.changes):
             raise NotFound(
                 "this change was not requested in this conversation", hint="its page can cancel it"
@@ -259,7 +260,11 @@ def _describe_earlier_requests(submission: Submission) -> Iterator[str]:
     if not submission.is_new:
         yield "This change was requested already."
     for change_id in submission.replaced_ids:
-        yield f"It replaces {change_id}, of which no part will run."
+        yield (
+            f"It replaces {change_id}, of which no part will run."
+            if submission.change.is_open
+            else f"{change_id} is withdrawn."
+        )
     for change_id in submission.conflicting_ids:
         yield f"{change_id} writes the same field, and was not withdrawn: it has started, or is another person's."
 

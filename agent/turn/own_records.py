@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, describe_change_request
+from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.question.quotes import Quote
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
@@ -89,7 +90,7 @@ def _iter_records(turn: ActiveTurn, conversation: str) -> Iterator[_Record | Non
     if runtime.approvals is None:
         return
     client = runtime.approvals.change_client
-    for change in client.list_visible_changes(asker, conversation=conversation):
+    for change in list_conversation_changes(runtime, asker, conversation):
         if can_all_see_change(runtime, [asker], change):
             yield build_change_record(client.add_waiting_details(change, shows_names=False))
         else:

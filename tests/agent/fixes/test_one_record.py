@@ -222,6 +222,8 @@ def test_a_withdrawn_change_does_not_run_before_the_worker_has_closed_it(thread)
     thread.approve_change(change_id)
     thread.restart_chat()
     assert "will not run" in thread.withdraw_in_words(change_id)
+    thread.send_message(ANA, READ_CALL)
+    assert f"{change_id} is REVOKED" in thread.shop.prompt
     assert thread.gate.execute_approved_change(change_id).state == "REVOKED"
     assert thread.kube.real_writes == []
 
@@ -256,6 +258,29 @@ def test_a_press_in_another_conversation_joins_and_its_correction_leaves_the_cha
     assert not thread.read_probe(change_id)
     thread.request_in_words(build_step("256"))
     assert f"{change_id} writes the same field" in thread.shop.tool_results[-1]
+
+
+def test_a_correction_replaces_an_own_request_that_the_conversation_joined(thread):
+    change_id = thread.request_in_words(STEP)
+    thread.conversation = "cv_other"
+    thread.request_in_words(STEP)
+    thread.request_in_words(build_step("256"))
+    assert thread.read_change(change_id).state == "REVOKED"
+
+
+def test_a_refused_request_is_not_named_as_a_replacement(thread):
+    change_id = thread.request_in_words(STEP)
+    thread.request_in_words(build_step("before"))
+    assert thread.read_change(change_id).note == "a requester asked for another value"
+
+
+def test_a_request_that_has_joined_is_withdrawn_by_its_first_id(thread):
+    change_id = thread.request_in_words(STEP)
+    thread.conversation = "cv_other"
+    thread.restart_chat()
+    joined_id = thread.request_in_words(STEP)
+    thread.gate.worker.run_single_pass()
+    assert f"{change_id} is withdrawn" in thread.withdraw_in_words(joined_id)
 
 
 def test_an_approver_sees_the_finding_only_if_they_may_read_its_evidence(tmp_path, cache):

@@ -35,6 +35,7 @@ def build_text_patch(old: str, new: str) -> Request:
         (build_container_patch(image="web:2"), SET_IMAGE, True),
         (SET_IMAGE, ("rollout-undo", {}), True),
         (("scale", {"replicas": 3}), ("rollout-undo", {}), False),
+        (("label", {"labels": {"app": "1"}}), ("label", {"labels": {"app.kubernetes.io/name": "1"}}), False),
         (SET_IMAGE, ("delete-object", {}), True),
         (("label", {"labels": {"a": "1"}}), ("label", {"labels": {"b": None}}), False),
         (build_text_patch("pool=2", "pool=20"), build_text_patch("wait=1", "wait=5"), False),
