@@ -21,7 +21,7 @@ from interlock.core.errors import StoreFailed, Unreachable
 from interlock.core.messaging.chat_threads import PostedMessage, Thread
 from interlock.core.store import Store
 from interlock.core.store.conversations import Turn, generate_conversation_id
-from interlock.core.store.tables import posted, speaker, thread, turn
+from interlock.core.store.tables import change, posted, speaker, thread, turn
 
 
 class ThreadStore:
@@ -74,6 +74,14 @@ class ThreadStore:
         query = select(thread).where(thread.c.channel == channel, thread.c.root.in_(list(roots)), has_turn)
         with self._store.read() as connection:
             return {row.root: row.conversation for row in connection.execute(query)}
+
+    def list_conversations_with_requests(self, channel: str, *, max_requests: int = 100) -> list[str]:
+        """Return the conversations of a channel's newest change requests."""
+        conversations = select(thread.c.conversation).where(thread.c.channel == channel)
+        query = select(change.c.conversation).where(change.c.conversation.in_(conversations))
+        query = query.order_by(change.c.requested_at.desc()).limit(max_requests)
+        with self._store.read() as connection:
+            return list(dict.fromkeys(connection.scalars(query)))
 
     def record_speaker(self, conversation: str, principal_ids: Iterable[str]) -> None:
         """Record that one person wrote in a conversation, under all of the person's ids.
@@ -148,12 +156,6 @@ class ThreadStore:
         with self._store.read() as connection:
             row = connection.execute(select(posted).where(posted.c.key == key)).first()
         return _convert_row_to_posted_message(row) if row else None
-
-    def find_post_time(self, key: str) -> datetime | None:
-        """Return when the message with this key was sent, by our own clock."""
-        with self._store.read() as connection:
-            timestamp = connection.scalar(select(posted.c.at).where(posted.c.key == key))
-        return datetime.fromisoformat(timestamp) if timestamp else None
 
     def find_post_threads_by_prefix(self, prefix: str) -> dict[str, Thread]:
         """Return, by key, the thread of each sent or started message whose key begins with `prefix`."""

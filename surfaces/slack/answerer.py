@@ -9,20 +9,21 @@ repeated.
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
-from interlock.agent.question.interruptions import is_stop_request
+from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import Question
 from interlock.agent.question.quotes import DEFAULT_QUESTION
 from interlock.agent.question.watches import Subscriber
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_answer
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.agent.watches.store import WatchStore
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
@@ -44,7 +45,7 @@ from interlock.surfaces.slack.blocks import (
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.charts import build_chart_blocks
 from interlock.surfaces.slack.content import Piece, parse_message_time
-from interlock.surfaces.slack.deliveries import VIA_ALERT, VIA_REPLY
+from interlock.surfaces.slack.deliveries import STOP_KIND, VIA_ALERT, VIA_REPLY
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.drafts import build_model_answer_message
@@ -58,6 +59,7 @@ from interlock.surfaces.slack.poster import SlackPoster
 from interlock.surfaces.slack.progress import ThreadProgress
 from interlock.surfaces.slack.replies import ReplyFilter
 from interlock.surfaces.slack.settings import SlackSettings
+from interlock.surfaces.slack.stops import RequestStopper
 from interlock.surfaces.slack.thread_links import MAX_LINKED_THREADS, find_linked_threads
 from interlock.surfaces.slack.thread_question import ThreadQuestion
 from interlock.surfaces.slack.thread_reader import ThreadReader
@@ -121,7 +123,8 @@ class Answerer:
         interruptions: Interruptions,
     ) -> None:
         self._interruptions = interruptions
-        self._replies = ReplyFilter(runtime, threads, reader)
+        self._replies = ReplyFilter(runtime, threads, reader, poster)
+        self._stopper = RequestStopper(runtime, poster, channels)
         self._discussions = discussions
         self._runtime, self._poster, self._threads = runtime, poster, threads
         self._people, self._channels = people, channels
@@ -140,6 +143,10 @@ class Answerer:
         if question.via == VIA_ALERT:
             self._triage_alert_post(question)
             return
+        is_stop = delivery.kind == STOP_KIND
+        has_stopped_run = is_stop and self._interruptions.stop_questions(delivery, question.place)
+        if question.via == "direct" and not (is_stop or question.is_reply or self._has_started(question)):
+            self._interruptions.move_to_running_thread(delivery, question.thread.channel)
         if question.via == VIA_REPLY and not self._threads.find_conversation_id(question.thread):
             return  # nobody has asked the bot anything in this thread
         if self._poster.find_posted_message(f"{question.key}:{VIA_REPLY}:answer"):
@@ -151,12 +158,10 @@ class Answerer:
             if not question.is_plain_reply:
                 self._audit_and_send_refusal(question, denial)
             return
-        if question.via == VIA_REPLY and not self._should_answer_reply(question, person):
+        if is_stop:
+            self._answer_stop(delivery, question, person, has_stopped_run=has_stopped_run)
+        elif question.via == VIA_REPLY and not self._should_answer_reply(question, person):
             return
-        # In a thread, a model may still have a request or a watch to cancel.
-        if is_stop_request(question.text) and not (question.is_reply and self._runtime.has_language_model):
-            if question.is_reply or not self._interruptions.stop_questions_in_channel(delivery):
-                self._send_ephemeral_reply(question, NOTHING_TO_STOP_MESSAGE)
         elif question.text or question.attached or question.is_reply:
             self._answer_in_thread(delivery, question, person)
         else:
@@ -169,8 +174,8 @@ class Answerer:
             return
         thread = self._get_or_start_thread(question)
         text = f"Stopped by {self._people.get_display_name(stopped_by)}. Ask again to go on."
-        if stopped_by == question.user:
-            text += "".join(self._withdraw_requests(question, thread))
+        if stopped_by == question.user:  # the run may have made a request while it was being stopped
+            self._stopper.withdraw_requests(thread, self._people.resolve_person(stopped_by).principal)
         self._poster.post_content_once(
             thread, build_text_message(text, bold=False), key=f"{question.key}:answer"
         )
@@ -193,23 +198,20 @@ class Answerer:
             direct_thread, build_text_message(reason), key=f"{question.key}:failed"
         )
 
-    def _withdraw_requests(self, question: ThreadQuestion, thread: Thread) -> Iterator[str]:
-        """Withdraw what the asker has requested since the run began, and yield a line for each change."""
-        started_at = self._threads.find_post_time(f"{question.key}:status")
-        conversation = self._threads.find_conversation_id(thread)
-        if not (self._runtime.approvals and started_at and conversation):
+    def _answer_stop(
+        self, delivery: Delivery, stop: ThreadQuestion, person: SlackPerson, *, has_stopped_run: bool
+    ) -> None:
+        self._stopper.withdraw_requests(stop.place, person.principal)
+        has_requests = self._stopper.report_requests(
+            stop.place, person.principal, user=stop.user, key=stop.key
+        )
+        if has_stopped_run:
             return
-        client = self._runtime.approvals.change_client
-        asker = self._people.resolve_person(question.user).principal
-        for change in client.list_visible_changes(asker, conversation=conversation):
-            if change.requesters[0] != asker.id or change.requested_at < started_at or not change.is_open:
-                continue
-            try:
-                client.withdraw_change(asker, change.id, note="its question was stopped")
-            except TransitionNotAllowed:
-                yield f"\n{change.id} has already started."
-            else:
-                yield f"\n{change.id} is withdrawn."
+        watches = WatchStore(self._runtime.store, SystemClock()).list_watches_by_owner(person.principal.id)
+        if stop.is_reply and self._runtime.has_language_model and watches:
+            self._interruptions.queue_as_question(delivery, stop.thread)  # it may mean a watch
+        elif not (has_requests or stop.is_plain_reply):
+            self._send_ephemeral_reply(stop, NOTHING_TO_STOP_MESSAGE)
 
     def _has_started(self, question: ThreadQuestion) -> bool:
         return self._poster.find_posted_message(f"{question.key}:status") is not None
@@ -218,6 +220,9 @@ class Answerer:
         """A reply that starts again is not judged again, because a model may change its mind."""
         author_name = self._people.get_display_name(reply.user)
         return self._has_started(reply) or self._replies.should_answer(reply, person, author_name)
+
+    def _is_aside(self, person: SlackPerson, reply: ThreadQuestion) -> bool:
+        return self._replies.is_aside(reply, person, self._people.get_display_name(reply.user))
 
     def _resolve_answer_thread(self, question: ThreadQuestion, person: SlackPerson) -> ThreadQuestion:
         """Return the question with the thread in which to answer it.
@@ -294,7 +299,8 @@ class Answerer:
             if question.asks_for_summary:
                 question = replace(question, discussion=self._read_discussion(question))
             if turn is None:
-                with self._interruptions.stop_on_later_message(delivery, thread):
+                is_aside = partial(self._is_aside, person)
+                with self._interruptions.stop_on_later_message(delivery, thread, is_aside):
                     turn = self._run_question(
                         question, person.principal, conversation, progress.update_status_message
                     )
@@ -316,7 +322,7 @@ class Answerer:
         return approvals is not None and approvals.change_client.can_bystanders_approve()
 
     def _read_discussion(self, question: ThreadQuestion) -> Discussion:
-        thread = question.thread if question.is_reply else Thread(question.thread.channel)
+        thread = question.place
         asked_at = parse_message_time(question.message) if question.message else SystemClock().now()
         discussion = self._discussions.read_discussion(thread, asked_at)
         return IncidentThreads(self._runtime).focus_summary(discussion, thread)
@@ -334,7 +340,9 @@ class Answerer:
         if thread_question.asks_for_summary:
             thread = Thread(thread.channel)  # the discussion has the thread's messages
         requester_ids = self._threads.list_speakers(conversation) if self._can_bystanders_approve() else None
-        linked_pieces, linked_conversations = self._read_linked_threads(thread_question, requester)
+        linked_pieces, linked_conversations = self._read_linked_threads(
+            thread_question, requester, conversation
+        )
         thread_context = self._reader.read_question_context(
             (*thread_question.attached, *linked_pieces),
             thread,
@@ -379,7 +387,7 @@ class Answerer:
         )
 
     def _read_linked_threads(
-        self, question: ThreadQuestion, requester: Principal
+        self, question: ThreadQuestion, requester: Principal, conversation: str
     ) -> tuple[list[Piece], tuple[str, ...]]:
         """Return the messages and conversations of the threads that the asker's own text links to."""
         links = [piece.text for piece in question.attached if piece.source == "link"]
@@ -387,11 +395,13 @@ class Answerer:
         pieces = []
         conversations = []
         for index, thread in enumerate(thread for thread in threads if thread != question.thread):
-            if index >= MAX_LINKED_THREADS:
+            if not self._runtime.settings.get_section(SlackSettings).hear_replies:
+                pieces.append(Piece(source="a linked thread", unread="slack.hear_replies is off"))
+            elif index >= MAX_LINKED_THREADS:
                 pieces.append(
                     Piece(source="a linked thread", unread=f"I read {MAX_LINKED_THREADS} a question")
                 )
-            elif self._channels.can_quote_channel(thread.channel, question.thread.channel, requester):
+            elif self._can_quote_thread(thread, question.thread, requester, conversation):
                 pieces += self._reader.read_linked_thread(thread)
                 conversations.append(self._threads.find_conversation_id(thread))
             else:
@@ -399,6 +409,19 @@ class Answerer:
                     Piece(source="a linked thread", unread="not everybody here is known to have access")
                 )
         return pieces, tuple(filter(None, conversations))
+
+    def _can_quote_thread(
+        self, source: Thread, destination: Thread, requester: Principal, conversation: str
+    ) -> bool:
+        """A direct message can continue a channel's conversation, and an incident's page is read outside Slack."""
+        first_thread = self._threads.find_conversation_thread(conversation) or destination
+        channels = {destination.channel, first_thread.channel}
+        if not all(
+            self._channels.can_quote_channel(source.channel, channel, requester) for channel in channels
+        ):
+            return False
+        incident_id = IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation)
+        return not incident_id or self._channels.is_public_channel(source.channel)
 
     def _list_audience(self, question: ThreadQuestion) -> list[Principal]:
         """If the readers are unknown, the answer goes to the asker alone."""
@@ -461,8 +484,9 @@ class Answerer:
         ).thread
 
     def _send_ephemeral_reply(self, question: ThreadQuestion, text: str) -> None:
-        thread = question.thread if question.is_reply else Thread(question.thread.channel)
-        self._poster.post_ephemeral_message(thread, question.user, build_text_message(text, bold=False))
+        self._poster.post_ephemeral_message(
+            question.place, question.user, build_text_message(text, bold=False)
+        )
 
     def _audit_and_send_refusal(self, question: ThreadQuestion, denial: PolicyDenied) -> None:
         """Record the refusal in the audit log and tell only the user.

@@ -38,6 +38,7 @@ from interlock.surfaces.slack.notes import NOTE_ACTION_PREFIX, handle_note_press
 from interlock.surfaces.slack.people import SlackPeople, SlackPerson
 from interlock.surfaces.slack.poster import POSTMORTEM_ACTION, SlackPoster
 from interlock.surfaces.slack.progress import STOP_ACTION
+from interlock.surfaces.slack.stops import RequestStopper
 from interlock.surfaces.slack.watch_runner import STOP_WATCH_ACTION, handle_stop_watch_press
 
 EXPIRED_MESSAGE = "This has passed its retention, and is no longer stored."
@@ -86,6 +87,9 @@ class ButtonPressHandler:
         action, value = payload.get_text("action"), payload.get_text("value")
         if action == STOP_ACTION:
             self._stop_delivery(value, user)
+            stopper = RequestStopper(self._runtime, self._poster, self._channels)
+            stopper.withdraw_requests(thread, person.principal)
+            stopper.report_requests(thread, person.principal, user=user, key=delivery.key)
         elif action == STOP_WATCH_ACTION:
             outcome = handle_stop_watch_press(self._runtime, person.principal, value)
             self._poster.post_ephemeral_message(thread, user, build_text_message(outcome, bold=False))

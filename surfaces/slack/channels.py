@@ -69,6 +69,9 @@ class SlackChannels:
         members = self.list_member_ids(destination)
         return members is not None and set(members) <= set(self.list_member_ids(source) or ())
 
+    def is_public_channel(self, channel: str) -> bool:
+        return self._fetch_channel_info(channel).raw.get("is_private") is False
+
     def _fetch_channel_info(self, channel: str) -> JsonView:
         response = self._api.call_method(self._api.retrying_client.conversations_info, channel=channel)
         return response.get_child("channel")

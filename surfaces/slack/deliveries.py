@@ -11,6 +11,7 @@ from hashlib import sha256
 from pydantic import JsonValue
 
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION, format_runbook_update_question
+from interlock.agent.question.interruptions import is_stop_request
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.inbox import NewDelivery
 from interlock.core.redaction import Redactor
@@ -24,6 +25,8 @@ from interlock.surfaces.slack.content import (
 from interlock.surfaces.slack.markup import UserMessage, parse_user_message
 
 QUESTION_KIND, PRESS_KIND = "slack.question", "slack.press"
+STOP_KIND = "slack.stop"
+"""A typed "stop" has its own lane and workers, so that it waits for no question."""
 OFFER_ACTION_PREFIX, UNDO_ACTION = "offer_", "undo"
 """Action ids of the buttons that request a change: a change that an answer suggests (followed by its index),
 and the undo of a change.
@@ -57,11 +60,6 @@ def format_thread_lane(channel: object, root: object) -> str:
 
 def format_alert_post_key(channel: str, ts: str) -> str:
     return f"slack:{channel}:{ts}:{VIA_ALERT}"
-
-
-def is_plain_reply(via: str, text: str) -> bool:
-    """Return whether a reply has neither a mention nor a question mark."""
-    return via == VIA_REPLY and "?" not in text
 
 
 def parse_slack_payload(
@@ -105,8 +103,6 @@ def _parse_user_message_event(
     if is_thread_reply and (f"<@{bot_user_id}" in text or not event.get_text("thread_ts")):
         return None
     parsed_text = parse_user_message(text, bot_user_id)
-    if is_thread_reply and parsed_text.mentions_others:
-        return None
     if is_thread_reply:
         via = VIA_REPLY
     elif is_direct:
@@ -123,9 +119,17 @@ def _parse_user_message_event(
         _redact_and_serialize_pieces(extract_question_attachments(event, parsed_text), redact),
     )
     body |= _collect_typed_values(parsed_text, redact)
+    if is_thread_reply and parsed_text.mentions_others:
+        body["mentions_others"] = True
     # An edit sends the event again under a new id, so the message itself is the key.
     key = f"slack:{channel}:{event.get_text('ts')}{f':{VIA_REPLY}' if is_thread_reply else ''}"
-    return NewDelivery(key, QUESTION_KIND, body, format_thread_lane(channel, body["root"]))
+    return _build_typed_delivery(key, body, format_thread_lane(channel, body["root"]))
+
+
+def _build_typed_delivery(key: str, body: Mapping[str, JsonValue], lane: str = "") -> NewDelivery:
+    if is_stop_request(str(body["text"])) and not body.get("mentions_others"):
+        return NewDelivery(key, STOP_KIND, body, f"{lane or key}:stop")
+    return NewDelivery(key, QUESTION_KIND, body, lane)
 
 
 def _parse_app_post(
@@ -189,7 +193,7 @@ def _parse_slash_command(payload: JsonView, redact: Callable[[str], str]) -> New
         pieces,
     )
     body |= _collect_typed_values(parsed_text, redact)
-    return NewDelivery(f"slack:{payload.get_text('trigger_id')}", QUESTION_KIND, body)
+    return _build_typed_delivery(f"slack:{payload.get_text('trigger_id')}", body)
 
 
 def _collect_typed_values(message: UserMessage, redact: Callable[[str], str]) -> dict[str, JsonValue]:

@@ -6,16 +6,17 @@ transaction. All state is in the inbox, so it does not matter which replica rece
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 
-from interlock.agent.question.interruptions import can_join_message, is_stop_request, join_messages
+from interlock.agent.question.interruptions import can_join_message, join_messages
 from interlock.core.cancellation import Stopped, stop_when
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.inbox import Delivery, Inbox
-from interlock.surfaces.slack.deliveries import TYPED_VIAS, format_thread_lane, is_plain_reply
+from interlock.core.messaging.inbox import Delivery, Inbox, NewDelivery
+from interlock.surfaces.slack.deliveries import QUESTION_KIND, STOP_KIND, TYPED_VIAS, format_thread_lane
+from interlock.surfaces.slack.thread_question import ThreadQuestion
 
 _POLL_SECONDS = 0.5
 
@@ -29,36 +30,57 @@ class Interruptions:
         self._hears_replies = hears_replies
 
     @contextmanager
-    def stop_on_later_message(self, delivery: Delivery, thread: Thread) -> Iterator[None]:
+    def stop_on_later_message(
+        self, delivery: Delivery, thread: Thread, is_aside: Callable[[ThreadQuestion], bool]
+    ) -> Iterator[None]:
         """Raise Stopped when the asker writes again. Only the next start absorbs the message, since no answer exists then."""
         if delivery.body.get("via") == "command":  # its thread did not exist when it arrived
             delivery = replace(delivery, lane=format_thread_lane(thread.channel, thread.root))
             self._inbox.rewrite_delivery(delivery)
         if self._is_interrupted(delivery):
-            self._absorb_later_messages(delivery)
+            self._absorb_later_messages(delivery, is_aside)
             raise Stopped
         with stop_when(lambda: self._is_interrupted(delivery), poll_seconds=_POLL_SECONDS):
             yield
 
-    def stop_questions_in_channel(self, stop_message: Delivery) -> bool:
-        """Stop the author's earlier questions in all threads of the channel. Return whether there was one."""
-        lane_prefix = format_thread_lane(str(stop_message.body["channel"]), "")
-        messages = self._list_messages_of_author(stop_message, lane_prefix)
-        earlier_messages = [message for message in messages if message.id < stop_message.id]
-        for message in earlier_messages:
-            self._inbox.request_delivery_stop(message.key, str(message.body["user"]))
-        return bool(earlier_messages)
+    def stop_questions(self, stop_message: Delivery, thread: Thread) -> bool:
+        """Stop the author's earlier questions in a thread or a whole channel. Return whether there was one."""
+        questions = self._list_earlier_questions(stop_message, thread)
+        for question in questions:
+            self._inbox.request_delivery_stop(question.key, str(question.body["user"]))
+        return bool(questions)
+
+    def queue_as_question(self, stop_message: Delivery, thread: Thread) -> None:
+        lane = format_thread_lane(thread.channel, thread.root)
+        question = NewDelivery(f"{stop_message.key}:asked", QUESTION_KIND, stop_message.body, lane)
+        self._inbox.store_new_deliveries([question])
+
+    def move_to_running_thread(self, message: Delivery, channel: str) -> None:
+        """Make a direct message a reply to its author's running question, if there is one, and raise Stopped."""
+        if not (self._hears_replies and self._has_language_model):
+            return
+        if questions := self._list_earlier_questions(message, Thread(channel)):
+            lane = questions[0].lane
+            body = {**message.body, "root": lane.removeprefix(format_thread_lane(channel, ""))}
+            self._inbox.rewrite_delivery(replace(message, lane=lane, body=body))
+            raise Stopped
+
+    def _list_earlier_questions(self, delivery: Delivery, thread: Thread) -> list[Delivery]:
+        messages = self._list_messages_of_author(delivery, format_thread_lane(thread.channel, thread.root))
+        return [message for message in messages if message.id < delivery.id and message.kind == QUESTION_KIND]
 
     def _is_interrupted(self, delivery: Delivery) -> bool:
         return bool(self._list_interrupting_messages(delivery) or self._inbox.read_stop_requester(delivery))
 
-    def _absorb_later_messages(self, delivery: Delivery) -> None:
+    def _absorb_later_messages(self, delivery: Delivery, is_aside: Callable[[ThreadQuestion], bool]) -> None:
         for message in self._list_interrupting_messages(delivery):
             if self._inbox.read_stop_requester(delivery):
                 return  # what follows a stop is a new question
-            if is_stop_request(_get_text(message)):
+            if message.kind == STOP_KIND:  # its own worker withdraws the requests
                 self._inbox.request_delivery_stop(delivery.key, str(message.body["user"]))
-            delivery = _join_deliveries(delivery, message)
+                return
+            if not is_aside(ThreadQuestion.from_delivery(message)):
+                delivery = _join_deliveries(delivery, message)
             self._inbox.rewrite_delivery(delivery, absorbed=message)
 
     def _list_interrupting_messages(self, delivery: Delivery) -> list[Delivery]:
@@ -73,9 +95,9 @@ class Interruptions:
         if message.id <= delivery.id or message.body.get("via") not in TYPED_VIAS:
             return False
         text = _get_text(message)
-        if is_stop_request(text):
+        if message.kind == STOP_KIND:
             return True
-        if is_plain_reply(str(message.body["via"]), text) and not self._hears_replies:
+        if ThreadQuestion.from_delivery(message).is_plain_reply and not self._hears_replies:
             return False
         return self._has_language_model and can_join_message(text) and can_join_message(_get_text(delivery))
 

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from contextlib import suppress
 
+from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.interruptions import is_stop_request
 from interlock.agent.question.model import MAX_QUESTION_LENGTH, Question
@@ -12,17 +14,28 @@ from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.surfaces.slack.deliveries import format_alert_post_key
+from interlock.surfaces.slack.blocks import build_text_message
+from interlock.surfaces.slack.deliveries import VIA_REPLY, format_alert_post_key
 from interlock.surfaces.slack.people import SlackPerson
+from interlock.surfaces.slack.poster import SlackPoster
 from interlock.surfaces.slack.settings import ChannelSettings, SlackSettings
 from interlock.surfaces.slack.thread_question import ThreadQuestion
 from interlock.surfaces.slack.thread_reader import ThreadReader
+
+NOT_JUDGED_MESSAGE = (
+    'No model could read your message, and your request is still open. Write "stop" to withdraw it.'
+)
+_CLOSING_QUESTION_PATTERN = re.compile(r"\?[*_]*(?: .*)?\s*\Z")
+"""A question mark that ends a sentence of the last line."""
 
 
 class ReplyFilter:
     """Code selects the replies that a model may hear, and the model judges them."""
 
-    def __init__(self, runtime: Runtime, threads: ThreadStore, reader: ThreadReader) -> None:
+    def __init__(
+        self, runtime: Runtime, threads: ThreadStore, reader: ThreadReader, poster: SlackPoster
+    ) -> None:
+        self._poster = poster
         self._runtime = runtime
         self._threads = threads
         self._reader = reader
@@ -34,6 +47,11 @@ class ReplyFilter:
         if self._runtime.has_language_model and self._can_model_hear(reply, person, conversation):
             with suppress(InterlockError):
                 return self._ask_model(reply, person, conversation, author_name)
+            if reply.is_plain_reply and self._has_open_request(person, conversation):
+                notice = build_text_message(NOT_JUDGED_MESSAGE, bold=False)
+                self._poster.post_ephemeral_message(reply.thread, reply.user, notice)
+        if reply.mentions_others:
+            return False
         if not reply.is_plain_reply:
             return True
         turn = self._runtime.conversations.find_latest_turn(conversation)
@@ -41,16 +59,36 @@ class ReplyFilter:
             return False
         return str(turn.answer.get("brief")).endswith("?")
 
+    def is_aside(self, reply: ThreadQuestion, person: SlackPerson, author_name: str) -> bool:
+        """Return whether a model judges that the asker's message during their run is for a colleague."""
+        if reply.via == VIA_REPLY and self._settings.hear_replies:
+            conversation = self._threads.find_conversation_id(reply.thread)
+            with suppress(InterlockError):
+                return not self._ask_model(reply, person, conversation, author_name)
+        return False
+
     def _can_model_hear(self, reply: ThreadQuestion, person: SlackPerson, conversation: str) -> bool:
         if not reply.is_plain_reply:
             return self._settings.hear_replies
+        if reply.mentions_others:
+            return self._settings.hear_replies and self._has_open_request(person, conversation)
         is_under_alert = self._is_under_alert(reply.thread, conversation)
         if self._settings.hear_replies or is_stop_request(reply.text):
-            return is_under_alert or person.principal.id in self._threads.list_speakers(conversation)
+            is_speaker = person.principal.id in self._threads.list_speakers(conversation)
+            return is_under_alert or is_speaker or self._has_open_request(person, conversation)
         turn = self._runtime.conversations.find_latest_turn(conversation)
-        if turn is None or "?" not in str(turn.answer.get("answer")):
+        if turn is None or not _CLOSING_QUESTION_PATTERN.search(str(turn.answer.get("answer"))):
             return False
-        return is_under_alert or turn.principal == person.principal.id
+        answer_post = self._threads.find_posted_message(f"{turn.key}:answer")
+        answer_ts = answer_post.id if answer_post else reply.thread.root
+        earlier_authors = self._reader.list_authors_between(reply.thread, answer_ts, reply.message)
+        if turn.principal == person.principal.id:
+            return reply.user not in earlier_authors
+        return is_under_alert and not earlier_authors
+
+    def _has_open_request(self, person: SlackPerson, conversation: str) -> bool:
+        changes = list_conversation_changes(self._runtime, person.principal, conversation)
+        return any(change.is_open and person.principal.id in change.requesters for change in changes)
 
     def _is_under_alert(self, thread: Thread, conversation: str) -> bool:
         if IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation):
@@ -67,5 +105,9 @@ class ReplyFilter:
         text = f"{author_name}: {reply.text}{attachments}"[:MAX_QUESTION_LENGTH]
         channel_settings = self._settings.channels.get(reply.thread.channel, ChannelSettings())
         question = Question(text, person.principal, conversation, cluster=channel_settings.cluster)
-        earlier_messages = self._reader.list_last_messages(reply.thread, reply.message)
+        earlier_messages = (
+            self._reader.list_last_messages(reply.thread, reply.message)
+            if self._settings.hear_replies
+            else []
+        )
         return is_meant_for_interlock(self._runtime, question, earlier_messages)

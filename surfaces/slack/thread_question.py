@@ -9,7 +9,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery
 from interlock.surfaces.slack.content import Piece
-from interlock.surfaces.slack.deliveries import VIA_TRIAGE, is_plain_reply
+from interlock.surfaces.slack.deliveries import VIA_REPLY, VIA_TRIAGE
 from interlock.surfaces.slack.discussion import Discussion
 
 
@@ -30,6 +30,7 @@ class ThreadQuestion:
     attached: tuple[Piece, ...]
     discussion: Discussion = field(default_factory=Discussion)
     typed_values: tuple[str, ...] = ()
+    mentions_others: bool = False
 
     @classmethod
     def from_delivery(cls, delivery: Delivery) -> ThreadQuestion:
@@ -52,6 +53,7 @@ class ThreadQuestion:
             body.get_text("message") or thread.root,
             attached,
             typed_values=tuple(body.get_string_list("typed_values")),
+            mentions_others=body.get_bool("mentions_others"),
         )
 
     @property
@@ -60,10 +62,16 @@ class ThreadQuestion:
         return self.message != self.thread.root
 
     @property
+    def place(self) -> Thread:
+        """The thread of a reply, or else the channel."""
+        return self.thread if self.is_reply else Thread(self.thread.channel)
+
+    @property
     def asks_for_summary(self) -> bool:
         """Whether the answer needs the discussion of the whole channel."""
         return self.via != "direct" and is_summary_request(self.text)
 
     @property
     def is_plain_reply(self) -> bool:
-        return is_plain_reply(self.via, self.text)
+        """Whether nothing but a model can tell that this reply is for the bot."""
+        return self.via == VIA_REPLY and (self.mentions_others or "?" not in self.text)

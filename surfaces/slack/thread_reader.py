@@ -125,6 +125,14 @@ class ThreadReader:
                 lines.append(f"{author}: {convert_markup_to_plain_text(text)}")
         return lines
 
+    def list_authors_between(self, thread: Thread, after_ts: str, before_ts: str) -> set[str]:
+        """Return the users who wrote between two messages, without the bot."""
+        messages = self._iter_messages(thread, before_ts)
+        users = {
+            message.get_text("user") for message in messages if after_ts < message.get_text("ts") < before_ts
+        }
+        return users - {self._bot_user_id, ""}
+
     def _iter_messages(self, thread: Thread, before_ts: str) -> Iterator[JsonView]:
         time_limit = {"latest": before_ts} if before_ts else {}
         raw_messages = self._api.iter_paginated_items(

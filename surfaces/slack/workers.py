@@ -1,7 +1,7 @@
 """Processes Slack deliveries in worker threads.
 
 A delivery is a work item in the inbox: a question, a button press or a run of a watch. Several questions run
-at once, but only one at a time per Slack thread. Button presses and watches have their own workers.
+at once, but only one at a time per Slack thread. Button presses, stops and watches have their own workers.
 
 A worker leases a delivery and renews the lease while it works. On shutdown the worker releases the delivery;
 if the process dies, the lease expires after half a minute. After `MAX_ATTEMPTS` attempts the delivery is
@@ -26,7 +26,7 @@ from interlock.core.errors import BadInput, InterlockError, StoreFailed, Unreach
 from interlock.core.messaging.inbox import Delivery, Inbox
 from interlock.core.slots import SlotPool
 from interlock.core.store import Store
-from interlock.surfaces.slack.deliveries import PRESS_KIND, QUESTION_KIND
+from interlock.surfaces.slack.deliveries import PRESS_KIND, QUESTION_KIND, STOP_KIND
 
 MAX_ATTEMPTS = 5
 RETRIES_EXHAUSTED_MESSAGE = (
@@ -85,11 +85,11 @@ class ThreadWorkers:
         self._lock = threading.Lock()
         self._shutdown_requested = threading.Event()
         self._wakeup_by_kind = {
-            kind: threading.Condition() for kind in (QUESTION_KIND, PRESS_KIND, WATCH_RUN_KIND)
+            kind: threading.Condition() for kind in (QUESTION_KIND, PRESS_KIND, STOP_KIND, WATCH_RUN_KIND)
         }
         kinds = (
             [QUESTION_KIND] * (question_worker_count + max_waiting)
-            + [PRESS_KIND] * _PRESS_WORKER_COUNT
+            + [PRESS_KIND, STOP_KIND] * _PRESS_WORKER_COUNT
             + [WATCH_RUN_KIND] * _WATCH_WORKER_COUNT
         )
         self._threads = [
@@ -111,6 +111,7 @@ class ThreadWorkers:
         """
         self._question_handler, self._deliver_notifications = question_handler, deliver_notifications
         self._handlers = {QUESTION_KIND: question_handler.answer_question, PRESS_KIND: handle_press}
+        self._handlers[STOP_KIND] = question_handler.answer_question
         self._watches = watches
         self._handlers |= {WATCH_RUN_KIND: watches.run_watch} if watches else {}
         for thread in self._threads:

@@ -9,11 +9,15 @@ import pytest
 import yaml
 
 from evals.scripted import Says, ScriptedModel
+from interlock.approvals.state.decisions import Approver
+from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
+from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from tests.agent.incidents.conftest import alert
-from tests.fakes.changing import BO
+from tests.fakes.changing import BO, CY
+from tests.fakes.slack_rules import shown
 from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Served
 from tests.surfaces.slack.scripted_threads import NAMES, READ_WEB, Script, build_note_request, open_team
@@ -34,6 +38,29 @@ def start_team(slack, tmp_path, cache):
 def fire_alert(team, name):
     post_alerts(team.runtime, alert(name, labels={"namespace": "shop"}))
     team.root = team.slack.messages[0]["ts"]
+
+
+def press_button(team, user, label_prefix):
+    messages = team.slack.until(
+        lambda: [message for message in team.slack.messages if f"[{label_prefix}" in shown(message)]
+    )
+    label = re.search(rf"\[({label_prefix}[^\]]*)\]", shown(messages[0]))[1]
+    team.slack.press(user, messages[0], label)
+
+
+def wait_for_text(team, text):
+    team.slack.until(lambda: any(text in shown(message) for message in team.slack.messages))
+
+
+def format_thread_link(team):
+    return f"<https://corp.slack.com/archives/{team.channel}/p{team.root.replace('.', '')}>"
+
+
+def execute_change(team, change):
+    person = ResolvedPrincipal(Principal(CY), alias=CY, known=True)
+    approver = Approver(person, SystemClock().now(), "", "web")
+    team.runtime.approvals.workflow.submit_decision(approver, change.id, change.digest, "approve", "fine")
+    team.runtime.approvals.worker.run_single_pass()
 
 
 def read_last_answer(team):
@@ -67,8 +94,8 @@ def test_each_message_of_a_working_day_is_done(start_team, thread_name):
         reply_count += len(new_replies)
         expected_parts = step.get("replies", [""])
         assert len(new_replies) == len(expected_parts), (step, new_replies)
-        for part, reply in zip(expected_parts, new_replies, strict=True):
-            assert part in reply
+        for part in expected_parts:
+            assert any(part in reply for reply in new_replies)
         for text in step.get("hears", []):
             assert text in team.model.prompts[0]
         if "changes" in step:
@@ -144,12 +171,123 @@ def test_a_message_just_after_the_request_withdraws_replaces_or_keeps_it(start_t
     assert first_change.id in team.model.prompts[-1]
 
 
-def test_stop_leaves_the_request_of_an_earlier_message_open(start_team):
+@pytest.mark.parametrize("seed", range(12))
+def test_after_a_stop_each_request_is_withdrawn_or_named_as_remaining_without_a_model(start_team, seed):
+    generator = random.Random(seed)
+    route = ("reply", "twice", "channel", "button")[seed % 4]
+    status = ("is withdrawn", "stays open", "is not withdrawn: it has already run")[seed % 3]
+    team = start_team(hear_replies=generator.random() < 0.5)
+    if status == "stays open":
+        team.say("bo", "@interlock set it", calls=[build_note_request("first")])
+        team.root = ""
+    team.send(
+        "ana", "@interlock set it", calls=[build_note_request("first")], is_held=True, calls_before_hold=True
+    )
+    change = team.list_changes()[-1]
+    if "already run" in status:
+        execute_change(team, change)
+    if route != "button" and generator.random() < 0.7:
+        team.settle()
+        team.send(generator.choice(["ana", "bo", "bo"]), "@interlock read all logs", is_held=True)
+    team.model.prompts.clear()
+    if route == "button":
+        press_button(team, "UANA", "Stop")
+    elif route == "channel":
+        team.slack.say("UANA", team.channel, "<@U0BOT> stop")
+    else:
+        team.send("ana", "no wait, stop")
+    if route == "twice":
+        team.send("ana", "STOP!")
+    wait_for_text(team, f"{change.id} {status}")
+    assert (team.list_changes()[-1].state == "REVOKED") is (status == "is withdrawn")
+    assert team.model.prompts + team.model.judgement_prompts == []
+
+
+def test_a_colleagues_stop_button_names_the_request_that_stays_open(start_team):
     team = start_team()
-    team.say("ana", "@interlock set it", calls=[build_note_request("first")])
-    team.send("ana", "now read all logs", is_held=True)
-    team.say("ana", "stop")
-    assert [change.is_open for change in team.list_changes()] == [True]
+    team.send(
+        "ana", "@interlock set it", calls=[build_note_request("first")], is_held=True, calls_before_hold=True
+    )
+    press_button(team, "UBO", "Stop")
+    wait_for_text(team, "stays open")
+
+
+def test_a_requester_who_only_pressed_is_heard_and_can_stop_while_the_judge_is_down(start_team):
+    team = start_team()
+    _, step = build_note_request("first")
+    reason = step.pop("reason")
+    team.say("ana", "@interlock how to fix web", calls=[("offer_fix", {"steps": [step], "reason": reason})])
+    press_button(team, "UBO", "Request")
+    team.slack.until(team.list_changes)
+    team.settle()
+    team.model.can_judge = False
+    team.say("bo", "cancel my request")
+    assert "your request is still open" in team.slack.answers[-1]["text"]
+    team.say("bo", "stop")
+    assert team.list_changes()[0].state == "REVOKED"
+
+
+@pytest.mark.parametrize("can_judge", [True, False])
+def test_a_message_that_names_a_colleague_reaches_the_model_before_a_request(start_team, can_judge):
+    team = start_team()
+    team.model.can_judge = can_judge
+    team.send("ana", "@interlock set it", calls=[build_note_request("first")], is_held=True)
+    team.model.scripts["do not approve"] = Script()
+    team.say("ana", "stop! <@UCY> do not approve")
+    assert team.list_changes() == []
+
+
+def test_an_aside_during_a_run_does_not_join_the_question(start_team):
+    team = start_team()
+    team.send("ana", "@interlock set it", calls=[build_note_request("first")], is_held=True)
+    team.send("bo", "shall I use purple on staging?", is_remark=True)
+    team.say("ana", "yes go with purple", is_remark=True)
+    assert "Bo: shall I" in team.model.judgement_prompts[0]
+    assert team.list_requested_notes() == ["first"]
+
+
+def test_a_direct_message_corrects_the_running_question_without_a_thread(start_team):
+    team = start_team()
+    team.channel = team.slack.add_channel("DANA", "UANA", "U0BOT", kind="im")
+    team.send("ana", "set it", calls=[build_note_request("first")], is_held=True)
+    team.root = ""
+    team.send("ana", "sorry, use second", calls=[build_note_request("second")], is_held=True)
+    team.settle()
+    assert team.list_requested_notes() == ["second"]
+
+
+def test_released_settings_send_only_the_first_reply_to_a_question(start_team):
+    team = start_team(hear_replies=False)
+    team.say("ana", "@interlock look at web", answer="See https://grafana.example.com/d/x?var=web")
+    team.say("ana", "off to the dentist", is_remark=True)
+    team.say("ana", "@interlock fix it", answer="Shall I request it?")
+    team.say("cy", "some gossip")
+    team.say("ana", "<@UCY> what do you think?")
+    team.say("ana", "back now", is_remark=True)
+    assert team.model.judgement_prompts == []
+    team.say("ana", "@interlock once more", answer="Shall I request it?")
+    team.say("cy", "more gossip")
+    team.say("ana", "yes please")
+    (prompt,) = team.model.judgement_prompts
+    assert "gossip" not in prompt
+
+
+@pytest.mark.parametrize("hear_replies", [True, False])
+@pytest.mark.parametrize("continues_channel", [True, False])
+def test_a_private_link_needs_the_setting_and_a_private_conversation(
+    start_team, hear_replies, continues_channel
+):
+    team = start_team(hear_replies=hear_replies, extra_policy=BO_READS_NO_OBJECT)
+    team.say("ana", "@interlock show web", **WEB_SCRIPT)
+    private_answer = next(message for message in team.slack.messages if message["channel"].startswith("D"))
+    team.channel = team.slack.add_channel("CSEC", "UANA", "U0BOT", kind="groups")
+    team.root = ""
+    team.say("ana", "the merchant is northwind")
+    link = format_thread_link(team)
+    team.channel = private_answer["channel"]
+    team.root = private_answer["ts"] if continues_channel else ""
+    team.say("ana", f"is it related to {link}")
+    assert ("northwind" in team.model.prompts[-1]) is (hear_replies and not continues_channel)
 
 
 @pytest.mark.parametrize("is_remark", [True, False])
@@ -196,6 +334,7 @@ def test_stop_needs_no_model_and_survives_a_restart(start_team):
     team.send("ana", "@interlock why does web fail?")
     team.send("ana", "stop")
     team.restart_worker()
+    team.settle()
     team.say("ana", "@interlock stop")
     assert ["Stopped by Ana" in reply for reply in team.list_replies()] == [True]
     assert team.slack.answers[0]["text"] == "No question of yours is running here."

@@ -56,7 +56,7 @@ release:
     requests: four
     model: {is_held: true}
   - cy: "@interlock no wait, stop"
-    replies: [Stopped by Cy]
+    replies: [Stopped by Cy, chg-]
     changes: [rollback]
 memory:
   - alert: FeatureCacheDown

@@ -1,0 +1,77 @@
+"""Withdraws the open requests of a person who says stop, and reports what remains. No model takes part."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import timedelta
+from typing import TYPE_CHECKING
+
+from interlock.agent.incidents.record import list_conversation_changes
+from interlock.agent.offers.requests import withdraw_own_request
+from interlock.agent.runtime import Runtime
+from interlock.agent.visibility.changes import can_all_see_change
+from interlock.core.clock import SystemClock
+from interlock.core.identity import Principal
+from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.thread_store import ThreadStore
+from interlock.surfaces.slack.blocks import build_text_message
+from interlock.surfaces.slack.channels import SlackChannels
+from interlock.surfaces.slack.poster import SlackPoster
+
+if TYPE_CHECKING:
+    from interlock.approvals.state.changes import Change
+
+_REPORT_TIME_AFTER_EXPIRY = timedelta(hours=1)
+_STATUS_BY_STATE = {
+    "REVOKED": "is withdrawn",
+    "CLAIMED": "is not withdrawn: it has already started",
+    **dict.fromkeys(("SUCCEEDED", "FAILED", "OUTCOME_UNKNOWN"), "is not withdrawn: it has already run"),
+}
+_OPEN_STATUS = "stays open: somebody else requested it. Its page can cancel or deny it"
+
+
+class RequestStopper:
+    """A thread without a root stands for its whole channel. Each method is safe to repeat."""
+
+    def __init__(self, runtime: Runtime, poster: SlackPoster, channels: SlackChannels) -> None:
+        self._runtime = runtime
+        self._poster = poster
+        self._channels = channels
+        self._threads = ThreadStore(runtime.store, SystemClock())
+
+    def withdraw_requests(self, thread: Thread, principal: Principal) -> None:
+        conversation = self._threads.find_conversation_id(thread)
+        for change in self._iter_changes(thread, principal):
+            if change.is_open:
+                withdraw_own_request(
+                    self._runtime, principal, change, conversation, note="a requester said stop"
+                )
+
+    def report_requests(self, thread: Thread, principal: Principal, *, user: str, key: str) -> bool:
+        """Name each request as withdrawn or as remaining. Return whether there was one."""
+        changes = [
+            change
+            for change in self._iter_changes(thread, principal)
+            if change.is_open or change.state in _STATUS_BY_STATE
+        ]
+        if not changes:
+            return False
+        lines = [f"{change.id} {_STATUS_BY_STATE.get(change.state, _OPEN_STATUS)}." for change in changes]
+        content = build_text_message("\n".join(dict.fromkeys(lines)), bold=False)
+        readers = self._channels.list_reader_principals(thread.channel)
+        if readers and all(can_all_see_change(self._runtime, readers, change) for change in changes):
+            self._poster.post_content_once(thread, content, key=f"{key}:requests")
+        else:
+            self._poster.post_ephemeral_message(thread, user, content)
+        return True
+
+    def _iter_changes(self, thread: Thread, principal: Principal) -> Iterator[Change]:
+        if thread.root:
+            conversation = self._threads.find_conversation_id(thread)
+            yield from list_conversation_changes(self._runtime, principal, conversation)
+            return
+        since = SystemClock().now() - _REPORT_TIME_AFTER_EXPIRY
+        for conversation in self._threads.list_conversations_with_requests(thread.channel):
+            for change in list_conversation_changes(self._runtime, principal, conversation):
+                if principal.id in change.requesters and change.expires_at > since:
+                    yield change
