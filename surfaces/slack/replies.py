@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from contextlib import suppress
 
 from interlock.agent.incidents.record import list_conversation_changes
@@ -25,8 +24,12 @@ from interlock.surfaces.slack.thread_reader import ThreadReader
 NOT_JUDGED_MESSAGE = (
     'No model could read your message, and your request is still open. Write "stop" to withdraw it.'
 )
-_CLOSING_QUESTION_PATTERN = re.compile(r"\?[*_]*(?: .*)?\s*\Z")
-"""A question mark that ends a sentence of the last line."""
+
+
+def _ends_with_question(answer: str) -> bool:
+    """Return whether the last line has a question. The question mark inside a URL does not count."""
+    last_line = answer.strip().rpartition("\n")[2]
+    return any(word.rstrip("*_").endswith("?") for word in last_line.split())
 
 
 class ReplyFilter:
@@ -77,7 +80,7 @@ class ReplyFilter:
             is_speaker = person.principal.id in self._threads.list_speakers(conversation)
             return is_under_alert or is_speaker or self._has_open_request(person, conversation)
         turn = self._runtime.conversations.find_latest_turn(conversation)
-        if turn is None or not _CLOSING_QUESTION_PATTERN.search(str(turn.answer.get("answer"))):
+        if turn is None or not _ends_with_question(str(turn.answer.get("answer"))):
             return False
         answer_post = self._threads.find_posted_message(f"{turn.key}:answer")
         answer_ts = answer_post.id if answer_post else reply.thread.root

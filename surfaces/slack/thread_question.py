@@ -53,7 +53,7 @@ class ThreadQuestion:
             body.get_text("message") or thread.root,
             attached,
             typed_values=tuple(body.get_string_list("typed_values")),
-            mentions_others=body.get_bool("mentions_others"),
+            mentions_others=bool(body.get_bool("mentions_others")),
         )
 
     @property
