@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
-from sqlalchemy import Connection, Row, func, select
+from sqlalchemy import Connection, Row, select
 
 from interlock.approvals.framework.model import ActionArgs, Target
 from interlock.approvals.registry import find_action
@@ -19,7 +19,7 @@ from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
 from interlock.approvals.state.decisions import Decision, parse_unverified_decision
 from interlock.approvals.state.proposal import Proposal, parse_and_verify_proposal
 from interlock.approvals.state.states import State, has_ended_without_write
-from interlock.approvals.state.store import ChangeStore, read_signed_decisions
+from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeStore, read_signed_decisions
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import compute_json_digest
@@ -107,11 +107,10 @@ def read_target_record(
         .outerjoin(execution, execution.c.digest == change.c.digest)
         .where(change.c.cluster == cluster, change.c.namespace.in_(namespaces), change.c.id != change_id)
     )
-    is_objected = (change.c.state == "DENIED") | change.c.cancelled_by.is_not(None)
     is_recent_end = change.c.state.in_(("DENIED", "REVOKED")) & (change.c.expires_at >= start)
     conditions = (
         (execution.c.cluster == cluster) & (execution.c.at >= start),
-        change.c.state.in_(_UNFINISHED_STATES) | (is_recent_end & is_objected),
+        change.c.state.in_(_UNFINISHED_STATES) | is_recent_end,
     )
     rows = {
         row.id: row for condition in conditions for row in connection.execute(candidates.where(condition))
@@ -165,15 +164,22 @@ def _find_denial(decisions: tuple[Decision, ...]) -> Objection | None:
 def _find_cancellation(
     connection: Connection, row: Row[*tuple[Any, ...]], proposal: Proposal
 ) -> Objection | None:
-    if not row.cancelled_by or row.cancelled_by == proposal.requesters[0]:
+    """A withdrawal counts from its event, because the change's state follows later."""
+    query = select(change_event).where(
+        change_event.c.change == row.id, change_event.c.event.in_(("claim", "revoke", WITHDRAW_EVENT))
+    )
+    events = connection.execute(query.order_by(change_event.c.id)).all()
+    person_ids = [row.cancelled_by, *(entry.principal for entry in events if entry.event == WITHDRAW_EVENT)]
+    colleague_ids = [person_id for person_id in person_ids if person_id not in (None, proposal.requesters[0])]
+    if not colleague_ids:
         return None
     cancelled_at = proposal.made_at
-    with suppress(ValueError):  # The chat service can add events, and must not hide an objection with one.
-        last_time = select(func.max(change_event.c.at)).where(
-            change_event.c.change == row.id, change_event.c.event.in_(("claim", "revoke"))
-        )
-        cancelled_at = max(cancelled_at, parse_time(connection.scalar(last_time) or ""))
-    return Objection(row.cancelled_by, cancelled_at, "cancelled")
+    for entry in events:
+        with suppress(
+            ValueError
+        ):  # The chat service can add events, and must not hide an objection with one.
+            cancelled_at = max(cancelled_at, parse_time(entry.at))
+    return Objection(colleague_ids[0], cancelled_at, "cancelled")
 
 
 def _belongs_to_record(entry: RecordEntry, since: datetime) -> bool:

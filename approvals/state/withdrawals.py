@@ -38,19 +38,19 @@ def record_withdrawal(change_store: ChangeStore, change_id: str, *, actor: str, 
 def revoke_withdrawn_changes(change_store: ChangeStore) -> int:
     """Close the open changes that were withdrawn, and return their number. The chat's role cannot do this."""
     query = (
-        select(change_event.c.change, change_event.c.principal, change_event.c.note)
+        select(change_event.c.change, change_event.c.note)
         .join(change, change.c.id == change_event.c.change)
         .where(change.c.state.in_(OPEN_STATES), change_event.c.event == WITHDRAW_EVENT)
     )
     with change_store.store.read() as connection:
         withdrawals = connection.execute(query).all()
     revoked_count = 0
-    for change_id, person_id, note in withdrawals:
+    for change_id, note in withdrawals:
         # ValueError: the row is invalid, and must not hold up the others.
         with (
             suppress(TransitionNotAllowed, ValueError),
             change_store.open_transaction(change_id) as transaction,
         ):
-            transaction.apply_transition("revoke", actor="interlock", note=note, cancelled_by=person_id)
+            transaction.apply_transition("revoke", actor="interlock", note=note)
             revoked_count += 1
     return revoked_count

@@ -152,7 +152,9 @@ def test_the_audit_log_names_where_each_write_went(world: GitWorld, forge: Forge
 
 
 def test_the_same_change_is_not_opened_beside_an_open_one(world: GitWorld, forge: Forge) -> None:
-    first, second = world.ask(), world.ask()
+    first = world.ask()
+    assert world.ask().id == first.id
+    second = world.ask(cause="too little memory")
     world.carry_out(first)
     assert world.carry_out(second).state == "STALE"
     assert f"open already: {forge.url}/{REPOSITORY}/pulls/1" in world.ask().note
