@@ -63,10 +63,13 @@ class ThreadStore:
 
     def find_conversation_thread(self, conversation: str) -> Thread | None:
         """Return the thread in which a conversation began, or None if it is in no thread."""
+        return next(iter(self.list_conversation_threads(conversation)), None)
+
+    def list_conversation_threads(self, conversation: str) -> list[Thread]:
+        """Return the threads of a conversation, oldest first. A private answer continues it in a direct message."""
+        query = select(thread).where(thread.c.conversation == conversation).order_by(thread.c.at)
         with self._store.read() as connection:
-            query = select(thread).where(thread.c.conversation == conversation)
-            row = connection.execute(query.order_by(thread.c.at).limit(1)).first()
-        return Thread(row.channel, row.root) if row else None
+            return [Thread(row.channel, row.root) for row in connection.execute(query)]
 
     def list_answered_conversations(self, channel: str, roots: Iterable[str]) -> dict[str, str]:
         """Return the conversation of each of these threads that has a stored turn, by the thread's root."""

@@ -144,9 +144,13 @@ class Answerer:
             self._triage_alert_post(question)
             return
         is_stop = delivery.kind == STOP_KIND
-        has_stopped_run = is_stop and self._interruptions.stop_questions(delivery, question.place)
+        has_stopped_run = is_stop and self._interruptions.stop_earlier_work(
+            delivery, self._list_joint_threads(question.place)
+        )
         if question.via == "direct" and not (is_stop or question.is_reply or self._has_started(question)):
-            self._interruptions.move_to_running_thread(delivery, question.thread.channel)
+            self._interruptions.move_to_running_thread(
+                delivery, question.thread.channel, self._is_private_thread
+            )
         if question.via == VIA_REPLY and not self._threads.find_conversation_id(question.thread):
             return  # nobody has asked the bot anything in this thread
         if self._poster.find_posted_message(f"{question.key}:{VIA_REPLY}:answer"):
@@ -212,6 +216,14 @@ class Answerer:
             self._interruptions.queue_as_question(delivery, stop.thread)  # it may mean a watch
         elif not (has_requests or stop.is_plain_reply):
             self._send_ephemeral_reply(stop, NOTHING_TO_STOP_MESSAGE)
+
+    def _list_joint_threads(self, thread: Thread) -> list[Thread]:
+        """Return the thread and the others that hold its conversation."""
+        conversation = self._threads.find_conversation_id(thread)
+        return self._threads.list_conversation_threads(conversation) or [thread]
+
+    def _is_private_thread(self, thread: Thread) -> bool:
+        return all(other.channel == thread.channel for other in self._list_joint_threads(thread))
 
     def _has_started(self, question: ThreadQuestion) -> bool:
         return self._poster.find_posted_message(f"{question.key}:status") is not None

@@ -58,6 +58,10 @@ def format_thread_lane(channel: object, root: object) -> str:
     return f"slack:{channel}:{root}"
 
 
+def format_request_lane(channel: object, button_value: str) -> str:
+    return f"slack:requests:{channel}:{button_value}"
+
+
 def format_alert_post_key(channel: str, ts: str) -> str:
     return f"slack:{channel}:{ts}:{VIA_ALERT}"
 
@@ -121,6 +125,7 @@ def _parse_user_message_event(
     body |= _collect_typed_values(parsed_text, redact)
     if is_thread_reply and parsed_text.mentions_others:
         body["mentions_others"] = True
+        body["text"] = f"[mentions a colleague] {body['text']}"  # The text has lost a leading mention.
     # An edit sends the event again under a new id, so the message itself is the key.
     key = f"slack:{channel}:{event.get_text('ts')}{f':{VIA_REPLY}' if is_thread_reply else ''}"
     return _build_typed_delivery(key, body, format_thread_lane(channel, body["root"]))
@@ -239,7 +244,7 @@ def _parse_button_press(payload: JsonView, redact: Callable[[str], str]) -> NewD
         )
     # Presses that request a change run one at a time, so that a double click finds the first click's change.
     requests_change = action_id.startswith((OFFER_ACTION_PREFIX, UNDO_ACTION))
-    lane = f"slack:requests:{body['channel']}:{value[:40]}" if requests_change else ""
+    lane = format_request_lane(body["channel"], value[:40]) if requests_change else ""
     return NewDelivery(f"slack:press:{press_digest[:32]}", PRESS_KIND, body, lane)
 
 

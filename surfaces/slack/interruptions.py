@@ -6,7 +6,7 @@ transaction. All state is in the inbox, so it does not matter which replica rece
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 
@@ -15,7 +15,13 @@ from interlock.core.cancellation import Stopped, stop_when
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery, Inbox, NewDelivery
-from interlock.surfaces.slack.deliveries import QUESTION_KIND, STOP_KIND, TYPED_VIAS, format_thread_lane
+from interlock.surfaces.slack.deliveries import (
+    QUESTION_KIND,
+    STOP_KIND,
+    TYPED_VIAS,
+    format_request_lane,
+    format_thread_lane,
+)
 from interlock.surfaces.slack.thread_question import ThreadQuestion
 
 _POLL_SECONDS = 0.5
@@ -43,9 +49,21 @@ class Interruptions:
         with stop_when(lambda: self._is_interrupted(delivery), poll_seconds=_POLL_SECONDS):
             yield
 
-    def stop_questions(self, stop_message: Delivery, thread: Thread) -> bool:
-        """Stop the author's earlier questions in a thread or a whole channel. Return whether there was one."""
-        questions = self._list_earlier_questions(stop_message, thread)
+    def stop_earlier_work(self, stop_message: Delivery, threads: Sequence[Thread]) -> bool:
+        """Stop the author's earlier questions in threads or a whole channel. Return whether there was one.
+
+        A button press cannot be stopped, so a copy of the stop follows it in its lane and withdraws its request.
+        """
+        if stop_message.body.get("follows_press"):
+            return False
+        questions = []
+        for thread in threads:
+            questions += self._list_earlier_questions(stop_message, thread)
+            for press in self._list_messages_of_author(stop_message, format_request_lane(thread.channel, "")):
+                if press.id < stop_message.id:
+                    body = {**stop_message.body, "follows_press": True}
+                    later_stop = NewDelivery(f"{stop_message.key}:{press.id}", STOP_KIND, body, press.lane)
+                    self._inbox.store_new_deliveries([later_stop])
         for question in questions:
             self._inbox.request_delivery_stop(question.key, str(question.body["user"]))
         return bool(questions)
@@ -55,15 +73,21 @@ class Interruptions:
         question = NewDelivery(f"{stop_message.key}:asked", QUESTION_KIND, stop_message.body, lane)
         self._inbox.store_new_deliveries([question])
 
-    def move_to_running_thread(self, message: Delivery, channel: str) -> None:
-        """Make a direct message a reply to its author's running question, if there is one, and raise Stopped."""
+    def move_to_running_thread(
+        self, message: Delivery, channel: str, is_private: Callable[[Thread], bool]
+    ) -> None:
+        """Make a direct message a reply to its author's running question, if there is one, and raise Stopped.
+
+        `is_private` says that a thread's conversation continues in no other channel.
+        """
         if not (self._hears_replies and self._has_language_model):
             return
-        if questions := self._list_earlier_questions(message, Thread(channel)):
-            lane = questions[0].lane
-            body = {**message.body, "root": lane.removeprefix(format_thread_lane(channel, ""))}
-            self._inbox.rewrite_delivery(replace(message, lane=lane, body=body))
-            raise Stopped
+        for question in self._list_earlier_questions(message, Thread(channel)):
+            root = question.lane.removeprefix(format_thread_lane(channel, ""))
+            if is_private(Thread(channel, root)):
+                body = {**message.body, "root": root}
+                self._inbox.rewrite_delivery(replace(message, lane=question.lane, body=body))
+                raise Stopped
 
     def _list_earlier_questions(self, delivery: Delivery, thread: Thread) -> list[Delivery]:
         messages = self._list_messages_of_author(delivery, format_thread_lane(thread.channel, thread.root))

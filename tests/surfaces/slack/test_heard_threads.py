@@ -407,3 +407,17 @@ def test_a_linked_thread_is_read_only_if_everybody_here_may_read_it(
     assert ("northwind" in team.model.prompts[-1]) is is_read
     assert ("Not read: a linked thread" in str(read_last_answer(team)["notices"])) is not is_read
     assert ("person:cy" in team.list_changes()[0].requesters) is is_read
+
+
+def test_a_stop_that_overtakes_a_press_still_withdraws_its_request(start_team):
+    team = start_team(hear_replies=False)
+    _, step = build_note_request("first")
+    reason = step.pop("reason")
+    team.say("ana", "@interlock how to fix web", calls=[("offer_fix", {"steps": [step], "reason": reason})])
+    team.worker.shut_down()
+    press_button(team, "UBO", "Request")
+    team.slack.until(lambda: team.worker.workers.inbox.list_unfinished_deliveries("slack:requests:"))
+    team.send("bo", "stop")
+    team.restart_worker()
+    team.settle()
+    assert [change.state for change in team.list_changes()] == ["REVOKED"]
