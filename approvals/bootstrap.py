@@ -79,7 +79,8 @@ class Approvals:
         """
         if self.executor is None:
             raise InterlockError("this process may not execute", hint="`interlock approvals` does")
-        self.executor.execute_change(change_id)
+        row, _ = self.change_store.follow_join(change_id)
+        self.executor.execute_change(row.id)
         return self.change_client.get_redacted_change(change_id)
 
     def close(self) -> None:

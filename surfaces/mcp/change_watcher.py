@@ -58,7 +58,7 @@ class ChangeWatcher:
             for change_id, previous_state in [*self._states.items()]:
                 change = await anyio.to_thread.run_sync(self._fetch_current_change, change_id)
                 if change is not None and change.state != previous_state:
-                    self._update_tracked_state(change)
+                    self._update_tracked_state(change_id, change)
                     await self.bus.publish(ResourceUpdated(uri=f"proposal://{change_id}"))
 
     def _fetch_current_change(self, change_id: str) -> Change | None:
@@ -69,7 +69,8 @@ class ChangeWatcher:
             log.warning("a change cannot be looked at: %s", type(error).__name__)
             return None
 
-    def _update_tracked_state(self, change: Change) -> None:
-        self._states[change.id] = change.state
+    def _update_tracked_state(self, change_id: str, change: Change) -> None:
+        """The id of a request that has joined another change differs from that change's."""
+        self._states[change_id] = change.state
         if not (change.is_open or change.is_running):
-            del self._states[change.id]
+            del self._states[change_id]

@@ -264,7 +264,8 @@ def test_a_session_decides_with_the_token_of_its_page_and_not_without(change_cli
         sign_in(other, change_client.provider, "bo")
         good = client.get(where).headers["x-csrf-token"]
         foreign = other.get(where).headers["x-csrf-token"]
-        another = client.get(f"{CHANGES}/{change_client.asked()['id']}").headers["x-csrf-token"]
+        other_change = change_client.asked(args=ASKED["args"] | {"annotations": {"note": "other"}})
+        another = client.get(f"{CHANGES}/{other_change['id']}").headers["x-csrf-token"]
         for wrong in ("", "0" * 64, foreign, another):
             answer = client.post(f"{where}/decisions", json=said, headers={"x-csrf-token": wrong})
             assert answer.status_code == 403 and "csrf" in answer.json()["error"]
