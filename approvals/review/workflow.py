@@ -14,7 +14,6 @@ alone authorizes nothing, because the executor checks everything again.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from datetime import timedelta
 from typing import Any
 
@@ -28,7 +27,6 @@ from interlock.approvals.framework.model import Risk
 from interlock.approvals.policy.change_readers import select_change_view
 from interlock.approvals.policy.checks import (
     ProposalInvalid,
-    has_same_terms,
     require_authorized_approver,
     require_first_vote,
     require_known_person,
@@ -43,6 +41,12 @@ from interlock.approvals.policy.remaining_readers import (
     require_requester_still_reader,
 )
 from interlock.approvals.registry import find_action
+from interlock.approvals.review.closing import (
+    SYSTEM_ACTOR,
+    close_invalid_changes,
+    revoke_open_changes_if_halted,
+    revoke_replaced_proposals,
+)
 from interlock.approvals.review.joining import JoiningRequest
 from interlock.approvals.review.night_approval import (
     add_night_offer,
@@ -61,9 +65,8 @@ from interlock.approvals.state.proposal import (
     parse_and_verify_proposal,
     parse_stored_request,
 )
-from interlock.approvals.state.states import OPEN_STATES, Event, TransitionNotAllowed
+from interlock.approvals.state.states import Event, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, ChangeTransaction
-from interlock.approvals.state.withdrawals import revoke_withdrawn_changes
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import (
     BadInput,
@@ -72,7 +75,6 @@ from interlock.core.errors import (
     NotFound,
     NotServed,
     PolicyDenied,
-    Unreachable,
 )
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
@@ -80,8 +82,6 @@ from interlock.core.policy.halt import HALT_RULE
 from interlock.core.policy.night_rule import FiringAlert
 from interlock.core.redaction import Redactor
 
-SYSTEM_ACTOR = "interlock"
-"""The actor that is recorded for a state change that no person made."""
 MAX_RESUME_LOGIN_AGE = timedelta(minutes=5)
 _REFUSAL_ERRORS = (BadInput, PolicyDenied, NotSent, ApiStatusError, Stale, NotFound, NotServed, Forbidden)
 
@@ -138,6 +138,7 @@ class ApprovalWorkflow:
             return self._reader.get_redacted_change(id)
         joining_request = JoiningRequest(request, draft.proposal, effective_policy)
         if joining_request.join_equal_proposal(draft.record, self._change_store, self._signer):
+            revoke_replaced_proposals(self._change_store, draft.proposal)
             return self._reader.get_redacted_change(id)
         card = add_night_offer(draft.card, draft.proposal, effective_policy, self._night_gate)
         stored_card = card.to_json()
@@ -162,7 +163,7 @@ class ApprovalWorkflow:
                     card=self._signer.seal_card(id, draft.proposal.digest, stored_card),
                     expires_at=format_stored_time(draft.proposal.expires_at),
                 )
-        self._revoke_replaced_proposals(draft.proposal)
+        revoke_replaced_proposals(self._change_store, draft.proposal)
         return self._reader.get_redacted_change(id)
 
     def submit_decision(
@@ -321,23 +322,7 @@ class ApprovalWorkflow:
         Raises BadInput if no reason is given.
         """
         halt_changes_with_reason(self._change_store, self._redactor, principal, reason)
-        return self._revoke_open_changes_if_halted()
-
-    def _revoke_open_changes_if_halted(self) -> int:
-        """Revoke every open change if a halt is active, no matter who set it.
-
-        Return the number of revoked changes.
-        """
-        halt_reason, revoked_count = self._change_store.read_halt_reason(), 0
-        # Repeat until none is left. A change whose state changed while the pages were read may have been
-        # skipped.
-        while halt_reason and (
-            revoked_in_pass := self._close_matching_changes(
-                "revoke", f"halted: {halt_reason}", lambda row: True
-            )
-        ):
-            revoked_count += revoked_in_pass
-        return revoked_count
+        return revoke_open_changes_if_halted(self._change_store)
 
     def lift_halt(self, approver: Approver, reason: str) -> None:
         """Allow changes again after a halt. Changes that the halt revoked stay revoked.
@@ -350,7 +335,7 @@ class ApprovalWorkflow:
         require_known_person(approver, effective_policy)
         require_recent_login(approver, MAX_RESUME_LOGIN_AGE, effective_policy, self._change_store.clock.now())
         effective_policy.require_allowed(approver.principal.principal, "decide", scope)
-        self._revoke_open_changes_if_halted()
+        revoke_open_changes_if_halted(self._change_store)
         redacted_reason = self._redactor.clean_text(reason.strip()[:500])
         self._change_store.lift_halts(
             redacted_reason, actor=approver.principal.principal.id, last_halt_id=latest_halt
@@ -363,22 +348,7 @@ class ApprovalWorkflow:
 
         Return their number.
         """
-        now = self._change_store.clock.now()
-        closed_count = self._revoke_open_changes_if_halted() + self._close_matching_changes(
-            "expire", "its time is over", lambda row: row.expires_at <= now
-        )
-        closed_count += revoke_withdrawn_changes(self._change_store)
-        effective_policy = self._load_policy()
-        closed_count += self._close_matching_changes(
-            "revoke",
-            self._change_store.add_restart_advice("the policy changed after this was proposed"),
-            lambda row: bool(row.proposal) and _has_other_terms(row, effective_policy),
-        )
-        return closed_count + self._close_matching_changes(
-            "revoke",
-            self._change_store.add_restart_advice("the person who first asked for it may no longer do so"),
-            lambda row: bool(row.proposal) and _has_lost_requester(row, effective_policy),
-        )
+        return close_invalid_changes(self._change_store, self._load_policy)
 
     def list_pending_request_ids(self) -> list[str]:
         """Return the ids of the requests that have no proposal yet, oldest first."""
@@ -387,22 +357,6 @@ class ApprovalWorkflow:
     def _follow_join(self, change_id: str) -> str:
         row, _ = self._change_store.follow_join(change_id)
         return row.id
-
-    def _revoke_replaced_proposals(self, proposal: Proposal) -> None:
-        """Cancel the open proposals that this one corrects, if the two have a requester in common."""
-        action: Action[Any] = find_action(proposal.action)
-        digests = action.list_replaced_proposals(action.parse_args(proposal.args))
-        if not digests:
-            return
-        for row in self._change_store.list_changes_in_states({"PROPOSED", "APPROVED"}):
-            if row.digest in digests and _has_common_requester(row, proposal):
-                with (
-                    suppress(TransitionNotAllowed),
-                    self._change_store.open_transaction(row.id) as transaction,
-                ):
-                    transaction.apply_transition(
-                        "revoke", actor=SYSTEM_ACTOR, note=f"replaced by {proposal.id}"
-                    )
 
     def _record_refusal(self, id: str, error: InterlockError) -> None:
         hint = f" ({error.hint})" if error.hint else ""
@@ -552,20 +506,6 @@ class ApprovalWorkflow:
                 )
             effective_policy.require_allowed(revoker.principal, "decide", scope)
 
-    def _close_matching_changes(
-        self, event: Event, note: str, should_close: Callable[[ChangeRow], bool]
-    ) -> int:
-        closed_count = 0
-        for row in self._change_store.list_changes_in_states(OPEN_STATES, limit=None):
-            if not should_close(row):
-                continue
-            with self._change_store.open_transaction(row.id) as transaction:
-                # Check again under the row's lock, because the change may have been updated meanwhile.
-                if transaction.row.state == row.state and should_close(transaction.row):
-                    transaction.apply_transition(event, actor=SYSTEM_ACTOR, note=note)
-                    closed_count += 1
-        return closed_count
-
 
 def _require_proposal_open_for_voting(row: ChangeRow, digest: str, halt_reason: str) -> Proposal:
     if row.state not in ("PROPOSED", "APPROVED"):
@@ -598,34 +538,9 @@ def _assess_request_risk(request: ChangeRequest) -> Risk:
         return "high"
 
 
-def _has_common_requester(row: ChangeRow, proposal: Proposal) -> bool:
-    request = parse_stored_request(row.request)
-    return request.requester in proposal.requesters or proposal.requesters[0] in request.requesters
-
-
 def _has_regained_quorum(
     approver: Approver, row: ChangeRow, decisions: Sequence[Decision], effective_policy: EffectivePolicy
 ) -> bool:
     """Return whether this person has voted, and a vote that had ended completes the quorum again."""
     has_voted = any(decision.alias == approver.principal.alias for decision in decisions)
     return has_voted and not decide_who_must_sign(row, row.load_proposal(), decisions, effective_policy)
-
-
-def _has_other_terms(row: ChangeRow, effective_policy: EffectivePolicy) -> bool:
-    try:
-        proposal = row.load_proposal()
-    except PolicyDenied:
-        return True
-    return proposal.policy != effective_policy.version and not has_same_terms(proposal, effective_policy)
-
-
-def _has_lost_requester(row: ChangeRow, effective_policy: EffectivePolicy) -> bool:
-    try:
-        proposal = row.load_proposal()
-        if proposal.policy != effective_policy.version:
-            require_requester_still_authorized(proposal, effective_policy)
-    except (PolicyDenied, Unreachable):  # The next pass asks again, and so does every vote.
-        return False
-    except ProposalInvalid:
-        return True
-    return False

@@ -251,15 +251,17 @@ def test_a_halt_without_a_reason_in_the_database_is_a_halt(world: World) -> None
 def test_who_resumes_lifts_no_halt_that_they_have_not_seen(world: World) -> None:
     world.scale("ana")
     world.change_client.halt_all_changes(world.who("ana"), "odd")
-    kept = world.workflow._revoke_open_changes_if_halted
+    read_time = world.clock.now
 
-    def meanwhile() -> int:
+    def halt_while_the_login_is_checked():
+        world.clock.now = read_time
         world.change_client.halt_all_changes(world.who("cho"), "odd again")
-        return kept()
+        return read_time()
 
-    world.workflow._revoke_open_changes_if_halted = meanwhile  # type: ignore[method-assign]
+    approver = world.decider("ben")
+    world.clock.now = halt_while_the_login_is_checked
     with pytest.raises(PolicyDenied, match="odd again"):
-        world.workflow.lift_halt(world.decider("ben"), "it was a test")
+        world.workflow.lift_halt(approver, "it was a test")
     assert world.change_client.read_halt_reason() == "odd again"
 
 
