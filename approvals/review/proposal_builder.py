@@ -23,7 +23,7 @@ from interlock.approvals.policy.effective_policy import ActionScope, EffectivePo
 from interlock.approvals.policy.night_gate import judge_night_effect
 from interlock.approvals.policy.recent_bounds import add_recent_changes, list_small_changes
 from interlock.approvals.registry import find_action
-from interlock.approvals.review.record_lines import list_record_lines
+from interlock.approvals.review.record_lines import add_record_lines
 from interlock.approvals.review.related_fields import read_related_lines
 from interlock.approvals.review.routine import describe_routine_change
 from interlock.approvals.state.card import Card, build_approval_card
@@ -158,7 +158,7 @@ class ProposalBuilder:
         proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
         if freeze := frozen(effective_policy.changes, attributes, now):
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))
-        preview = replace(preview, warnings=(*list_record_lines(record), *preview.warnings))
+        preview = add_record_lines(preview, record)
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
         owner_groups = map(escape_invisible_chars, action.list_owner_groups(args, connection.context))
         card = replace(card, owner_groups=tuple(map(self._redactor.clean_text, owner_groups)))

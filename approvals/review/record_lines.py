@@ -3,14 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
+from interlock.approvals.framework.model import Preview
 from interlock.approvals.state.targets import TASK_KIND, RecordEntry
 from interlock.core.text.wording import format_count
 
 _MAX_LINES = 4
 
 
-def list_record_lines(record: Sequence[RecordEntry]) -> list[str]:
+def add_record_lines(preview: Preview, record: Sequence[RecordEntry]) -> Preview:
+    """Warn of the newest objection and of equal calls. The rest follows the difference, which must stay in sight."""
+    newest_objection = next((entry for entry in record if entry.objection), None)
+    urgent_entries = []
+    other_entries = []
+    for entry in record:
+        if entry is newest_objection or any(operation.starts_job for operation in entry.operations):
+            urgent_entries.append(entry)
+        else:
+            other_entries.append(entry)
+    radius = replace(preview.radius, notes=(*preview.radius.notes, *_list_lines(other_entries)))
+    return replace(preview, warnings=(*_list_lines(urgent_entries), *preview.warnings), radius=radius)
+
+
+def _list_lines(record: Sequence[RecordEntry]) -> list[str]:
     """Name the other changes of the target. Denials and unknown outcomes come first."""
     entries = sorted(record, key=lambda entry: not entry.objection and entry.state != "OUTCOME_UNKNOWN")
     lines = list(filter(None, map(_describe_entry, entries)))
