@@ -78,6 +78,10 @@ class ChangeViewer(ChangeReader):
 
         `conversation`, if given, selects the changes that were requested or joined in it. Invalid rows are skipped.
         """
+        if conversation and not self._change_store.list_changes_in_states(
+            (), limit=1, conversation=conversation
+        ):
+            return []  # Most questions request nothing, and need not load the policy.
         effective_policy = self._get_policy()
 
         def is_visible(row: ChangeRow) -> bool:

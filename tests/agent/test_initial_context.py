@@ -95,9 +95,14 @@ def test_a_note_that_forges_its_end_stays_data(opened: Any) -> None:
 
 
 def test_a_second_question_comes_with_what_the_first_one_rested_on(opened: Any) -> None:
+    def cite_annotation(request: Json) -> Reply:
+        prompt = str(request["messages"][-1]["content"])
+        line = re.search(r"^- (Deployment shop/orders: annotation .*) \[(E\d+)\]$", prompt, re.MULTILINE)
+        return Reply(f'"{line[1]}" [{line[2]}].' if line else "Note: more.")
+
     _, said = asked(
         opened,
-        lambda _: Reply("Yes [E1]. Note: more."),
+        cite_annotation,
         "can i restart orders?",
         "and what happens to them then?",
     )

@@ -254,8 +254,9 @@ def seen_by(tab: Any, *, width: int, dark: bool = False, scripts: bool = True) -
 def test_on_a_phone_the_difference_comes_first_and_the_decision_stays_under_the_thumb(
     house: Any, person: Person, scripts: bool
 ) -> None:
+    house.kube.add("shop", "cart", note="before")  # Another test's denial would stand above the difference.
     change = house.asked(
-        annotations={f"note-{n}": "a long one " * 9 for n in range(15)} | {"a": str(scripts)}
+        name="cart", annotations={f"note-{n}": "a long one " * 9 for n in range(15)} | {"a": str(scripts)}
     )
     bo = seen_by(person("bo"), width=390, scripts=scripts)
     bo.open(f"{house.url}/changes/{change.id}")
