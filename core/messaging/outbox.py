@@ -17,8 +17,7 @@ from sqlalchemy import Connection, Row, delete, insert, select
 
 from interlock.core.messaging.events import AnswerEvent, Event
 from interlock.core.store import Store
-from interlock.core.store.conversations import TURN_FIELD
-from interlock.core.store.tables import cursor, outbox, turn
+from interlock.core.store.tables import TURN_FIELD, cursor, outbox, turn
 from interlock.core.strict_model import defer_type_adapter
 
 _EVENT_ADAPTER: TypeAdapter[Event] = defer_type_adapter(Event)

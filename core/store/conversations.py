@@ -23,13 +23,11 @@ from interlock.core.clock import Clock
 from interlock.core.errors import Forbidden, StoreAway
 from interlock.core.principal import Principal
 from interlock.core.store import Store
-from interlock.core.store.tables import outbox, thread, turn
+from interlock.core.store.tables import TURN_FIELD, outbox, thread, turn
 
 MAX_CONVERSATION_ID_LENGTH = 64
 FIRST_CONTEXT_TURNS = 20
 LAST_CONTEXT_TURNS = 80
-TURN_FIELD = "turn"
-"""The field by which an answer event in the outbox refers to its turn."""
 
 
 @dataclass(frozen=True)

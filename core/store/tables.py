@@ -44,6 +44,8 @@ audit = Table(
     Column("previous", String(64), nullable=False),
     Column("hash", String(64), nullable=False, unique=True),
 )
+TURN_FIELD = "turn"
+"""The field by which an answer event in the outbox refers to its turn."""
 outbox = Table(
     "outbox",
     metadata,
