@@ -63,6 +63,13 @@ class Installation:
             if each.state == "PROPOSED"
         ]
 
+    def count_waiting_requests(self) -> int:
+        """Count the changes that wait for people, and the requests that have joined them."""
+        approvals = self.runtime.approvals
+        assert approvals
+        histories = map(approvals.change_store.read_history, self.waiting())
+        return sum(entry.event in ("request", "join") for history in histories for entry in history)
+
     def approve(self, id: str) -> None:
         """Let two people approve a change; the service then carries it out."""
         held = self.runtime.approvals
