@@ -46,14 +46,17 @@ class Machine(Hands):
 
     @rule(data=st.data())
     def happens(self, data: st.DataObject) -> None:
-        self.tally["steps"] += 1
         offered = [
             name
             for name, (states, weight, _) in self.events.items()
             if not states or self.cases(*states)
             for _ in range(self.weight(name, weight))
         ]
-        name = data.draw(st.sampled_from(offered))
+        # Hypothesis begins each seed with the first choice at every step. That run is always the same, so it stays empty.
+        name = data.draw(st.sampled_from([None, *offered]))
+        if name is None:
+            return
+        self.tally["steps"] += 1
         drawn = {key: data.draw(strategy) for key, strategy in self.events[name][2].items()}
         getattr(self, name)(**drawn)
 
@@ -207,7 +210,7 @@ class Machine(Hands):
         weight=9,
         n=which,
         name=st.sampled_from((*NAMES[:4] * 2, *NAMES)),
-        applied=st.sampled_from((True, True, False)),
+        applied=st.booleans(),
     )
     def settle(self, n: int, name: str, applied: bool) -> None:
         case = self.pick(n, "OUTCOME_UNKNOWN")
