@@ -27,6 +27,7 @@ from pathlib import Path
 
 from interlock.core.errors import Forbidden, InterlockError, NotFound
 from interlock.core.process.connect_proxy import ConnectProxy
+from interlock.core.process.supervisor.kernel import create_memory_file
 
 SANDBOX_RULE = "sandbox"
 SANDBOX_ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/tmp", "LANG": "C.UTF-8", "TZ": "UTC"}  # noqa: S108 - its own
@@ -248,7 +249,7 @@ def _build_file_override_args(sandbox: Sandbox, stack: ExitStack) -> tuple[list[
     descriptors: list[int] = []
     for path, content in sandbox.covered.items():
         # Unbuffered, so that the content is already written when the descriptor is inherited.
-        file = stack.enter_context(os.fdopen(os.memfd_create(path.name), "wb", buffering=0))
+        file = stack.enter_context(os.fdopen(create_memory_file(), "wb", buffering=0))
         file.write(content)
         file.seek(0)
         descriptors.append(file.fileno())

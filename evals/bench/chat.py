@@ -33,8 +33,8 @@ class ChatProcess:
     def __init__(self, program: str, environment: dict[str, str]) -> None:
         self._terminal, child_terminal = pty.openpty()
         opens = [(os.POSIX_SPAWN_OPEN, fd, os.ttyname(child_terminal), os.O_RDWR, 0) for fd in range(3)]
-        arguments = [program, "chat", "--replay", "demo"]
-        self._pid = os.posix_spawn(program, arguments, environment, file_actions=opens, setsid=True)
+        arguments = ["setsid", "--ctty", program, "chat", "--replay", "demo"]
+        self._pid = os.posix_spawnp("setsid", arguments, environment, file_actions=opens)
         self._child_terminal = child_terminal
 
     def wait_for_prompt(self, after: bytes = b"") -> float:

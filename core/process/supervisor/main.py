@@ -9,7 +9,7 @@ import sys
 import time
 
 from .job import CANNOT_CONFINE, Job
-from .kernel import call_libc
+from .kernel import call_libc, open_process
 from .start import start_confined_program
 from .usage import describe_exceeded_limit, list_run_processes
 
@@ -30,7 +30,7 @@ def supervise_program(encoded_job: str, argv: list[str]) -> None:
     try:
         # Orphans become our children, so we can wait for them.
         call_libc("prctl", _PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-        parent = os.pidfd_open(job.parent_pid)
+        parent = open_process(job.parent_pid)
         child_pid, listener = start_confined_program(job, argv)
         exit_code = _watch_program(job, parent, child_pid, listener)
     except OSError as error:
@@ -50,7 +50,7 @@ def _end_run(job: Job) -> None:
 
 def _watch_program(job: Job, parent: int, child_pid: int, listener: int | None) -> int:
     poller = select.poll()
-    for descriptor in (parent, os.pidfd_open(child_pid), listener):
+    for descriptor in (parent, open_process(child_pid), listener):
         if descriptor is not None:
             poller.register(descriptor, select.POLLIN)
     next_check_at = time.monotonic() + _MIN_CHECK_SECONDS

@@ -134,7 +134,7 @@ def test_one_key_on_a_terminal_requests_and_any_other_does_not(
     environment = {"HOME": str(tmp_path), "INTERLOCK_STATE_DIR": str(migrated(tmp_path / "state"))}
     terminal, child = pty.openpty()
     opens = [(os.POSIX_SPAWN_OPEN, number, os.ttyname(child), os.O_RDWR, 0) for number in range(3)]
-    pid = os.posix_spawn(program, words, environment, file_actions=opens, setsid=True)
+    pid = os.posix_spawnp("setsid", ["setsid", "--ctty", *words], environment, file_actions=opens)
     output = b""
     while b"requests nothing" not in output:
         assert select.select([terminal], [], [], 120)[0], output

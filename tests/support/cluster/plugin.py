@@ -74,7 +74,7 @@ def _start(root: Path, *, owner: int) -> int:
     argv = [sys.executable, "-m", "tests.support.cluster.run", "--root", str(root), "--until", str(owner)]
     log = (os.POSIX_SPAWN_OPEN, 1, str(root / "run.log"), os.O_WRONLY | os.O_CREAT, 0o600)
     both = (os.POSIX_SPAWN_DUP2, 1, 2)
-    return os.posix_spawn(sys.executable, argv, environment, file_actions=[log, both], setsid=True)
+    return os.posix_spawnp("setsid", ["setsid", *argv], environment, file_actions=[log, both])
 
 
 def _ready(root: Path, pid: int) -> KubeCluster:

@@ -20,6 +20,7 @@ from dataclasses import asdict
 from pathlib import Path
 from types import FrameType
 
+from interlock.core.process.supervisor.kernel import open_process
 from tests.support.cluster.binaries import NotHere, current_programs, find_programs
 from tests.support.cluster.control_plane import DidNotStart, started
 from tests.support.cluster.harness import KubeCluster
@@ -81,7 +82,7 @@ def wait_until_gone(pid: int | None) -> None:
         signal.pause()
         return
     with suppress(ProcessLookupError):
-        watched = os.pidfd_open(pid)
+        watched = open_process(pid)
         select.select([watched], [], [])
         os.close(watched)
 

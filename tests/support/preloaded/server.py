@@ -13,6 +13,7 @@ import time
 from contextlib import suppress
 from importlib import import_module
 
+from interlock.core.process.supervisor.kernel import open_process
 from interlock.core.vendor_calls import disable_vendor_calls
 from interlock.surfaces.cli.main import main
 from interlock.surfaces.cli.startup.tuning import tune_process
@@ -73,7 +74,7 @@ def wait_for_command(socket_path: str) -> socket.socket:
 
 def supervise_command(pid: int, connection: socket.socket) -> None:
     """Forward the client's signals, and send it the exit code. The command dies with the client or the tests."""
-    command_end = os.pidfd_open(pid)
+    command_end = open_process(pid)
     while command_end not in (readable := select.select([0, connection, command_end], [], [])[0]):
         message = b"" if 0 in readable else connection.recv(1)
         os.kill(pid, message[0] if message else signal.SIGKILL)
