@@ -15,6 +15,6 @@ from tests.approvals.gate.machine_stores import on_sqlite
 @pytest.mark.system
 def test_nothing_in_any_order_lets_a_requester_past_the_night_rule(tmp_path: Path) -> None:
     tally: Counter[str] = Counter()
-    run(on_sqlite(tmp_path / "runs"), tally, number=3, runs=3, length=80, machine=NightMachine)
+    run(on_sqlite(tmp_path / "runs"), tally, number=3, runs=5, length=120, machine=NightMachine)
     assert tally["night approvals"] > 2
     assert tally["night claims"] > 0

@@ -77,9 +77,9 @@ def test_without_a_sandbox_the_call_works_and_warns(without_landlock, tmp_path, 
 
 
 @pytest.mark.sandbox
-def test_a_process_that_is_late_or_crashes_gives_a_refusal(tmp_path):
+def test_a_process_that_is_late_or_crashes_gives_a_refusal():
     with pytest.raises(BadInput, match="did not finish within"):
-        read_in_child(tmp_path, ConfinedCaller(partial(run_answering_process, seconds=0.001)))
+        ConfinedCaller(partial(run_answering_process, seconds=0.5)).call_function("signal:pause", str)
     with pytest.raises(BadInput, match=r"it ended with a ModuleNotFoundError$"):
         CONFINED_CALLER.call_function("interlock.missing:function", str)
 

@@ -26,6 +26,7 @@ from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
 from tests.fakes.collector import Endpoint, collecting
 from tests.support.database.migrated import migrated
+from tests.support.processes import wait_for
 
 pytestmark = pytest.mark.system
 
@@ -196,6 +197,8 @@ def test_metrics_say_whether_the_record_holds_and_the_service_stays_ready(serve:
     from interlock.surfaces.http.background import AUDIT_PROBLEM_KEY
 
     with serve() as service, service.client() as client:
+        # The verification at the start would overwrite the problem.
+        wait_for(lambda: 'interlock_jobs_total{job="verify"' in client.get("/metrics").text)
         assert "interlock_record_intact 1.0" in client.get("/metrics").text
         key_value.write_stored_value(
             service.runtime.store, AUDIT_PROBLEM_KEY, "record 2 was changed after it was written"
