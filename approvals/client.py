@@ -361,6 +361,13 @@ class ChangeClient(ChangeViewer):
         except InterlockError:
             return False
 
+    def counts_requesters_per_change(self) -> bool:
+        """Return False also if the policy cannot be loaded."""
+        try:
+            return self._get_policy().changes.requesters_per_change
+        except InterlockError:
+            return False
+
     def build_approval_page_url(self, change: Change) -> str:
         """Return the URL of the page where people decide on the change, or an empty string if no URL is
         configured.

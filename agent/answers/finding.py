@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from datetime import datetime
 
@@ -11,6 +12,12 @@ from interlock.agent.answers.charts import ChartMark
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.strict_model import StrictModel
+
+REVISION_PROMPT = """\
+If you find that this thread's fault has another cause than an earlier answer gave, or one where it gave none, answer as for an \
+incident, cite systems and no chat, and end with the line `Revised: cause` (in English). That corrects the incident's record.
+"""
+REVISION_LINE_PATTERN = re.compile(r"(?m)^[*`]{0,2}Revised:\*{0,2} cause[*`. ]{0,4}$\n?")
 
 
 class Finding(StrictModel):
@@ -27,6 +34,8 @@ class Finding(StrictModel):
     """The display id of the diagnosis that the answer reports. Another cited one explains nothing."""
     remaining_work: str = ""
     """What is left to do after `origin` was mended in the cluster only."""
+    is_revision: bool = False
+    """Whether its answer replaces the earlier findings of the conversation."""
 
 
 def read_stored_finding(answer: Mapping[str, JsonValue]) -> Finding | None:

@@ -45,6 +45,7 @@ def investigate_again(runtime: RecoveryServices, requester: Principal, change: C
         requester,
         change.conversation,
         cluster=change.cluster,
+        fed_by=tuple(change.requesters),
         shared=True,
         key=key,
         can_request_changes=False,

@@ -13,7 +13,9 @@ from interlock.agent.interfaces import CallsTools, HasApprovals, HasConversation
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.errors import Forbidden
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
+from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.store.conversations import Turn
 
 MAX_TURNS = 200
@@ -27,7 +29,7 @@ class IncidentServices(VisibilityServices, HasStore, HasConversations, HasApprov
 def load_triage_answer(
     runtime: IncidentServices, incident: Incident, triaged_by: str
 ) -> Mapping[str, JsonValue]:
-    """Return the answer of the newest triage, ignoring later questions in the thread.
+    """Return the answer of the newest triage, or the later answer that revised it.
 
     The result is empty if the answer is no longer stored.
     """
@@ -42,7 +44,7 @@ def load_triage_turn(runtime: IncidentServices, incident: Incident, triaged_by: 
 
 
 def list_turns_since_triage(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
-    """Return the newest triage and the later turns of its thread, for any reader. Empty if it is not stored."""
+    """Return the newest triage or revision and the later turns of its thread, for any reader. Empty if it is not stored."""
     if not incident.conversation:
         return []
     owner = Principal(triaged_by, kind="service", surface=TRIAGE_SURFACE)
@@ -52,7 +54,11 @@ def list_turns_since_triage(runtime: IncidentServices, incident: Incident, triag
         )
     except Forbidden:  # `alerts.principal` had another value at the time of the triage
         return []
-    triage_positions = [position for position, turn in enumerate(turns) if turn.principal == triaged_by]
+    triage_positions = [
+        position
+        for position, turn in enumerate(turns)
+        if turn.principal == triaged_by or JsonView(turn.answer).get_bool(FINDING_FIELD, "is_revision")
+    ]
     return turns[triage_positions[-1] :] if triage_positions else []
 
 
@@ -87,4 +93,4 @@ def _is_event_from_triage_answer(event: IncidentEvent) -> bool:
 
     A fix that has a principal does not: a person wrote it, or it is a recorded change.
     """
-    return event.kind in ("triaged", "recalled") or (event.kind == "fixed" and not event.principal)
+    return event.kind in ("triaged", "revised", "recalled") or (event.kind == "fixed" and not event.principal)

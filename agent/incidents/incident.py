@@ -13,7 +13,7 @@ from interlock.agent.alerts.alert import Alert, AlertStatus
 from interlock.agent.incidents.settings import Care
 
 EventKind = Literal[
-    "opened", "joined", "triaged", "not_triaged", "recalled", "resolved", "again", "fixed", "note"
+    "opened", "joined", "triaged", "revised", "not_triaged", "recalled", "resolved", "again", "fixed", "note"
 ]
 
 

@@ -71,6 +71,8 @@ class IncidentRecord:
             is_related = is_same_cluster and (is_offered or _changes_origin(change, finding))
             if finding.symptom and is_related and timedelta() <= age <= OFFER_MAX_AGE:
                 return finding, turn
+            if finding.is_revision:
+                break
         return Finding(), None
 
     def _iter_visible_turns(self, field: str) -> Iterator[Turn]:

@@ -35,7 +35,6 @@ from interlock.core.evidence.gaps import format_unread
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent, Event
-from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.store.evidence import EvidenceStore
 
@@ -134,16 +133,12 @@ class IncidentTriage:
                 )
 
     def _ask_triage_question(self, incident: Incident, conversation: str) -> Mapping[str, JsonValue]:
-        # People may have written in the thread since the last triage. They may not approve a change that
-        # their input influenced.
-        speakers = ThreadStore(self.incidents.store, self.incidents.clock).list_speakers(conversation)
         question = Question(
             "",
             self.principal,
             conversation,
             alert=combine_incident_alerts(incident),
             cluster=self._resolve_incident_cluster(incident),
-            fed_by=speakers,
             channel=incident.channel,
             shared=True,
         )

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from langchain.agents import create_agent
 from langchain.agents.middleware import AgentMiddleware, ModelRequest, ModelResponse
 from langchain_core.messages import AIMessage, AnyMessage
+from langchain_core.runnables.config import var_child_runnable_config
 from langchain_core.tools import BaseTool
 
 from interlock.agent.llm.audited_call import PolicyAndAudit
@@ -21,6 +22,7 @@ from interlock.agent.llm.streaming import ModelHandler
 from interlock.agent.llm.tool_list import ToolLookup
 from interlock.agent.llm.waiting import RetrySchedule, wait_for_retry
 from interlock.core.cancellation import Stopped
+from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError
 
 
@@ -38,7 +40,9 @@ def ask_current_model(
     agent = create_agent(
         calls.open_current_model(), tools, system_prompt=system_prompt, middleware=middleware
     )
-    reply: AIMessage = agent.invoke({"messages": [*messages]}, interrupt_after=["model"])["messages"][-1]
+    # Inside a tool, the call would become a part of the outer graph, and its interrupt would be an error.
+    with set_for_block(var_child_runnable_config, None):
+        reply: AIMessage = agent.invoke({"messages": [*messages]}, interrupt_after=["model"])["messages"][-1]
     return reply
 
 

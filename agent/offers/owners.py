@@ -86,7 +86,7 @@ class GitOwnershipChecker:
 
     def check_pull_request(self, args: Mapping[str, JsonValue], tool_runner: ToolRunner) -> None:
         """Raise the error with which a pull request would be refused whatever the repository holds."""
-        require_editable_in_git(args, self._build_action_context(args, tool_runner))
+        require_editable_in_git(args, self.build_action_context(args, tool_runner))
 
     def check_direct_change(
         self, action: str, args: Mapping[str, JsonValue], subject: KubeObject, tool_runner: ToolRunner
@@ -95,16 +95,16 @@ class GitOwnershipChecker:
         settings = self.runtime.settings.get_section(ApprovalsSettings)
         depends_on_fields = settings.edits.ownership_by_field and find_gitops_owner_in_metadata(subject)
         if depends_on_fields or issubclass(find_action(action).args, EditArgs):
-            context = self._build_action_context(args, tool_runner)
+            context = self.build_action_context(args, tool_runner)
             self.client.predict_change(tool_runner.principal, action, args, context)
 
     def complete_direct_change(
         self, action: str, args: Mapping[str, JsonValue], tool_runner: ToolRunner
     ) -> tuple[str, dict[str, JsonValue]]:
         """Return the request together with the steps that its rollout needs in order to finish."""
-        return add_pod_replacements(action, args, self._build_action_context(args, tool_runner))
+        return add_pod_replacements(action, args, self.build_action_context(args, tool_runner))
 
-    def _build_action_context(self, args: Mapping[str, JsonValue], tool_runner: ToolRunner) -> ActionContext:
+    def build_action_context(self, args: Mapping[str, JsonValue], tool_runner: ToolRunner) -> ActionContext:
         reader = tool_runner.get_cluster_reader(str(args["cluster"]))
         context = ActionContext(SystemClock(), ClusterRelations(tool_runner.get_cluster_reader), reader)
         return context.with_grants(self.runtime.settings.get_section(ApprovalsSettings))

@@ -5,7 +5,7 @@ Threat: a button press makes a change, or requests something different from its 
 Mechanism: a press identifies only a stored turn and an index into its offers, and this module has access only
 to the change client.
 
-Guarantee: the person whose press makes the request, and everyone who contributed to the conversation, are
+Guarantee: the person whose press makes the request, and everyone whose words shaped the offer, are
 requesters. A later press in that conversation requests nothing.
 """
 
@@ -29,6 +29,7 @@ from interlock.agent.answers.offers import (
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
+from interlock.agent.offers.authors import is_service_id, list_offer_authors
 from interlock.agent.offers.corrections import add_corrected_proposals, is_correction
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.approvals.state.follow_ups import FollowUp, SymptomToEnd
@@ -91,7 +92,9 @@ def request_offered_change(
     if pending_change and pending_change.conversation == turn.conversation:
         return pending_change, False
     participant_ids = _list_conversation_participants(runtime, turn.conversation)
-    if client.can_bystanders_approve():  # A later question cannot have shaped the offer.
+    if client.counts_requesters_per_change():
+        participant_ids = tuple(sorted(list_offer_authors(runtime, turn, offer_index)))
+    elif client.can_bystanders_approve():  # A later question cannot have shaped the offer.
         participant_ids = ThreadStore(runtime.store, SystemClock()).list_speakers_until(turn)
     record = load_incident_record(runtime, principal, turn.conversation)
     offered_at = parse_time(turn.at)
@@ -201,12 +204,15 @@ def request_undo(
     follow_up = change.follow_up or FollowUp()
     if follow_up.is_symptom_gone or follow_up.is_last_check_clean or follow_up.stage in ("gone", "held"):
         reason += ". Warning: the symptom was gone after that change, so the fault may return."
+    participant_ids = _list_conversation_participants(runtime, change.conversation)
+    if client.counts_requesters_per_change():  # Code computes an undo, from nobody's words.
+        participant_ids = tuple(filter(is_service_id, participant_ids))
     undo_change = client.request_undo(
         principal,
         change_id,
         reason=reason,
         conversation=change.conversation,
-        co_requester_ids=_list_conversation_participants(runtime, change.conversation),
+        co_requester_ids=participant_ids,
         alias_ids=alias_ids,
     )
     # An undo only restores the earlier state, so it is not evaluated as a fix.

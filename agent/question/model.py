@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from pydantic import JsonValue
+from pydantic import Field, JsonValue
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.question.note_request import NoteRequest
@@ -38,7 +38,7 @@ class Question:
     the cluster to query; if it is empty, the text or the alert selects one, or else the default is used.
     `namespace` applies to a first question that names no object or namespace.
 
-    `fed_by` lists everyone else who contributed to the conversation, and other ids of the user. None of them
+    `fed_by` lists other ids of the user, and contributors who are no stored speakers of the conversation. None of them
     may approve a change that is requested in it. `shared` marks a conversation in a chat thread that several
     people continue, each under their own identity. `channel` is the chat channel.
 
@@ -97,6 +97,11 @@ class StoredQuestion(StrictModel):
     text: str
     alert: dict[str, JsonValue] | None
     cluster: str
+    asker_ids: list[str] = Field(default_factory=list)
+    is_typed: bool = False
+    """Whether `text` holds the asker's own words, and not a question that Interlock asked in their name."""
+    offer_sources: dict[str, list[int]] = Field(default_factory=dict)
+    """By the index of an offer, a turn of each colleague whose words it needs."""
 
 
 def read_stored_question(turn: Turn) -> StoredQuestion:

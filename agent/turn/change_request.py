@@ -3,15 +3,15 @@
 Neither decides or waits for a decision.
 
 Threat: text that a model has read persuades it to cause a change, or to present its own words as a person's.
-Mechanism: the tool has only the change client, which can only add and withdraw requests. Everyone who
-contributed to the conversation is a requester and so cannot approve. The reason names its author, and one
+Mechanism: the tool has only the change client, which can only add and withdraw requests. Everyone whose
+words shaped the change is a requester and so cannot approve. The reason names its author, and one
 question can request only a few changes. Guarantee: the tool's result is ordinary data, and the outcome of the
 change comes back as an event in the conversation.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import chain
@@ -79,6 +79,8 @@ class ChangeRequester:
     reported_count: int = 0
     can_request: bool = True
     """False if no person asked the question."""
+    list_requester_ids: Callable[[Offer], Iterable[str]] | None = None
+    """Names the speakers behind one change. Without it, all of them count."""
 
     def submit_change_request(
         self,
@@ -108,10 +110,13 @@ class ChangeRequester:
                 f"a question asks for {MAX_CHANGES_PER_QUESTION} changes at most",
                 rule="requests-per-question",
             )
-        speakers = self.threads.list_speakers(self.conversation)
-        record = load_incident_record(self.runtime, self.principal, self.conversation)
         reason = f"[written by {self.author}]{f' [named by {runbook}]' if runbook else ''} {reason}"
         request = Offer(label="", action=action, args=args, reason=reason)
+        if self.list_requester_ids:
+            speakers = tuple(sorted(self.list_requester_ids(request)))
+        else:
+            speakers = self.threads.list_speakers(self.conversation)
+        record = load_incident_record(self.runtime, self.principal, self.conversation)
         symptom = None
         if is_fix is not False:
             new_offers = [(offer, SystemClock().now()) for offer in build_checked_offers(self.evidence, [])]

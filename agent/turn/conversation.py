@@ -33,7 +33,9 @@ from interlock.agent.turn.notes import answer_note_request, append_matching_note
 from interlock.agent.turn.pictures import PictureReader
 from interlock.agent.turn.present import build_final_answer
 from interlock.agent.turn.progress_feed import stream_events_from_thread
-from interlock.agent.turn.record import NOT_STORED_MESSAGE, build_stored_turn, store_and_audit_turn
+from interlock.agent.turn.record import (
+    store_answer,
+)
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
 from interlock.core.cancellation import poll_for_stop
@@ -54,10 +56,13 @@ def answer_question(
     yield from change_events
     reply = yield from _stream_reply(turn, change_events)
     answer = build_final_answer(turn, reply)
+    if answer.offers and question.shared:
+        from interlock.agent.turn.requesters import map_offer_sources
+
+        turn.offer_sources = map_offer_sources(turn, answer.offers)
+        answer = answer.model_copy(update={"usage": turn.spend.get_usage()})
     poll_for_stop()
-    if not store_and_audit_turn(runtime, build_stored_turn(turn, answer), question):
-        limits = list(dict.fromkeys([NOT_STORED_MESSAGE, *answer.limits]))
-        answer = answer.model_copy(update={"limits": limits})
+    answer = store_answer(turn, answer)
     yield AnswerEvent(answer=answer.model_dump(mode="json"))
 
 

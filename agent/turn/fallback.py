@@ -30,12 +30,12 @@ from interlock.tools.terraform.workspaces import Workspaces
 
 def stream_built_in_reply(turn: ActiveTurn) -> Generator[Event, None, CheckedReply]:
     turn.limit_cluster_reads()
-    reply = yield from stream_events_from_thread(partial(_run_built_in_model, turn))
+    reply = yield from stream_events_from_thread(partial(run_built_in_turn, turn))
     _audit_built_in_model_call(turn, reply)
     return reply
 
 
-def _run_built_in_model(turn: ActiveTurn, emit: Callable[[Event], None]) -> CheckedReply:
+def run_built_in_turn(turn: ActiveTurn, emit: Callable[[Event], None]) -> CheckedReply:
     runtime, reader = turn.runtime, turn.create_context_reader(emit, turn.spend)
     if turn.route.fleet_call:
         reply = build_fleet_reply(turn.call_fleet_tool(reader, turn.route.fleet_call))

@@ -6,6 +6,7 @@ from collections.abc import Generator, Sequence
 from dataclasses import replace
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
+from interlock.agent.answers.finding import REVISION_LINE_PATTERN, REVISION_PROMPT
 from interlock.agent.charts.named_series import CHART_PROMPT, parse_named_series, remove_chart_lines
 from interlock.agent.checking import second_reading
 from interlock.agent.checking.agreement import (
@@ -32,6 +33,7 @@ from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
 from interlock.agent.turn.model_choice import build_fallback_model
 from interlock.agent.turn.record_context import format_incident_record
+from interlock.agent.turn.requesters import create_requester_counter
 from interlock.agent.turn.state import ActiveTurn
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import format_time
@@ -49,6 +51,8 @@ def ask_language_models(
     if previous_evidence := load_earlier_evidence(turn.previous_turns, runtime, turn.question, turn.evidence):
         initial_context += f"\n\n{previous_evidence}"
     initial_context += turn.drafts.describe_earlier_draft()
+    if counter := create_requester_counter(turn, is_offer=False):
+        counter.requester.list_requester_ids = counter.list_requester_ids
     offering = build_tool_offering(runtime.sources, turn.tool_runner)
     fallbacks = ModelFallbacks(turn.models, limits=turn.limit_messages, notices=turn.notices)
     call_context = ModelCallContext(
@@ -74,7 +78,8 @@ def ask_language_models(
             allows_steps=runtime.settings.get_section(ApprovalsSettings).steps,
             can_draft=DRAFT_TOOL not in offering.omitted_tools,
         )
-        + CHART_PROMPT,
+        + CHART_PROMPT
+        + REVISION_PROMPT,
         initial_context=initial_context,
     )
     model_output = ModelAnswer("", failed=True)
@@ -92,14 +97,20 @@ def ask_language_models(
     turn.mode = fallbacks.name
     if model_output.failed:
         return None
-    text = remove_chart_lines(redact(model_output.text))
+    text = _remove_control_lines(redact(model_output.text))
     turn.named_series = parse_named_series(model_output.text)
+    is_later_answer = bool(turn.previous_turns) and not turn.alert
+    turn.revises_finding = is_later_answer and bool(REVISION_LINE_PATTERN.search(model_output.text))
     if not text:
         turn.notices.append(NO_MODEL_TEXT_NOTICE)
         return _build_budget_exhausted_reply(turn)
     turn.notices += [f"stopped early: {turn.spend.stop_reason}"] if turn.spend.stop_reason else []
     yield StatusEvent(text="checking the answer against its evidence")
     return _check_and_repair_reply(turn, text, model_output, model_run.calls)
+
+
+def _remove_control_lines(text: str) -> str:
+    return remove_chart_lines(REVISION_LINE_PATTERN.sub("", text))
 
 
 def _check_and_repair_reply(
@@ -134,7 +145,7 @@ def _check_and_repair_reply(
         text,
         checker,
         lambda instruction: (
-            remove_chart_lines(request_corrected_answer(model_calls, model_output, instruction))
+            _remove_control_lines(request_corrected_answer(model_calls, model_output, instruction))
             if limits.repair
             else ""
         ),

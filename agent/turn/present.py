@@ -164,7 +164,7 @@ def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Off
     offers = draft_offers
     if turn.mode != BUILT_IN_MODEL:
         offers = build_checked_offers(turn.evidence, draft_offers)
-    return offers or _build_change_offers(turn, reply)
+    return offers or build_change_offers(turn, reply)
 
 
 def _list_claim_evidence(turn: ActiveTurn, reply: CheckedReply) -> list[Evidence]:
@@ -244,7 +244,7 @@ def _require_reachable_cluster(turn: ActiveTurn) -> None:
         clusters.require_reachable(turn.question.principal, turn.target.cluster)
 
 
-def _build_change_offers(turn: ActiveTurn, reply: CheckedReply) -> list[Offer]:
+def build_change_offers(turn: ActiveTurn, reply: CheckedReply) -> list[Offer]:
     """Return the redacted offers for a reply: change requests that one button press submits.
 
     There are none if changes are disabled, the model has already requested a change, or the question is

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from hashlib import sha256
 
 from pydantic import JsonValue
@@ -15,6 +16,27 @@ from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.store.conversations import Turn
 
 NOT_STORED_MESSAGE = "not in the audit log: our own database could not be written"
+
+
+def store_answer(turn: ActiveTurn, answer: Answer) -> Answer:
+    """Store and audit the turn. Return the answer, which then says what could not be stored."""
+    if turn.revises_finding:
+        from interlock.agent.turn.revision import KEPT_FINDING_NOTICE, mark_as_revision, revise_incident
+
+        if revision := mark_as_revision(turn, answer, build_stored_turn(turn, answer)):
+            with suppress(StoreFailed):
+                if store_and_audit_turn(turn.runtime, revision, turn.question):
+                    revise_incident(turn, answer)
+                    return answer
+            return _add_not_stored_limit(answer)
+        answer = answer.model_copy(update={"notices": [*answer.notices, KEPT_FINDING_NOTICE]})
+    is_stored = store_and_audit_turn(turn.runtime, build_stored_turn(turn, answer), turn.question)
+    return answer if is_stored else _add_not_stored_limit(answer)
+
+
+def _add_not_stored_limit(answer: Answer) -> Answer:
+    limits = list(dict.fromkeys([NOT_STORED_MESSAGE, *answer.limits]))
+    return answer.model_copy(update={"limits": limits})
 
 
 def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
@@ -48,7 +70,14 @@ def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:
     clusters = {finding.cluster for finding in findings}
     cluster = clusters.pop() if len(clusters) == 1 else turn.single_cluster
     text = turn.question_text if turn.question_text.strip() else ALERT_QUESTION
-    return StoredQuestion(text=text, alert=turn.alert, cluster=cluster)
+    return StoredQuestion(
+        text=text,
+        alert=turn.alert,
+        cluster=cluster,
+        asker_ids=[turn.question.principal.id, *turn.question.fed_by],
+        is_typed=turn.question.can_request_changes,
+        offer_sources=turn.offer_sources,
+    )
 
 
 def store_and_audit_turn(runtime: TurnServices, turn: Turn, question: Question) -> bool:

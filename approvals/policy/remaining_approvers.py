@@ -47,7 +47,7 @@ def find_remaining_approvers(
     shortage = ""
     if problem and _count_requesting_approvers(people, proposal, effective_policy) > 1:
         shortage = (
-            f"Too few approvers are left: {problem}. Those who took part in the conversation count as requesters."
+            f"Too few approvers are left: {problem}. Those whose words shaped it count as requesters."
             " Have another approver sign in, or cancel this and let one person ask in a new thread."
         )
     elif problem:

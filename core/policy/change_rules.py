@@ -296,6 +296,12 @@ class ChangeSwitches(StrictModel):
         description="A person who only comments in a Slack thread does not become a requester, and so can "
         "still approve. In return, the model does not receive that comment.",
     )
+    requesters_per_change: bool = Field(
+        default=False,
+        exclude_if=operator.not_,
+        description="A person who asked something else in a Slack thread can still approve a change, if Interlock "
+        "builds the same change again without their words. That takes up to three more model calls.",
+    )
     approval_days: int = Field(
         default=0,
         strict=True,
@@ -311,7 +317,12 @@ class ChangeSwitches(StrictModel):
         return [name for name in ChangeSwitches.model_fields if getattr(self, name)]
 
 
-STARTING_SWITCHES = {"one_approver_for_routine": True, "rate_by_effect": True, "bystanders_may_approve": True}
+STARTING_SWITCHES = {
+    "one_approver_for_routine": True,
+    "rate_by_effect": True,
+    "bystanders_may_approve": True,
+    "requesters_per_change": True,
+}
 """What `interlock init` writes for a new team."""
 
 

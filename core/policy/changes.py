@@ -150,6 +150,7 @@ def compute_terms_digest(
             "night_rule": night_rule.model_dump_json(exclude={"actions"}) if night_rule else None,
             "rate_by_effect": changes.rate_by_effect and not actions.isdisjoint(_ACTIONS_RATED_BY_EFFECT),
             "bystanders_may_approve": changes.bystanders_may_approve,
+            "requesters_per_change": changes.requesters_per_change,
         }
     )
 

@@ -114,12 +114,12 @@ def decide_night_approval(rule: NightRule, case: NightCase) -> NightPermission |
 
 
 def _iter_person_refusals(rule: NightRule, case: NightCase) -> Iterator[NightRefusal]:
-    if rule.group not in case.groups:
-        yield NightRefusal("group", f"it is only for the group {rule.group}")
     if case.change.automated or case.change.break_glass:
         yield NightRefusal("requester", "it never covers an automated or emergency request")
     if not case.is_only_requester:
         yield NightRefusal("requester", "another person also asked for this change")
+    if rule.group not in case.groups:
+        yield NightRefusal("group", f"it is only for the group {rule.group}")
     if case.denied_change:
         yield NightRefusal(
             "denial",

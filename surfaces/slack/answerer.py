@@ -9,7 +9,7 @@ repeated.
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -314,7 +314,7 @@ class Answerer:
                 is_aside = partial(self._is_aside, person)
                 with self._interruptions.stop_on_later_message(delivery, thread, is_aside):
                     turn = self._run_question(
-                        question, person.principal, conversation, progress.update_status_message
+                        question, person.principal, conversation, progress.update_status_message, person.ids
                     )
         except StoreFailed:
             raise
@@ -345,6 +345,7 @@ class Answerer:
         requester: Principal,
         conversation: str,
         on_event: Callable[[Event], None],
+        asker_ids: Iterable[str] = (),
     ) -> Turn:
         """Run the question through the agent, with the thread as context, and return the resulting turn."""
         discussion = thread_question.discussion
@@ -382,7 +383,7 @@ class Answerer:
             is_cluster_default=True,
             namespace=channel_defaults.namespace,
             sources=channel_defaults.sources,
-            fed_by=self._threads.list_speakers(conversation),
+            fed_by=tuple(asker_ids),
             shared=True,
             typed_values=thread_question.typed_values,
             key=thread_question.key,

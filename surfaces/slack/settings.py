@@ -86,7 +86,7 @@ class SlackSettings(StrictModel):
     hear_replies: bool = Field(
         default=False,
         description="Let the language model hear replies without a mention, from the people who take part in "
-        "a thread and from everybody under an alert. It answers or stays silent.",
+        "a thread and from everybody under an alert. It answers or stays silent. Links to other threads are read too.",
     )
     questions_at_once: int = Field(
         8,

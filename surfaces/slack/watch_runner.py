@@ -208,7 +208,8 @@ class WatchRunner:
             self._channels.get_channel_settings(watch.subscriber.channel),
             generate_conversation_id(),
         )
-        self._threads.record_speaker(conversation, self._people.resolve_person(watch.subscriber.user).ids)
+        owner_ids = tuple(self._people.resolve_person(watch.subscriber.user).ids)
+        self._threads.record_speaker(conversation, owner_ids)
         question = Question(
             question_text,
             owner,
@@ -217,6 +218,7 @@ class WatchRunner:
             is_cluster_default=not watch.cluster,
             namespace=channel_defaults.namespace,
             sources=channel_defaults.sources,
+            fed_by=owner_ids,
             shared=True,
             key=key,
             channel=watch.subscriber.channel,

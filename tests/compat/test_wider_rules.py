@@ -12,7 +12,13 @@ def test_no_wider_rule_is_on_and_the_doctor_shows_how_to_turn_each_on(upgraded: 
     rows = map(json.loads, upgraded.run("doctor", "--json").out.splitlines())
     findings = {row["name"]: row for row in rows}
     starting_policy = findings["starting policy"]
-    for name in ("one_approver_for_routine", "bystanders_may_approve", "rate_by_effect", "steps"):
+    for name in (
+        "one_approver_for_routine",
+        "bystanders_may_approve",
+        "requesters_per_change",
+        "rate_by_effect",
+        "steps",
+    ):
         assert name in starting_policy["detail"]
         assert f"{name}: true" in starting_policy["hint"]
     night_rule = findings["night rule"]

@@ -337,7 +337,7 @@ def test_a_change_names_who_can_still_approve_and_says_when_too_few_can(gate):
         "it needs 2 more approvals, and Interlock knows only 1 who can approve" in change.approvers.shortage
     )
     models_view = gate.change_client.get(gate.who("ana", "mcp"), change.id)
-    assert "took part in the conversation count as requesters" in models_view.render_text("")
+    assert "whose words shaped it count as requesters" in models_view.render_text("")
     assert "oidc:dan" not in json.dumps(models_view.to_json())
 
 

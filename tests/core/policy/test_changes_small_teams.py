@@ -32,6 +32,7 @@ def test_only_what_is_turned_on_enters_the_version_of_a_policy():
     added_fields = policy.model_dump().keys() - ChangePolicy().model_dump().keys()
     assert added_fields == {
         "one_approver_for_routine",
+        "requesters_per_change",
         "rate_by_effect",
         "bystanders_may_approve",
         "approval_days",

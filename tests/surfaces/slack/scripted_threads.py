@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import threading
 from contextlib import ExitStack, contextmanager
@@ -12,15 +13,22 @@ from langchain_core.messages import HumanMessage, ToolMessage
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
+from interlock.agent.turn.fresh_context import FRESH_CONTEXT_PROMPT
+from interlock.agent.turn.pictures import TRANSCRIPTION_PROMPT
+from interlock.approvals.state.decisions import Approver
+from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
+from interlock.core.identity.people import ResolvedPrincipal
+from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.settings import Settings
 from interlock.surfaces.slack.service import open_slack_service
-from tests.fakes.changing import ANA, bundle, sections
+from tests.agent.incidents.conftest import alert
+from tests.fakes.changing import ANA, CY, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.slack_rules import shown
 from tests.support.database.migrated import migrated
-from tests.support.slack_incidents import CHANNEL
+from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import settings_for
 from tests.surfaces.slack.http_events import route_http_events
 
@@ -39,6 +47,7 @@ class Script:
 
     answer: str = "Here it is."
     calls: tuple = ()
+    fresh_reply: str = ""
     is_remark: bool = False
     is_held: bool = False
     calls_before_hold: bool = False
@@ -51,6 +60,7 @@ class ThreadModel:
     scripts: dict[str, Script] = field(default_factory=dict)
     prompts: list[str] = field(default_factory=list)
     judgement_prompts: list[str] = field(default_factory=list)
+    fresh_prompts: list[str] = field(default_factory=list)
     can_judge: bool = True
     waiting: threading.Event = field(default_factory=threading.Event)
     released: threading.Event = field(default_factory=threading.Event)
@@ -63,6 +73,11 @@ class ThreadModel:
                 raise RuntimeError("the provider is down")
             script = self._find_script(prompt.partition("The newest message")[2])
             return Says("SILENT" if script.is_remark else "ANSWER")
+        if messages[0].text.startswith(FRESH_CONTEXT_PROMPT):
+            self.fresh_prompts.append(prompt)
+            return Says(self._build_fresh_reply(prompt))
+        if messages[0].text == TRANSCRIPTION_PROMPT:
+            return Says("A chart: memory doubles at 09:10.")
         if not tools:
             return Says("1 holds")
         self.prompts.append(prompt)
@@ -76,6 +91,17 @@ class ThreadModel:
             return Says(calls=tuple(map(tuple, script.calls)))
         display_ids = re.findall(r"\[(E\d+)\] \w+", prompt) or [""]
         return Says(script.answer.replace("LAST", display_ids[-1]))
+
+    def _build_fresh_reply(self, prompt):
+        """Choose the last value that the context names, or else the newest message's own request."""
+        script = self._find_script(prompt.partition("The newest message")[2])
+        calls = script.calls
+        if values := re.findall(r"value-\d+", prompt):
+            calls = [build_note_request(values[-1])]
+        elif "value-" in str(calls):
+            calls = []
+        steps = [{"action": args["action"], "args": args["args"]} for _, args in calls if "action" in args]
+        return script.fresh_reply or json.dumps({"changes": [{"steps": [step]} for step in steps]})
 
     def _find_script(self, question):
         return next((script for text, script in reversed(self.scripts.items()) if text in question), Script())
@@ -93,14 +119,15 @@ class Team:
         self.root = ""
         self.worker = open_slack_service(runtime)
 
-    def send(self, name, text, **script):
+    def send(self, name, text, files=(), **script):
         """Write a message, and wait until it is in the inbox."""
         self.model.scripts[text.removeprefix("@interlock ")] = Script(**script)
         if script.get("is_held"):
             self.model.waiting.clear()
             self.model.released.clear()
+        uploads = {"files": list(files)} if files else {}
         markup = text.replace("@interlock", "<@U0BOT>")
-        ts = self.slack.say(f"U{name.upper()}", self.channel, markup, thread=self.root)
+        ts = self.slack.say(f"U{name.upper()}", self.channel, markup, thread=self.root, **uploads)
         self.root = self.root or ts
         self.slack.until(lambda: len(self.slack.waited) == self.slack.sent)
         self.worker.workers.wake_idle_workers()
@@ -139,7 +166,7 @@ class Team:
 
 
 @contextmanager
-def open_team(slack, folder, cache, *, hear_replies=True, has_model=True, extra_policy=""):
+def open_team(slack, folder, cache, *, hear_replies=True, has_model=True, extra_policy="", per_change=False):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
     slack_settings = {
@@ -150,7 +177,9 @@ def open_team(slack, folder, cache, *, hear_replies=True, has_model=True, extra_
     triage_policy = """@id("triage") permit(principal is Interlock::Service,
         action in [Interlock::Action::"read", Interlock::Action::"send"], resource);"""
     policy = bundle(
-        folder / "policy", changes="  bystanders_may_approve: true", extra=triage_policy + extra_policy
+        folder / "policy",
+        changes=f"  bystanders_may_approve: true\n  requesters_per_change: {json.dumps(per_change)}",
+        extra=triage_policy + extra_policy,
     )
     model = ThreadModel()
     with ExitStack() as stack:
@@ -158,7 +187,7 @@ def open_team(slack, folder, cache, *, hear_replies=True, has_model=True, extra_
         settings = sections(kube.url, policy) | CHANNEL
         settings["identity"] = {"people": {f"person:{name}": [f"{name}@example.com"] for name in NAMES}}
         settings["slack"] = settings_for(slack, slack=slack_settings)["slack"]
-        settings["agent"] = {"repair": False, "retries": 0}
+        settings["agent"] = {"repair": False, "retries": 0, "read_pictures": True}
         runtime_context = open_runtime(
             Settings(settings),
             principal=Principal(ANA),
@@ -176,3 +205,45 @@ def open_team(slack, folder, cache, *, hear_replies=True, has_model=True, extra_
         finally:
             model.released.set()
             team.worker.shut_down()
+
+
+def fire_alert(team, name):
+    post_alerts(team.runtime, alert(name, labels={"namespace": "shop"}))
+    team.root = team.slack.messages[0]["ts"]
+
+
+def press_button(team, user, label_prefix):
+    messages = team.slack.until(
+        lambda: [message for message in team.slack.messages if f"[{label_prefix}" in shown(message)]
+    )
+    label = re.search(rf"\[({label_prefix}[^\]]*)\]", shown(messages[0]))[1]
+    team.slack.press(user, messages[0], label)
+
+
+def wait_for_text(team, text):
+    team.slack.until(lambda: any(text in shown(message) for message in team.slack.messages))
+
+
+def format_thread_link(team):
+    return f"<https://corp.slack.com/archives/{team.channel}/p{team.root.replace('.', '')}>"
+
+
+def approve_change(team, change, person_id):
+    person = ResolvedPrincipal(Principal(person_id), alias=person_id, known=True)
+    approver = Approver(person, SystemClock().now(), "", "web")
+    team.runtime.approvals.workflow.submit_decision(approver, change.id, change.digest, "approve", "fine")
+
+
+def execute_change(team, change):
+    approve_change(team, change, CY)
+    team.runtime.approvals.worker.run_single_pass()
+
+
+def read_last_answer(team):
+    return read_last_turn(team).answer
+
+
+def read_last_turn(team):
+    threads = ThreadStore(team.runtime.store, team.runtime.clock)
+    conversation = threads.find_conversation_id(Thread(team.channel, team.root))
+    return team.runtime.conversations.find_latest_turn(conversation)

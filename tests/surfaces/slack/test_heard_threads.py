@@ -9,18 +9,25 @@ import pytest
 import yaml
 
 from evals.scripted import Says, ScriptedModel
-from interlock.approvals.state.decisions import Approver
-from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
-from interlock.core.identity.people import ResolvedPrincipal
-from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.thread_store import ThreadStore
 from tests.agent.incidents.conftest import alert
-from tests.fakes.changing import BO, CY
-from tests.fakes.slack_rules import shown
+from tests.fakes.changing import BO
 from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Served
-from tests.surfaces.slack.scripted_threads import NAMES, READ_WEB, Script, build_note_request, open_team
+from tests.surfaces.slack.scripted_threads import (
+    NAMES,
+    READ_WEB,
+    Script,
+    approve_change,
+    build_note_request,
+    execute_change,
+    fire_alert,
+    format_thread_link,
+    open_team,
+    press_button,
+    read_last_answer,
+    wait_for_text,
+)
 
 pytestmark = pytest.mark.system
 THREADS = yaml.safe_load(Path(__file__).with_name("threads.yaml").read_text())
@@ -35,43 +42,41 @@ def start_team(slack, tmp_path, cache):
         yield lambda **options: stack.enter_context(open_team(slack, tmp_path, cache, **options))
 
 
-def fire_alert(team, name):
-    post_alerts(team.runtime, alert(name, labels={"namespace": "shop"}))
-    team.root = team.slack.messages[0]["ts"]
-
-
-def press_button(team, user, label_prefix):
-    messages = team.slack.until(
-        lambda: [message for message in team.slack.messages if f"[{label_prefix}" in shown(message)]
+def link_other_thread(team, text):
+    if "OTHER_THREAD" not in text:
+        return text
+    root = team.slack.say("UANA", team.channel, "merchants see failed payments")
+    return text.replace(
+        "OTHER_THREAD", f"<https://corp.slack.com/archives/{team.channel}/p{root.replace('.', '')}>"
     )
-    label = re.search(rf"\[({label_prefix}[^\]]*)\]", shown(messages[0]))[1]
-    team.slack.press(user, messages[0], label)
 
 
-def wait_for_text(team, text):
-    team.slack.until(lambda: any(text in shown(message) for message in team.slack.messages))
+def check_step_results(team, step):
+    if "changes" in step:
+        assert team.list_requested_notes() == step["changes"]
+    if "result" in step:
+        assert step["result"] in team.model.prompts[-1].removeprefix(team.model.prompts[0])
+    open_changes = [change for change in team.list_changes() if change.is_open]
+    if "open" in step:
+        assert [change.args["annotations"]["note"] for change in open_changes] == step["open"]
+    if "approves" in step:
+        approve_change(team, open_changes[0], f"person:{step['approves']}")
+        team.runtime.approvals.worker.run_single_pass()
+        team.slack.until(lambda: team.list_changes()[0].state == "SUCCEEDED")
 
 
-def format_thread_link(team):
-    return f"<https://corp.slack.com/archives/{team.channel}/p{team.root.replace('.', '')}>"
-
-
-def execute_change(team, change):
-    person = ResolvedPrincipal(Principal(CY), alias=CY, known=True)
-    approver = Approver(person, SystemClock().now(), "", "web")
-    team.runtime.approvals.workflow.submit_decision(approver, change.id, change.digest, "approve", "fine")
-    team.runtime.approvals.worker.run_single_pass()
-
-
-def read_last_answer(team):
-    threads = ThreadStore(team.runtime.store, team.runtime.clock)
-    conversation = threads.find_conversation_id(Thread(team.channel, team.root))
-    return team.runtime.conversations.find_latest_turn(conversation).answer
+def upload_files(team, step):
+    if "file" not in step:
+        return []
+    name, text = step["file"]
+    if name.endswith(".png"):
+        return [team.slack.upload(name, b"\x89PNG\r\n\x1a\n" + bytes(64), "image/png")]
+    return [team.slack.upload(name, text.encode(), "text/csv")]
 
 
 @pytest.mark.parametrize("thread_name", THREADS)
 def test_each_message_of_a_working_day_is_done(start_team, thread_name):
-    team = start_team()
+    team = start_team(per_change=True)
     reply_count = 0
     for step in THREADS[thread_name]:
         if "alert" in step:
@@ -83,7 +88,7 @@ def test_each_message_of_a_working_day_is_done(start_team, thread_name):
             script["calls"] = [build_note_request(step["requests"])]
         team.model.prompts.clear()
         team.kube.reads.clear()
-        team.send(name, step[name], **script)
+        team.send(name, link_other_thread(team, step[name]), upload_files(team, step), **script)
         if script.get("is_held"):
             continue
         team.settle()
@@ -98,8 +103,7 @@ def test_each_message_of_a_working_day_is_done(start_team, thread_name):
             assert any(part in reply for reply in new_replies)
         for text in step.get("hears", []):
             assert text in team.model.prompts[0]
-        if "changes" in step:
-            assert team.list_requested_notes() == step["changes"]
+        check_step_results(team, step)
 
 
 def test_a_follow_up_can_cite_the_diagnosis_of_the_alert_but_takes_no_verdict_from_it(slack, serving):

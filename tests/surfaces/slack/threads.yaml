@@ -3,6 +3,10 @@
 # A step is `alert: NAME`, or `ana`, `bo` or `cy` with a message.
 #   model:    the fields of `Script`. With `is_held`, the next message arrives while the model thinks.
 #   requests: the model requests this note.
+#   file:     the name and the text of an attachment.
+#   approves: this person approves the open request, which then runs.
+#   open:     the notes of the open requests.
+#   result:   a part of the last tool's result.
 #   replies:  a part of each new reply. The default is one reply.
 #   hears:    texts that the model must get.
 #   changes:  the notes of all requests so far.
@@ -40,8 +44,25 @@ reach:
   - cy: "@interlock thanks!"
 budget:
   - ana: "@interlock finance is asking again. cpu + mem requested vs actually used, by team"
+  - ana: here's their sheet, who is over?
+    file: [budget.csv, "team,cpu\nfraud,12"]
+    hears: ["fraud,12"]
   - ana: unrelated but how do i rotate the ledger signing key?
     hears: [runbook]
+  - ana: "@interlock can you post that team table here every monday at 9"
+    model: {calls: [[watch, {do: schedule, cron: 0 9 * * 1, zone: UTC, questions: [cpu by team]}]]}
+    result: cpu by team
+deploy:
+  - cy: "@interlock just kicked off scorer 2.4 in fraud, tell me when the rollout is done"
+    model: {calls: [[watch, {do: wait, until: rolled_out, namespace: shop, name: web}]]}
+    result: I will
+  - cy: is this bump from my deploy?
+    file: [memory.png, ""]
+    hears: [memory doubles at 09:10]
+  - cy: and this? <https://prometheus.example.com/graph?g0.expr=scorer_errors_total>
+    hears: [g0.expr=scorer_errors_total]
+  - cy: is that the same thing as OTHER_THREAD ?
+    hears: [merchants see failed payments]
 release:
   - alert: PaymentsErrorRate
   - bo: is anybody from payments awake?
@@ -50,22 +71,25 @@ release:
   - ana: roll it back
     requests: rollback
     changes: [rollback]
+  - bo: "@interlock approved, go"
+    open: [rollback]
+    approves: bo
   - ana: how many payments did we lose?
   - ana: "@interlock give me 2 lines for the status page, no internals"
   - cy: "@interlock scale payments-api to 4 for the retries"
     requests: four
     model: {is_held: true}
   - cy: "@interlock no wait, stop"
-    replies: [Stopped by Cy, chg-]
+    replies: [Stopped by Cy, has already run]
     changes: [rollback]
 memory:
   - alert: FeatureCacheDown
   - cy: "@interlock we need the bigger cache, dont revert. bump the limit to 192Mi"
     requests: 192Mi
-    model: {is_held: true}
   - cy: "@interlock actually make it 256"
     requests: 256Mi
-    changes: [256Mi]
+    open: [256Mi]
+    approves: ana
   - cy: will that survive the next deploy?
     model: {answer: "No. Shall I draft the edit?"}
   - cy: yes please
@@ -76,5 +100,8 @@ night:
   - ana: "@interlock ok do it"
     requests: restart
     changes: [restart]
+    approves: cy
   - ana: are we good? can i go back to sleep
     model: *reads_web
+  - bo: "@interlock what happened last night, anything i need to do"
+    hears: [is SUCCEEDED, "person:cy: approve"]

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.next_step import remove_next_step
 from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
@@ -28,6 +29,8 @@ def render_change_finding(runtime: Runtime, viewer: Principal, change: Change) -
     if incident_id := client.incidents.find_id_by_conversation(change.conversation):
         with suppress(NotFound, PolicyDenied):
             incident = client.get(viewer, incident_id)
+            if incident.brief and not finding.causes:
+                paragraphs.append(render_tag("p", remove_next_step(incident.brief)))
             link = render_tag("a", "Open the incident and its evidence", href=f"/incidents/{incident.id}")
             paragraphs.append(render_tag("p", link))
-    return render_section("What was found before the request", *paragraphs) if paragraphs else EMPTY_HTML
+    return render_section("What was found", *paragraphs) if paragraphs else EMPTY_HTML

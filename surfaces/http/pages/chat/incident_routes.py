@@ -207,12 +207,13 @@ class IncidentPages:
         yield render_panel("Its alerts and what was done", render_tag("ol", *events, class_="timeline"))
 
     def _load_triage_view(self, reader: Principal, incident: Incident) -> TurnView | None:
-        """Load the newest triage if the reader may see it. Later turns are other people's, with their rights."""
+        """Load the newest triage or revision if the reader may see it. Later turns are other people's, with their rights."""
         runtime = self._context.runtime
-        owner = Principal(self._incidents.settings.principal, kind="service")
-        turn = load_triage_turn(runtime, incident, owner.id)
+        triaged_by = self._incidents.settings.principal
+        turn = load_triage_turn(runtime, incident, triaged_by)
         if turn is None or not can_see_answer(runtime, reader, turn.answer):
             return None
+        owner = Principal(turn.principal, kind="service" if turn.principal == triaged_by else "person")
         return self._context.build_turn_view(turn, owner)
 
     def _render_triage_result(

@@ -1,0 +1,85 @@
+"""Lets a later answer replace the finding of its conversation. The model judges whether the cause is another.
+
+An incident has readers outside its thread. So it takes only an answer that its own triage could have given, and that
+its whole channel sees.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+
+from interlock.agent.answers.answer import Answer
+from interlock.agent.follow_up.incident_link import schedule_incident_update
+from interlock.agent.incidents.answers import load_triage_turn
+from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.settings import AlertsSettings
+from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.question.quotes import CHAT_TOOL
+from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.visibility.audience import can_see_answer
+from interlock.core.authorization import TRIAGE_SURFACE
+from interlock.core.clock import SystemClock
+from interlock.core.errors import StoreFailed
+from interlock.core.formats.json_view import JsonView
+from interlock.core.identity import Principal
+from interlock.core.messaging.outbox import FINDING_FIELD
+from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.store.conversations import Turn
+
+KEPT_FINDING_NOTICE = (
+    "the incident keeps its earlier finding: this answer is unverified, or not for all its readers"
+)
+
+
+def mark_as_revision(turn: ActiveTurn, answer: Answer, stored_turn: Turn) -> Turn | None:
+    """Return the turn to store as a revision, or None if it may not be one."""
+    if not (answer.claims and answer.claims[0].verified):
+        return None
+    with suppress(StoreFailed):
+        incident = _find_incident(turn)
+        if incident is None or _can_publish(turn, incident, stored_turn):
+            finding_json = {**JsonView(stored_turn.answer).get_child(FINDING_FIELD).raw, "is_revision": True}
+            return replace(stored_turn, answer={**stored_turn.answer, FINDING_FIELD: finding_json})
+    return None
+
+
+def revise_incident(turn: ActiveTurn, answer: Answer) -> None:
+    """Give the conversation's incident the brief of a stored revision. Raises StoreFailed."""
+    incident = _find_incident(turn)
+    if incident is None:
+        return
+    incidents = IncidentStore(turn.runtime.store, SystemClock())
+    event_text = f"Revised: {answer.brief}"
+    with incidents.store.write() as connection:
+        incidents.update_fields(connection, incident.id, brief=answer.brief)
+        incidents.add_timeline_event(
+            connection, incident.id, "revised", event_text, turn.question.principal.id
+        )
+        schedule_incident_update(connection, incidents, incident.id)
+
+
+def _find_incident(turn: ActiveTurn) -> Incident | None:
+    incidents = IncidentStore(turn.runtime.store, SystemClock())
+    incident_id = incidents.find_id_by_conversation(turn.conversation)
+    return incidents.get(incident_id) if incident_id else None
+
+
+def _can_publish(turn: ActiveTurn, incident: Incident, stored_turn: Turn) -> bool:
+    runtime = turn.runtime
+    triaged_by = runtime.settings.get_section(AlertsSettings).principal
+    # The timeline keeps the earlier brief. The answer inherits that one's readers only if it has seen it.
+    if load_triage_turn(runtime, incident, triaged_by) not in turn.previous_turns:
+        return False
+    threads = ThreadStore(runtime.store, SystemClock()).list_conversation_threads(turn.conversation)
+    has_private_part = len({thread.channel for thread in threads}) > 1
+    citations = JsonView(stored_turn.answer).get_children("evidence")
+    cites_chat = any(
+        citation.get_text("tool") == CHAT_TOOL and locator.get_text("system") != "changes"
+        for citation in citations
+        for locator in citation.get_children("locators")
+    )
+    if has_private_part or cites_chat:
+        return False
+    readers = [Principal(triaged_by, kind="service", surface=TRIAGE_SURFACE), *turn.question.list_audience()]
+    return all(can_see_answer(runtime, reader, stored_turn.answer) for reader in readers)

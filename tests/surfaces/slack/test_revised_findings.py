@@ -1,0 +1,88 @@
+"""A later answer revises an incident, and every surface then states the same cause."""
+
+import random
+
+import pytest
+
+from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.turn.revision import KEPT_FINDING_NOTICE
+from interlock.core.identity import Principal
+from interlock.surfaces.http.pages.chat.change_finding import render_change_finding
+from tests.fakes.changing import CY
+from tests.fakes.slack_rules import shown
+from tests.surfaces.slack.scripted_threads import (
+    NAMES,
+    READ_WEB,
+    Script,
+    build_note_request,
+    fire_alert,
+    open_team,
+    read_last_answer,
+)
+
+pytestmark = pytest.mark.system
+CAUSES = ("web runs 2 replicas", "web has 2 replicas", "web keeps 2 replicas")
+
+
+def open_incident(team):
+    team.model.scripts["This alert fired"] = Script(answer="The cause is unknown.")
+    fire_alert(team, "WebDown")
+
+
+def state_cause(team, name, cause, *, is_revision=True):
+    answer = f"**{cause} [LAST].**" + "\n\nRevised: cause" * is_revision
+    team.say(name, f"@interlock look again, try {len(team.model.scripts)}.", calls=[READ_WEB], answer=answer)
+
+
+def list_stated_causes(team):
+    fire_alert(team, "WebDown")  # lets the worker update the first message
+    reader = Principal(CY)
+    client = IncidentClient(team.runtime)
+    (incident,) = client.list(reader)
+    texts = [
+        incident.brief,
+        client.build_postmortem(reader, incident.id).model_finding,
+        shown(team.slack.messages[0]),
+    ]
+    return texts + [
+        render_change_finding(team.runtime, reader, change).markup for change in team.list_changes()
+    ]
+
+
+@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.matrix(keep=1)
+def test_every_surface_states_the_last_revision(slack, tmp_path, cache, seed):
+    generator = random.Random(seed)
+    with open_team(slack, tmp_path, cache) as team:
+        open_incident(team)
+        team.say("ana", "@interlock mend it", calls=[build_note_request("fix")])
+        current_cause = "The cause is unknown"
+        for cause, is_revision in zip(CAUSES, generator.sample([True, True, False], 3), strict=True):
+            if generator.random() < 0.5:
+                team.restart_worker()
+            state_cause(team, generator.choice(NAMES), cause, is_revision=is_revision)
+            assert "Revised" not in team.list_replies()[-1]
+            current_cause = cause if is_revision else current_cause
+            for text in list_stated_causes(team):
+                assert current_cause in text
+                assert not any(other in text for other in set(CAUSES) - {current_cause})
+
+
+@pytest.mark.parametrize("reader", ['Service::"svc:alerts"', f'Person::"{CY}"'])
+def test_an_answer_that_is_not_for_all_readers_revises_nothing(slack, tmp_path, cache, reader):
+    policy = f"""@id("no-objects") forbid(principal == Interlock::{reader}, action, resource)
+    when {{ context has tool && context has namespace && context.namespace == "vault" }};"""
+    with open_team(slack, tmp_path, cache, extra_policy=policy) as team:
+        open_incident(team)
+        calls = [("kubernetes_list", {"kind": "deployments", "namespace": "vault"})]
+        team.say("ana", "@interlock look into vault", calls=calls, answer="It is empty [LAST].")
+        state_cause(team, "ana", CAUSES[0])
+        assert KEPT_FINDING_NOTICE in read_last_answer(team)["notices"]
+        assert all("unknown" in text for text in list_stated_causes(team))
+
+
+def test_an_unverified_answer_revises_nothing(slack, tmp_path, cache):
+    with open_team(slack, tmp_path, cache) as team:
+        open_incident(team)
+        state_cause(team, "ana", "web has 977 replicas")
+        assert all("unknown" in text for text in list_stated_causes(team))
