@@ -169,7 +169,7 @@ class FollowUpWorker:
                 return
             if progress != previous_progress or ended:
                 self._follow_ups.save(connection, change.id, progress, ended=ended)
-            if progress.to_follow_up() != previous_progress.to_follow_up() and change.conversation:
+            if progress.to_follow_up() != previous_progress.to_follow_up():
                 self._publish_change(connection, change)
                 if step.needs_second_look and self._runtime.has_language_model:
                     jobs.schedule_job(connection, f"{SECOND_LOOK_JOB_KIND}:{change.id}", self._clock.now())

@@ -164,6 +164,8 @@ def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Off
     offers = draft_offers
     if turn.mode != BUILT_IN_MODEL:
         offers = build_checked_offers(turn.evidence, draft_offers)
+    for change in turn.change_requester.requested_changes if turn.change_requester else ():
+        offers = [offer for offer in offers if not change.matches_request(offer.action, offer.args)]
     return offers or build_change_offers(turn, reply)
 
 

@@ -17,6 +17,7 @@ from sqlalchemy import Connection, insert, or_, select, text, update
 
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomSample
 from interlock.core.clock import Clock, format_stored_time
+from interlock.core.formats.json_view import view_json
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.store import Store
 from interlock.core.store.tables import change, follow_up, outbox
@@ -242,10 +243,16 @@ class FollowUpStore:
         )
 
     def publish_proposal_event(self, connection: Connection, conversation: str, event: ProposalEvent) -> None:
-        """Add an event to the outbox that tells a conversation about the progress of a change."""
+        """Tell the conversation of a change about its progress, and each conversation that joined it."""
         timestamp = format_stored_time(self._clock.now())
-        connection.execute(
-            insert(outbox).values(
-                conversation=conversation, at=timestamp, event=event.model_dump(mode="json")
-            )
-        )
+        request = connection.scalar(select(change.c.request).where(change.c.id == event.change))
+        request_ids = {
+            **view_json(request).get_string_map("joined_conversations"),
+            conversation: event.change,
+        }
+        for receiver, request_id in request_ids.items():
+            if receiver:
+                event_json = {**event.model_dump(mode="json"), "change": request_id}
+                connection.execute(
+                    insert(outbox).values(conversation=receiver, at=timestamp, event=event_json)
+                )

@@ -13,6 +13,7 @@ from evals.scripted import ScriptedModel
 from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import open_runtime
+from interlock.agent.turn.change_request import list_recent_change_events
 from interlock.approvals.state.decisions import Approver
 from interlock.approvals.state.follow_ups import FollowUpStore
 from interlock.core.clock import SystemClock
@@ -258,6 +259,15 @@ def test_a_press_in_another_conversation_joins_and_its_correction_leaves_the_cha
     assert not thread.read_probe(change_id)
     thread.request_in_words(build_step("256"))
     assert f"{change_id} writes the same field" in thread.shop.tool_results[-1]
+
+
+def test_a_conversation_that_joined_hears_the_verdict(thread):
+    change_id = thread.press_button(thread.offer_fix(STEP))
+    thread.conversation = "cv_other"
+    thread.request_in_words(STEP, BO)
+    change = thread.follow_change(change_id, backlog=3)
+    last_event = list_recent_change_events(thread.runtime.store, "cv_other")[-1]
+    assert change.follow_up.milestones[-1].text in last_event.text
 
 
 def test_a_correction_replaces_an_own_request_that_the_conversation_joined(thread):
