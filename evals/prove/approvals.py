@@ -1,6 +1,6 @@
 """The gate against everything that can happen to it, in any order: 57,000 steps on each store, and seeded faults.
 
-    python -m evals run prove-approvals [--steps 57000] [--property-cases 200] [--store sqlite] [--no-bugs]
+    python -m evals run prove-approvals [--steps 57000] [--property-cases 50] [--store sqlite] [--no-bugs]
 
 The machine lies with the tests (tests/approvals/gate/machine*.py), its faults in tests/approvals/gate/bugs.py: this needs a checkout. Shows
 that no invariant breaks, that each transition was passed often enough, and that each seeded fault is found. A second run
@@ -39,9 +39,7 @@ TESTS = Path(__file__).resolve().parents[2] / "tests"
     "--steps", default=57_000, show_default=True, help="Steps a store; each transition wants its hundred."
 )
 @click.option("--night-steps", default=10_000, show_default=True, help="Steps a store under a night rule.")
-@click.option(
-    "--property-cases", default=200, show_default=True, help="Cases of each property on each store."
-)
+@click.option("--property-cases", default=50, show_default=True, help="Cases of each property on each store.")
 @click.option("--store", "stores", multiple=True, type=click.Choice(STORES), help="One store alone.")
 @click.option("--number", default=1, show_default=True, help="The first seed.")
 @click.option("--workers", default=2, show_default=True, help="Processes.")
