@@ -72,6 +72,13 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-conversations",
+        "In the lab, how many messages of three people in Slack's stand-in are done, with an actor and a model's player",
+        "evals.lab.conversations.proof",
+        servers=True,
+    ),
+    Entry(
+        "proof",
         "lab-tasks",
         "In the lab, the shipped tasks and several steps through the whole gate, and the tasks' admission policy",
         "evals.lab.tasks_proof",

@@ -92,7 +92,7 @@ def open_cluster(app: App, options: ClusterOptions) -> Iterator[Cluster]:
             cluster.kubectl("get", "--raw=/version")
             loader = shlex.split(options.load_with)
         else:
-            cluster = stack.enter_context(_own_node(folder, scratch))
+            cluster = stack.enter_context(start_own_node(folder, scratch))
             loader = [str(KIT / "load.sh")]
         if loader:
             load_images(app, loader, folder, scratch)
@@ -100,7 +100,8 @@ def open_cluster(app: App, options: ClusterOptions) -> Iterator[Cluster]:
 
 
 @contextmanager
-def _own_node(folder: Path, scratch: Path) -> Iterator[Cluster]:
+def start_own_node(folder: Path, scratch: Path) -> Iterator[Cluster]:
+    """Run the lab's node for the length of the block."""
     if (folder / "run").exists():
         raise LabError(f"a node runs in {folder}, or was killed: end it with LAB={folder} {KIT / 'down.sh'}")
     with socket.create_server(("127.0.0.1", 0)) as probe:

@@ -35,12 +35,12 @@ class Seat:
     def ask(self, request: Json) -> Json:
         """Show a chat request, and return the assistant's message once the player has replied."""
         self.sizes.append(len(json.dumps(request, ensure_ascii=False, separators=(",", ":")).encode()))
-        self.repairs += _read_content(request["messages"][-1]).startswith(REPAIR_PROMPT.partition("\n")[0])
+        self.repairs += read_content(request["messages"][-1]).startswith(REPAIR_PROMPT.partition("\n")[0])
         text = "\n\n".join(self._describe_news(request))
         while True:
             self._write_request(f"{text}\n\n>>> Your turn. Write reply-{self._number + 1}.txt")
             try:
-                message = _parse_reply(self._wait_for_reply(), f"call_{self._number}", request)
+                message = parse_reply(self._wait_for_reply(), f"call_{self._number}", request)
             except ValueError as error:
                 text = f"NOT TAKEN: {error}"
                 continue
@@ -74,7 +74,7 @@ class Seat:
     def _describe_news(self, request: Json) -> Iterator[str]:
         """Yield what the player has not seen yet."""
         system = "\n\n".join(
-            _read_content(message) for message in request["messages"] if message["role"] == "system"
+            read_content(message) for message in request["messages"] if message["role"] == "system"
         )
         messages = [message for message in request["messages"] if message["role"] != "system"]
         if system not in self._systems:
@@ -86,7 +86,7 @@ class Seat:
             messages = messages[own[-1] + 1 :] if own else messages
             which = self._systems.index(system) + 1
             yield f"=== {'THE CONVERSATION GOES ON' if own else 'NEW CONVERSATION'}, SYSTEM PROMPT {which} AS BEFORE ==="
-        yield from (f"=== {message['role'].upper()} ===\n{_read_content(message)}" for message in messages)
+        yield from (f"=== {message['role'].upper()} ===\n{read_content(message)}" for message in messages)
 
 
 def _describe_tools(request: Json) -> Iterator[str]:
@@ -95,12 +95,14 @@ def _describe_tools(request: Json) -> Iterator[str]:
         yield "\n".join(["=== TOOLS ===", *lines])
 
 
-def _read_content(message: Json) -> str:
+def read_content(message: Json) -> str:
+    """Return the text of a chat message."""
     content = message.get("content") or ""
     return content if isinstance(content, str) else "\n".join(part.get("text", "") for part in content)
 
 
-def _parse_reply(text: str, id_prefix: str, request: Json) -> Json:
+def parse_reply(text: str, id_prefix: str, request: Json) -> Json:
+    """Turn a player's text into a model's message. Raises ValueError with advice for the player."""
     words, *written = _CALL.split(text.strip())
     if not words and not written:
         raise ValueError("the reply is empty")

@@ -1,0 +1,1 @@
+"""A stage for conversations in Slack: an actor speaks for three people, and a player answers for the model."""

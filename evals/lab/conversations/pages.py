@@ -1,0 +1,92 @@
+"""Interlock's pages and decisions, for a person who has just signed in."""
+
+from __future__ import annotations
+
+import re
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import httpx  # noqa: TID251 - a client of the stage's own servers
+
+from evals.lab.conversations.workspace import find_user
+from evals.lab.scenarios import LabError
+from interlock.index.readers.html_tokens import iter_html_tokens
+from interlock.surfaces.http.changes import CSRF_HEADER
+from tests.fakes.identity_provider import Provider
+
+_LINE_TAG = re.compile(r"h\d|p|div|li|tr|dt|pre|br|summary|form|section|figure")
+
+
+class Pages:
+    """Each call signs in anew, because a decision needs a recent login."""
+
+    def __init__(self, url: str, provider: Provider) -> None:
+        self._url = url
+        self._provider = provider
+        self._login_lock = threading.Lock()
+
+    def read_page(self, person: str, path: str) -> str:
+        """Print the text of a page, such as /changes or /incidents/ID. Folded parts are printed too."""
+        path = path.removeprefix(self._url)
+        if not path.startswith("/"):
+            raise LabError("name a path of Interlock, such as /changes")
+        with self._open_session(person) as client:
+            response = client.get(path, headers={"accept": "text/html"})
+        is_html = "html" in response.headers.get("content-type", "")
+        text = _render_html(response.text) if is_html else response.text
+        return f"HTTP {response.status_code}\n{text}"
+
+    def approve_change(self, person: str, change: str, reason: str) -> str:
+        """Approve a change as a person."""
+        return self._decide_change("approve", person, change, reason)
+
+    def deny_change(self, person: str, change: str, reason: str) -> str:
+        """Deny a change as a person."""
+        return self._decide_change("deny", person, change, reason)
+
+    def _decide_change(self, verdict: str, person: str, change: str, reason: str) -> str:
+        path = f"/api/v1/changes/{change}"
+        with self._open_session(person) as client:
+            response = client.get(path)
+            if response.is_success:
+                decision = {"digest": response.json()["digest"], "verdict": verdict, "reason": reason}
+                headers = {CSRF_HEADER: response.headers.get(CSRF_HEADER, ""), "origin": self._url}
+                response = client.post(f"{path}/decisions", json=decision, headers=headers)
+        if response.is_error:
+            return f"Interlock refuses (HTTP {response.status_code}): {response.text}"
+        return f"{change} is {response.json()['state']}"
+
+    def list_changes(self, person: str = "ana") -> str:
+        """List the changes that a person sees, with their states."""
+        with self._open_session(person) as client:
+            changes = client.get("/api/v1/changes?limit=200").json()["changes"]
+        fields = ("id", "state", "action", "args", "requesters")
+        lines = [" ".join(str(change.get(field)) for field in fields) for change in changes]
+        return "\n".join(lines) or "no changes"
+
+    @contextmanager
+    def _open_session(self, person: str) -> Iterator[httpx.Client]:
+        find_user(person)
+        claims = {"sub": person, "groups": ["sre"], "email": f"{person}@example.com", "email_verified": True}
+        with httpx.Client(base_url=self._url, follow_redirects=True, timeout=120, trust_env=False) as client:
+            with self._login_lock:
+                self._provider.claims = claims | {"name": person, "auth_time": int(time.time())}
+                client.get("/login?back=/changes").raise_for_status()
+            yield client
+
+
+def _render_html(html: str) -> str:
+    pieces = []
+    for _, token in iter_html_tokens(html):
+        if isinstance(token, str):
+            pieces.append(token)
+        elif token.name == "button":
+            pieces.append("] " if token.is_closing else "[")
+        elif token.name == "a" and token.attributes.get("href", "").startswith("/"):
+            pieces.append(f" <{token.attributes['href']}> ")
+        else:
+            pieces.append("\n" if _LINE_TAG.fullmatch(token.name) else " ")
+    lines = "".join(pieces).splitlines()
+    return "\n".join(line.rstrip() for line in lines if line.strip())
