@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Protocol
 
+from interlock.agent.answers.offers import Offer, list_request_targets, parse_answer_offers
 from interlock.agent.interfaces import HasConversations, HasStore
 from interlock.agent.question.model import read_stored_question
 from interlock.core.clock import SystemClock
@@ -30,20 +32,31 @@ def list_answer_authors(runtime: AuthorServices, turn: Turn) -> frozenset[str]:
     return frozenset(ThreadStore(runtime.store, SystemClock()).list_speakers_until(turn))
 
 
-def load_offer_sources(runtime: AuthorServices, turn: Turn, offer_index: int) -> list[Turn] | None:
-    """Return a turn of each person from whose words an offer follows, or None if that is unknown."""
-    numbers = read_stored_question(turn).offer_sources.get(str(offer_index))
-    if numbers is None:
-        return None
-    source_turns = [source for source in map(runtime.conversations.find_turn_by_number, numbers) if source]
-    return [turn, *source_turns] if len(source_turns) == len(numbers) else None
-
-
 def list_offer_authors(runtime: AuthorServices, turn: Turn, offer_index: int) -> frozenset[str]:
-    """Return the ids that a press of this offer's button adds to the requesters."""
+    """Return everyone who had spoken, without the colleagues whose words the offer did not need."""
+    numbers = read_stored_question(turn).unrelated_turns.get(str(offer_index), ())
+    unrelated_turns = filter(None, map(runtime.conversations.find_turn_by_number, numbers))
     speaker_ids = list_answer_authors(runtime, turn)
-    source_turns = load_offer_sources(runtime, turn, offer_index)
-    if source_turns is None:
-        return speaker_ids
-    service_ids = filter(is_service_id, speaker_ids)
-    return frozenset([turn.principal, *service_ids]).union(*map(list_asker_ids, source_turns))
+    return speaker_ids.difference(*map(list_asker_ids, unrelated_turns)) | list_asker_ids(turn)
+
+
+def list_wishing_ids(turns: Iterable[Turn], request: Offer) -> frozenset[str]:
+    """Return the people who asked for this change, and got only a button."""
+    targets = list_request_targets(request.action, request.args)
+    wishing_ids: frozenset[str] = frozenset()
+    for turn in turns:
+        offers = parse_answer_offers(turn.answer)
+        for index in read_stored_question(turn).wanted_offers:
+            offer = offers[index]
+            if (
+                offer.action == request.action
+                and list_request_targets(offer.action, offer.args) == targets
+                and _agree_on_values(offer, request)
+            ):
+                wishing_ids |= list_asker_ids(turn)
+    return wishing_ids
+
+
+def _agree_on_values(offer: Offer, request: Offer) -> bool:
+    """One of them may leave out an argument that is implied."""
+    return all(request.args.get(name, value) == value for name, value in offer.args.items())

@@ -16,21 +16,28 @@ if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
 
 
-def add_corrected_proposals(
-    args: Mapping[str, JsonValue], earlier_changes: Sequence[Change]
-) -> dict[str, JsonValue]:
-    """Return a draft's arguments with the unmerged proposals that edit the same version of one of its files."""
+def link_corrected_drafts(
+    args: Mapping[str, JsonValue], earlier_changes: Sequence[Change], equal_change: Change | None
+) -> tuple[dict[str, JsonValue], list[Change]]:
+    """Name in a draft's arguments the unmerged proposals that edit the same version of one of its files.
+
+    To join `equal_change`, the arguments must equal its own. Then return the proposals, for the caller to withdraw.
+    """
     from interlock.approvals.actions.pull_request_draft import MAX_REPLACED_PROPOSALS
 
     file_versions = _list_file_versions(args)
-    digests: list[JsonValue] = [
-        change.digest
+    old_drafts = [
+        change
         for change in earlier_changes
         if change.action == PULL_REQUEST_DRAFT
         and _is_unmerged(change)
         and file_versions & _list_file_versions(change.args)
+        and not (equal_change and change.id == equal_change.id)
     ]
-    return {**args, "replaces": digests[:MAX_REPLACED_PROPOSALS]} if digests else dict(args)
+    if equal_change and all(change.is_open for change in old_drafts):
+        return {**equal_change.args, **args}, old_drafts
+    digests: list[JsonValue] = [change.digest for change in old_drafts[:MAX_REPLACED_PROPOSALS]]
+    return ({**args, "replaces": digests} if digests else dict(args)), []
 
 
 def is_correction(change: Change, earlier_change: Change) -> bool:

@@ -29,8 +29,8 @@ from interlock.agent.answers.offers import (
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
-from interlock.agent.offers.authors import is_service_id, list_offer_authors
-from interlock.agent.offers.corrections import add_corrected_proposals, is_correction
+from interlock.agent.offers.authors import is_service_id, list_offer_authors, list_wishing_ids
+from interlock.agent.offers.corrections import is_correction, link_corrected_drafts
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.approvals.state.follow_ups import FollowUp, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
@@ -91,12 +91,13 @@ def request_offered_change(
     pending_change = _find_identical_pending_change(runtime, principal, offer.action, offer.args)
     if pending_change and pending_change.conversation == turn.conversation:
         return pending_change, False
+    record = load_incident_record(runtime, principal, turn.conversation)
     participant_ids = _list_conversation_participants(runtime, turn.conversation)
     if client.counts_requesters_per_change():
-        participant_ids = tuple(sorted(list_offer_authors(runtime, turn, offer_index)))
+        author_ids = list_offer_authors(runtime, turn, offer_index)
+        participant_ids = tuple(sorted(author_ids | list_wishing_ids(record.turns, offer)))
     elif client.can_bystanders_approve():  # A later question cannot have shaped the offer.
         participant_ids = ThreadStore(runtime.store, SystemClock()).list_speakers_until(turn)
-    record = load_incident_record(runtime, principal, turn.conversation)
     offered_at = parse_time(turn.at)
     earlier_offers = (entry for entry in record.iter_current_offers() if entry[1] < offered_at)
     symptom = find_offered_symptom(offer, chain([(offer, offered_at)], earlier_offers))
@@ -140,10 +141,16 @@ def submit_request(
     client = _require_change_client(runtime)
     change = _find_identical_pending_change(runtime, record.reader, request.action, request.args)
     is_new = False
+    old_drafts: list[Change] = []
     if change is None or _should_join(runtime, change, record, co_requester_ids):
         args = request.args
         if request.action == PULL_REQUEST_DRAFT:
-            args = add_corrected_proposals(args, record.changes)
+            own_changes = [
+                earlier
+                for earlier in record.changes
+                if _is_own_request(runtime, record.reader, earlier, record.conversation)
+            ]
+            args, old_drafts = link_corrected_drafts(args, own_changes, change)
         poll_for_stop()
         change = client.request_change(
             record.reader,
@@ -159,6 +166,7 @@ def submit_request(
     if is_new:  # A change that was joined keeps its own symptom.
         start_change_follow_up(runtime.store, change.id, symptom)
     corrected_changes = [earlier for earlier in record.changes if is_correction(change, earlier)]
+    corrected_changes += old_drafts
     replaced_ids = []
     note = f"replaced by {change.id}" if change.is_open else "a requester asked for another value"
     for earlier in corrected_changes:
@@ -172,9 +180,7 @@ def withdraw_own_request(
     runtime: RequestServices, principal: Principal, change: Change, conversation: str, *, note: str
 ) -> bool:
     """Return whether the change was withdrawn. One that somebody else began in another conversation stays open."""
-    own_ids = (principal.id, *runtime.people.list_ids_of_person(principal.id))
-    began_here = bool(conversation) and change.conversation == conversation
-    if not began_here and change.requesters[0] not in own_ids:
+    if not _is_own_request(runtime, principal, change, conversation):
         return False
     try:
         _require_change_client(runtime).withdraw_change(principal, change.id, note=note)
@@ -218,6 +224,13 @@ def request_undo(
     # An undo only restores the earlier state, so it is not evaluated as a fix.
     start_change_follow_up(runtime.store, undo_change.id, SymptomToEnd())
     return undo_change, True
+
+
+def _is_own_request(
+    runtime: RequestServices, principal: Principal, change: Change, conversation: str
+) -> bool:
+    began_here = bool(conversation) and change.conversation == conversation
+    return began_here or change.requesters[0] in runtime.people.list_ids_of_person(principal.id)
 
 
 def _should_join(

@@ -79,6 +79,8 @@ class Question:
     """The conversations of the chat threads that the question links to."""
     list_audience: Callable[[], Sequence[Principal]] = tuple
     """Returns the other people who will read the answer."""
+    is_public: bool = False
+    """Whether it was asked under an incident, in a channel that the whole workspace can read."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:
@@ -100,8 +102,11 @@ class StoredQuestion(StrictModel):
     asker_ids: list[str] = Field(default_factory=list)
     is_typed: bool = False
     """Whether `text` holds the asker's own words, and not a question that Interlock asked in their name."""
-    offer_sources: dict[str, list[int]] = Field(default_factory=dict)
-    """By the index of an offer, a turn of each colleague whose words it needs."""
+    is_public: bool = False
+    unrelated_turns: dict[str, list[int]] = Field(default_factory=dict)
+    """By the index of an offer, a turn of each colleague who is not its requester."""
+    wanted_offers: list[int] = Field(default_factory=list)
+    """The indexes of the offers that the asker asked for."""
 
 
 def read_stored_question(turn: Turn) -> StoredQuestion:

@@ -52,6 +52,7 @@ class Quote:
     byline: str = ""
     load_picture: Callable[[], bytes] | None = None
     is_transcript: bool = False
+    author_ids: tuple[str, ...] = ()
 
     @property
     def label(self) -> str:

@@ -57,9 +57,9 @@ def answer_question(
     reply = yield from _stream_reply(turn, change_events)
     answer = build_final_answer(turn, reply)
     if answer.offers and question.shared:
-        from interlock.agent.turn.requesters import map_offer_sources
+        from interlock.agent.turn.requesters import count_offer_requesters
 
-        turn.offer_sources = map_offer_sources(turn, answer.offers)
+        count_offer_requesters(turn, answer)
         answer = answer.model_copy(update={"usage": turn.spend.get_usage()})
     poll_for_stop()
     answer = store_answer(turn, answer)

@@ -76,7 +76,9 @@ def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:
         cluster=cluster,
         asker_ids=[turn.question.principal.id, *turn.question.fed_by],
         is_typed=turn.question.can_request_changes,
-        offer_sources=turn.offer_sources,
+        is_public=turn.question.is_public,
+        unrelated_turns=turn.unrelated_turns,
+        wanted_offers=turn.wanted_offers,
     )
 
 

@@ -1,7 +1,7 @@
 """Lets a later answer replace the finding of its conversation. The model judges whether the cause is another.
 
 An incident has readers outside its thread. So it takes only an answer that its own triage could have given, and that
-its whole channel sees.
+its whole channel sees. An answer can repeat what people wrote, so they must have written in a public channel.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.question.model import read_stored_question
 from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import can_see_answer
@@ -24,7 +25,6 @@ from interlock.core.errors import StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import FINDING_FIELD
-from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import Turn
 
 KEPT_FINDING_NOTICE = (
@@ -71,8 +71,10 @@ def _can_publish(turn: ActiveTurn, incident: Incident, stored_turn: Turn) -> boo
     # The timeline keeps the earlier brief. The answer inherits that one's readers only if it has seen it.
     if load_triage_turn(runtime, incident, triaged_by) not in turn.previous_turns:
         return False
-    threads = ThreadStore(runtime.store, SystemClock()).list_conversation_threads(turn.conversation)
-    has_private_part = len({thread.channel for thread in threads}) > 1
+    questions = [read_stored_question(asked) for asked in (*turn.previous_turns, stored_turn)]
+    has_private_part = any(
+        question.is_typed and not (question.alert or question.is_public) for question in questions
+    )
     citations = JsonView(stored_turn.answer).get_children("evidence")
     cites_chat = any(
         citation.get_text("tool") == CHAT_TOOL and locator.get_text("system") != "changes"

@@ -99,7 +99,8 @@ class ActiveTurn:
         self.step_marks: set[str] = set()
         self.finding = Finding()
         self.revises_finding = False
-        self.offer_sources: dict[str, list[int]] = {}
+        self.wanted_offers: list[int] = []
+        self.unrelated_turns: dict[str, list[int]] = {}
         self.named_series: dict[str, str] = {}
         self.uncited_calls: list[CallRecord] = []
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL

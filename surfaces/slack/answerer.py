@@ -384,6 +384,7 @@ class Answerer:
             namespace=channel_defaults.namespace,
             sources=channel_defaults.sources,
             fed_by=tuple(asker_ids),
+            is_public=self._is_public_incident_thread(thread, conversation),
             shared=True,
             typed_values=thread_question.typed_values,
             key=thread_question.key,
@@ -435,6 +436,14 @@ class Answerer:
             return False
         incident_id = IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation)
         return not incident_id or self._channels.is_public_channel(source.channel)
+
+    def _is_public_incident_thread(self, thread: Thread, conversation: str) -> bool:
+        """Only an incident needs to know, so other questions cost no call of Slack."""
+        incident_id = IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation)
+        try:
+            return bool(incident_id) and self._channels.is_public_channel(thread.channel)
+        except InterlockError:
+            return False
 
     def _list_audience(self, question: ThreadQuestion) -> list[Principal]:
         """If the readers are unknown, the answer goes to the asker alone."""

@@ -72,7 +72,7 @@ def _describe_bad_verdict(follow_up: FollowUp) -> str:
     if follow_up.request_outcome not in ("", "succeeded"):  # The reply about the outcome tells it.
         return ""
     if follow_up.stage == "not_helped":
-        return "did not help"
+        return "helped, but the symptom is back" if follow_up.gone_at else "did not help"
     if follow_up.stage == "unknown" and follow_up.has_failing_workload:
         return "was followed by the failure of a workload that it touched"
     if follow_up.stage == "unknown" and not follow_up.is_symptom_gone and not follow_up.replaced_by:

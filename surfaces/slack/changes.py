@@ -342,6 +342,8 @@ def _format_follow_up_lines(change: Change, follow_up: FollowUp, names: DisplayN
     The follow-up verdict comes first, because SUCCEEDED means only that the write was made.
     """
     headline = _HEADLINE_BY_STAGE[follow_up.stage]
+    if follow_up.stage == "not_helped" and follow_up.gone_at:
+        headline = "The symptom is back"
     if follow_up.request_outcome and (
         follow_up.request_outcome != "succeeded" or follow_up.stage == "applied"
     ):

@@ -95,9 +95,9 @@ class ThreadReader:
                 )
             else:
                 quote = Quote(origin, piece.source, piece.text, piece.unread)
-            is_by_person = bool(ids_by_author.get(piece.author))
-            byline = self._format_byline(piece, question_ts, is_by_person=is_by_person)
-            quotes.append(replace(quote, byline=byline))
+            author_ids = tuple(ids_by_author.get(piece.author, ()))
+            byline = self._format_byline(piece, question_ts, is_by_person=bool(author_ids))
+            quotes.append(replace(quote, byline=byline, author_ids=author_ids))
         return ThreadContext(tuple(quotes), tuple(ids_by_author.values()))
 
     def read_linked_thread(self, thread: Thread) -> list[Piece]:

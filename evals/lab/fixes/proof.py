@@ -26,7 +26,7 @@ HERE = Path(__file__).parent
 CASES = ("git", "direct", "in-vain")
 PRICES, REST = ((HERE / name).read_text(encoding="utf-8") for name in ("prices.yaml", "rest.yaml"))
 CUT = PRICES.replace("memory: 192Mi", "memory: 48Mi")
-_VERDICTS = ("Fixed:", "This did not help:", "Not known whether this helped:")
+_VERDICTS = ("Fixed:", "This did not help:", "The symptom is back:", "Not known whether this helped:")
 
 
 @dataclass(frozen=True)

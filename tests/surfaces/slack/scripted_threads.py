@@ -15,6 +15,7 @@ from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
 from interlock.agent.turn.fresh_context import FRESH_CONTEXT_PROMPT
 from interlock.agent.turn.pictures import TRANSCRIPTION_PROMPT
+from interlock.agent.turn.wishes import WISHES_PROMPT
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
@@ -48,6 +49,7 @@ class Script:
     answer: str = "Here it is."
     calls: tuple = ()
     fresh_reply: str = ""
+    is_wish: bool = False
     is_remark: bool = False
     is_held: bool = False
     calls_before_hold: bool = False
@@ -78,6 +80,9 @@ class ThreadModel:
             return Says(self._build_fresh_reply(prompt))
         if messages[0].text == TRANSCRIPTION_PROMPT:
             return Says("A chart: memory doubles at 09:10.")
+        if messages[0].text == WISHES_PROMPT:
+            numbered_texts = enumerate(re.split(r"Message \d+", prompt)[1:], start=1)
+            return Says(str([number for number, text in numbered_texts if self._find_script(text).is_wish]))
         if not tools:
             return Says("1 holds")
         self.prompts.append(prompt)

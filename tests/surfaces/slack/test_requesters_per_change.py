@@ -80,6 +80,22 @@ def test_exactly_the_people_behind_a_value_are_its_requesters_on_every_route(tea
                 assert not any(name in requester.lower() for requester in change.requesters)
 
 
+@pytest.mark.parametrize("route", ["old button", "new button", "words"])
+def test_whoever_asked_counts_although_the_change_follows_without_them(team, route):
+    offer = [build_note_offer("value-1")]
+    team.say("ana", "@interlock what about value-1?", calls=offer)
+    old_turn = read_last_turn(team)
+    team.say("bo", "@interlock I want that", calls=offer, is_wish=True)
+    team.say("cy", "@interlock who is on call?")
+    if route == "words":
+        team.say("ana", "@interlock request it", calls=[build_note_request("value-1")])
+    else:
+        team.say("ana", "@interlock is it safe?", calls=offer)
+        turn = old_turn if route == "old button" else read_last_turn(team)
+        request_offered_change(team.runtime, Principal("person:ana"), turn.number, 0)
+    assert list_requester_names(wait_for_newest_change(team)) == {"ana", "bo"}
+
+
 def test_a_colleague_approves_the_fix_and_its_undo_after_everybody_has_spoken(team):
     team.say("ana", "@interlock set value-1", calls=[build_note_request("value-1")])
     change = wait_for_newest_change(team)
@@ -94,6 +110,7 @@ def test_a_colleague_approves_the_fix_and_its_undo_after_everybody_has_spoken(te
     "fresh_reply",
     ["I cannot say.", '{"changes": []}', '{"changes": [{"steps": [7]}]}', '{"changes": [{"steps": []}]}'],
 )
+@pytest.mark.matrix(keep=2)
 def test_everybody_counts_if_the_change_is_not_built_again(team, fresh_reply):
     team.say("ana", "@interlock go on", calls=[build_note_request("steered")], fresh_reply=fresh_reply)
     assert list_requester_names(wait_for_newest_change(team)) == set(NAMES)

@@ -86,3 +86,11 @@ def test_an_unverified_answer_revises_nothing(slack, tmp_path, cache):
         open_incident(team)
         state_cause(team, "ana", "web has 977 replicas")
         assert all("unknown" in text for text in list_stated_causes(team))
+
+
+def test_an_answer_in_a_private_channel_revises_nothing(slack, tmp_path, cache):
+    with open_team(slack, tmp_path, cache) as team:
+        slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT", is_private=True)
+        open_incident(team)
+        state_cause(team, "ana", CAUSES[0])
+        assert all("unknown" in text for text in list_stated_causes(team))

@@ -29,7 +29,13 @@ def render_change_finding(runtime: Runtime, viewer: Principal, change: Change) -
     if incident_id := client.incidents.find_id_by_conversation(change.conversation):
         with suppress(NotFound, PolicyDenied):
             incident = client.get(viewer, incident_id)
-            if incident.brief and not finding.causes:
+            revision_times = [event.at for event in incident.events if event.kind == "revised"]
+            if revision_times:
+                is_outdated = revision_times[-1] > change.requested_at
+                paragraphs = (
+                    [render_tag("p", "The cause was revised after this request.")] if is_outdated else []
+                )
+            if incident.brief and (revision_times or not finding.causes):
                 paragraphs.append(render_tag("p", remove_next_step(incident.brief)))
             link = render_tag("a", "Open the incident and its evidence", href=f"/incidents/{incident.id}")
             paragraphs.append(render_tag("p", link))
