@@ -142,15 +142,15 @@ def submit_request(
     change = _find_identical_pending_change(runtime, record.reader, request.action, request.args)
     is_new = False
     old_drafts: list[Change] = []
+    args = request.args
+    if request.action == PULL_REQUEST_DRAFT:
+        own_changes = [
+            earlier
+            for earlier in record.changes
+            if _is_own_request(runtime, record.reader, earlier, record.conversation)
+        ]
+        args, old_drafts = link_corrected_drafts(args, own_changes, change)
     if change is None or _should_join(runtime, change, record, co_requester_ids):
-        args = request.args
-        if request.action == PULL_REQUEST_DRAFT:
-            own_changes = [
-                earlier
-                for earlier in record.changes
-                if _is_own_request(runtime, record.reader, earlier, record.conversation)
-            ]
-            args, old_drafts = link_corrected_drafts(args, own_changes, change)
         poll_for_stop()
         change = client.request_change(
             record.reader,

@@ -40,11 +40,14 @@ def judge_wishing_ids(turn: ActiveTurn, request: Offer) -> frozenset[str]:
             blocks.append(wrap_in_evidence_markers(f"Message {number}", redact(text)))
     origins = turn.origin_tracker.get_origins()
     call = SingleCall(turn.runtime, turn.question.principal, turn.conversation, turn.spend, origins)
+    all_numbers = set(range(1, len(messages) + 1))
     try:
         reply = call.ask_models(turn.models, WISHES_PROMPT, "\n".join(blocks))
         numbers |= TypeAdapter(set[int]).validate_json(reply[reply.find("[") : reply.rfind("]") + 1])
     except (InterlockError, ValidationError):
-        numbers = set(range(1, len(messages) + 1))
+        numbers = all_numbers
+    if not numbers <= all_numbers:
+        numbers = all_numbers
     authors = [ids for number, (ids, _) in enumerate(messages, start=1) if number in numbers]
     return frozenset[str]().union(*authors)
 
