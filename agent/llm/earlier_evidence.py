@@ -31,7 +31,14 @@ MAX_ITEMS, MAX_CHARACTERS = 12, 6_000
 
 Evidence beyond the character limit is only listed by name.
 """
-_ALWAYS_REREAD_TOOLS = ("team_guidance", "team_notes", "chat_read", "offer_fix", "may_request")
+_ALWAYS_REREAD_TOOLS = (
+    "team_guidance",
+    "team_notes",
+    "chat_read",
+    "offer_fix",
+    "may_request",
+    "list_changes",
+)
 """Their results hold for one answer only. An earlier `offer_fix` would bring its button back."""
 _MAX_FULL_TEXT_SIZE = 2_000_000
 

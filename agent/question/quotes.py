@@ -81,9 +81,13 @@ class ChatRead(Tool[Args]):
         return self.result
 
     def render_text(self, data: JsonValue) -> str:
-        """Render each quote indented under its source, so that no text can pose as another source."""
-        rows = [row for row in data if isinstance(row, dict)] if isinstance(data, list) else []
-        return "\n".join("\n  ".join([f"{row['source']}:", *str(row["text"]).splitlines()]) for row in rows)
+        return render_quote_rows(data)
+
+
+def render_quote_rows(data: JsonValue) -> str:
+    """Render each quote indented under its source, so that no text can pose as another source."""
+    rows = [row for row in data if isinstance(row, dict)] if isinstance(data, list) else []
+    return "\n".join("\n  ".join([f"{row['source']}:", *str(row["text"]).splitlines()]) for row in rows)
 
 
 def convert_quotes_to_evidence(quotes: Sequence[Quote], tool_runner: ToolRunner) -> dict[Origin, Evidence]:

@@ -30,7 +30,9 @@ class ChangeSource(Source):
     """
 
     name = "changes"
-    tool_names = frozenset({"request_change", "withdraw_change", "offer_fix", REQUEST_LIST_TOOL})
+    tool_names = frozenset(
+        {"request_change", "withdraw_change", "list_changes", "offer_fix", REQUEST_LIST_TOOL}
+    )
 
     @classmethod
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:

@@ -30,7 +30,7 @@ from interlock.core.messaging.events import Event
 from interlock.tools.tool import ToolCall
 
 UNREAD_CONTENT_PROMPT = (
-    "A file, a picture or a part of the thread could not be read. Do not guess what it holds."
+    "Some messages or files were not read, as readers are told. Do not guess what they hold."
 )
 FOLLOW_UP_PROMPT = (
     "This is a follow-up, and no system was read for it. Answer only what it asks, in the shape that fits. "

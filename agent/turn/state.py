@@ -165,12 +165,17 @@ class ActiveTurn:
         settings = self.runtime.settings.get_section(ApprovalsSettings)
         catalogue = describe_enabled_actions(settings)
         ownership = GitOwnershipChecker(self.runtime, requester.change_client)
-        return {
+        tools: dict[str, Tool[Any]] = {
             CHANGE_TOOL_NAME: build_change_request_tool(requester, catalogue, settings),
             WithdrawChange.name: WithdrawChange(requester),
             FIX_TOOL_NAME: build_fix_tool(ownership, self.question.principal),
             ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
         }
+        if self.models:
+            from interlock.agent.turn.change_list import ListChanges
+
+            tools[ListChanges.name] = ListChanges(self, requester)
+        return tools
 
     def keep_typed_values(self) -> None:
         """Let this and the asker's later questions use the addresses and IBANs that they typed."""

@@ -75,8 +75,10 @@ class ReplyFilter:
             return self._settings.hear_replies
         if reply.mentions_others:
             return self._settings.hear_replies and self._has_open_request(person, conversation)
+        if self._settings.hear_replies:
+            return True
         is_under_alert = self._is_under_alert(reply.thread, conversation)
-        if self._settings.hear_replies or is_stop_request(reply.text):
+        if is_stop_request(reply.text):
             is_speaker = person.principal.id in self._threads.list_speakers(conversation)
             return is_under_alert or is_speaker or self._has_open_request(person, conversation)
         turn = self._runtime.conversations.find_latest_turn(conversation)

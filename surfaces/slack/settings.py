@@ -85,8 +85,8 @@ class SlackSettings(StrictModel):
     channels: dict[str, ChannelSettings] = Field(default_factory=dict)
     hear_replies: bool = Field(
         default=False,
-        description="Let the language model hear replies without a mention, from the people who take part in "
-        "a thread and from everybody under an alert. It answers or stays silent. Links to other threads are read too.",
+        description="Let the language model hear replies without a mention, in the threads in which "
+        "Interlock has answered or posted an alert. It answers or stays silent. Links to other threads are read too.",
     )
     questions_at_once: int = Field(
         8,

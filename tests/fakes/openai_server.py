@@ -8,6 +8,7 @@ and caches prefixes. A request that changes what preceded a tool call fails the 
 from __future__ import annotations
 
 import json
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -65,21 +66,25 @@ def serving(script: Script) -> Iterator[FakeOpenAI]:
     fake = FakeOpenAI("")
     meter = Meter()
 
+    numbering = threading.Lock()
+
     def answer_request(http_request: http_service.Request) -> http_service.Reply:
         authorization = http_request.headers.get("authorization", "")
         problem, request = checked(http_request.target, authorization, http_request.body)
         if problem:
             fake.refused.append(problem)
             return http_service.Reply.of(error(problem), 400)
-        fake.requests.append(request)
+        with numbering:
+            fake.requests.append(request)
+            number = len(fake.requests)
         reply = script(request)
         if reply.status != 200:
             return http_service.Reply.of(error("the script says so"), reply.status)
         output = reply.text + "".join(call.arguments for call in reply.calls)
         usage = meter.bill_call(request, output).format_for_chat_api()
         if not request.get("stream"):
-            return http_service.Reply.of(completion(request, reply, len(fake.requests), usage))
-        events = [*map(json.dumps, chunks(request, reply, len(fake.requests), usage)), "[DONE]"]
+            return http_service.Reply.of(completion(request, reply, number, usage))
+        events = [*map(json.dumps, chunks(request, reply, number, usage)), "[DONE]"]
         return http_service.Reply.from_events(events)
 
     with http_service.served(answer_request, methods=("POST",)) as url:

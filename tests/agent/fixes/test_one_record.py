@@ -14,6 +14,7 @@ from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.change_request import list_recent_change_events
+from interlock.agent.visibility.audience import can_see_answer
 from interlock.approvals.state.decisions import Approver
 from interlock.approvals.state.follow_ups import FollowUpStore
 from interlock.core.clock import SystemClock
@@ -259,6 +260,18 @@ def test_a_press_in_another_conversation_joins_and_its_correction_leaves_the_cha
     assert not thread.read_probe(change_id)
     thread.request_in_words(build_step("256"))
     assert f"{change_id} writes the same field" in thread.shop.tool_results[-1]
+
+
+def test_the_changes_of_other_threads_are_listed_only_for_their_readers(thread):
+    change_id = thread.request_in_words(STEP)
+    thread.approve_change(change_id)
+    thread.conversation = "cv_other"
+    turn = thread.send_message(BO, ("list_changes", {"only_open": True}))
+    assert f"{CY}: approve" in thread.shop.tool_results[-1]
+    assert not can_see_answer(thread.runtime, Principal(STRANGER), turn.answer)
+    thread.conversation = "cv_third"
+    thread.send_message(STRANGER, ("list_changes", {}))
+    assert change_id not in thread.shop.prompt
 
 
 def test_a_conversation_that_joined_hears_the_verdict(thread):

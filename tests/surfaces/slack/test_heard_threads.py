@@ -425,3 +425,10 @@ def test_a_stop_that_overtakes_a_press_still_withdraws_its_request(start_team):
     team.restart_worker()
     team.settle()
     assert [change.state for change in team.list_changes()] == ["REVOKED"]
+
+
+def test_a_colleague_who_has_not_asked_yet_is_heard(start_team):
+    team = start_team()
+    team.say("ana", "@interlock how is web")
+    team.say("bo", "can QA retry yet")
+    assert len(team.list_replies()) == 2

@@ -1,0 +1,59 @@
+"""The `list_changes` tool, with which a model reads the changes of all conversations."""
+
+from __future__ import annotations
+
+from pydantic import Field, JsonValue
+
+from interlock.agent.question.quotes import render_quote_rows
+from interlock.agent.turn.change_request import ChangeRequester
+from interlock.agent.turn.own_records import build_change_record, can_send_to_models
+from interlock.agent.turn.state import ActiveTurn
+from interlock.approvals.state.states import OPEN_STATES
+from interlock.core.evidence.model import QueryLocator
+from interlock.tools.tool import Args, Context, Result, Tool
+
+_MAX_CHANGES = 20
+
+
+class ChangeListArgs(Args):
+    """Which changes."""
+
+    only_open: bool = Field(default=False)
+
+
+class ListChanges(Tool[ChangeListArgs]):
+    """Its locators restrict an answer to the readers of each change."""
+
+    name = "list_changes"
+    title = "List requested changes"
+    description = (
+        "The newest changes requested in any thread: state, requester, approvers and whether each helped."
+    )
+    systems = ("changes",)
+    args = ChangeListArgs
+
+    def __init__(self, turn: ActiveTurn, requester: ChangeRequester) -> None:
+        self._turn = turn
+        self._requester = requester
+
+    def run(self, args: ChangeListArgs, context: Context) -> Result:
+        client = self._requester.change_client
+        states = OPEN_STATES if args.only_open else ()
+        changes = client.list_visible_changes(self._requester.principal, states=states, limit=_MAX_CHANGES)
+        rows: list[JsonValue] = []
+        locators = []
+        for change in changes:
+            record = build_change_record(change)
+            if can_send_to_models(self._turn, record.origins):
+                self._turn.origin_tracker.add_origins(record.origins)
+                rows.append({"source": record.quote.label, "text": record.quote.text})
+                locators.append(QueryLocator(system="changes", query=change.id))
+        limits = [f"changes before the newest {_MAX_CHANGES}"] if len(changes) == _MAX_CHANGES else []
+        if len(rows) < len(changes):
+            limits.append("changes that the policy keeps from the model")
+        return Result(
+            "report", "the changes that the asker may see", rows, tuple(locators), limits=tuple(limits)
+        )
+
+    def render_text(self, data: JsonValue) -> str:
+        return render_quote_rows(data) or "No such change is visible to the asker."
