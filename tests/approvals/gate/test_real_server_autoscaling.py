@@ -183,11 +183,14 @@ def test_ten_fixes_run_while_the_replicas_change_every_five_seconds(world):
             change = execute_change(world, change, stable_seconds=6)
             states.append(change.state)
             sys.stdout.write(f"{kind:<14} while scaling    {change.state:<10} {change.note}\n")
-        changes = [approve_fix(world, kind, number) for number, kind in enumerate(kinds, start=11)]
-        roll(world.stage, "registry.example/app:second")
-        for kind, change in zip(kinds, changes, strict=True):
-            states.append(execute_change(world, change).state)
-            sys.stdout.write(f"{kind:<14} after a release  {states[-1]}\n")
+        for first_number in (11, 16):  # In one round, the two equal rollbacks would join.
+            changes = [
+                approve_fix(world, kind, number) for number, kind in enumerate(FIX_KINDS, first_number)
+            ]
+            roll(world.stage, f"registry.example/app:release-{first_number}")
+            for kind, change in zip(FIX_KINDS, changes, strict=True):
+                states.append(execute_change(world, change).state)
+                sys.stdout.write(f"{kind:<14} after a release  {states[-1]}\n")
     autoscaler.scale_workload()
     sys.stdout.write(
         f"{len(autoscaler.counts) - 1} writes to /scale in {time.monotonic() - started_at:.0f} s\n"
