@@ -232,7 +232,8 @@ def _create_database_engine(url: str) -> Engine:
 def _configure_sqlite_connection(connection: sqlite3.Connection, _: object) -> None:
     # pysqlite would open transactions by itself, and too late for a read followed by a write.
     connection.isolation_level = None
-    for pragma in ("busy_timeout=10000", "synchronous=FULL", "foreign_keys=ON"):
+    # Only some builds of SQLite overwrite deleted text by default.
+    for pragma in ("busy_timeout=10000", "synchronous=FULL", "foreign_keys=ON", "secure_delete=ON"):
         connection.execute(f"PRAGMA {pragma}")
     _enable_write_ahead_log(connection)
 

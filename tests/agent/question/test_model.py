@@ -16,4 +16,8 @@ def test_text_that_looks_like_the_cluster_line_stays_text(opened):
 def test_a_turn_without_fields_is_read_from_its_prompt():
     prompt = format_question_prompt("why?", {"name": "DiskFull"}, "prod")
     question = read_stored_question(Turn("cv_1", prompt, {}))
-    assert question.model_dump() == {"text": "why?", "alert": {"name": "DiskFull"}, "cluster": "prod"}
+    assert question.model_dump(exclude_defaults=True) == {
+        "text": "why?",
+        "alert": {"name": "DiskFull"},
+        "cluster": "prod",
+    }
