@@ -43,7 +43,7 @@ def serve_demo(program: str, environment: Mapping[str, str], *options: str) -> I
             yield re.search(r"http://[\d.:]+", ready_line)[0]
         finally:
             server.terminate()
-            server.communicate()
+            sys.stderr.write(server.communicate()[0])  # The log explains a failed step.
 
 
 def focus_control(tab: Tab, label: str, within: str = "body") -> None:
