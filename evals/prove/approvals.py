@@ -242,7 +242,11 @@ def _share(
 
 def _hunted(name: str, number: int) -> tuple[int, str]:
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True, dir=_fast()) as folder:
-        steps, what = _machinery().found(name, Path(folder), number=number)
+        try:
+            steps, what = _machinery().found(name, Path(folder), number=number)
+        except Exception as error:  # An outdated fault must not cost the figures of the whole run.
+            click.echo(f"{name}: the seeded fault crashed: {error!r}", err=True)
+            return 0, ""
         click.echo(f"{name}: {steps} steps, {what or 'not found'}", err=True)
         return steps, what
 

@@ -57,13 +57,12 @@ def requester_by_alias(stack: ExitStack) -> None:
 def digest_not_compared(stack: ExitStack) -> None:
     from interlock.approvals.state.proposal import _PROPOSAL_ADAPTER, Proposal
 
-    class Believed(Proposal):
-        digest = property(lambda self: self._named)  # type: ignore[assignment]
-
     def read(kept: bytes, named: str) -> Any:
+        class Believed(Proposal):
+            digest = named
+
         made = _PROPOSAL_ADAPTER.validate_python(json.loads(kept))
         object.__setattr__(made, "__class__", Believed)
-        object.__setattr__(made, "_named", named)
         return made
 
     for module in (preflight, store):
