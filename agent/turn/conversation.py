@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.llm.preloading import finish_preloading
@@ -45,6 +46,7 @@ from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, S
 from interlock.core.source_outages import limit_source_wait
 from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import format_count
+from interlock.tools.tool import Tool
 
 
 def answer_question(
@@ -91,11 +93,26 @@ def _start_turn(
         yield StatusEvent(text=f"searching {len(target.candidates)} clusters")
     route = _route_question(runtime, question, target, conversation, time_limits)
     turn = ActiveTurn(
-        runtime, question, previous_turns, conversation, models=models, route=route, spend=spend
+        runtime,
+        question,
+        previous_turns,
+        conversation,
+        models=models,
+        route=route,
+        spend=spend,
+        build_model_tools=_build_model_tools,
     )
     turn.tool_runner.time_limits = time_limits
     turn.keep_typed_values()
     return turn
+
+
+def _build_model_tools(turn: ActiveTurn) -> dict[str, Tool[Any]]:
+    if not (turn.models and turn.change_requester):
+        return {}
+    from interlock.agent.turn.change_list import ListChanges
+
+    return {ListChanges.name: ListChanges(turn, turn.change_requester)}
 
 
 def _stream_reply(

@@ -86,6 +86,8 @@ class ActiveTurn:
         models: list[FallbackModel],
         route: FleetRoute,
         spend: Spend,
+        *,
+        build_model_tools: Callable[[ActiveTurn], Mapping[str, Tool[Any]]] = lambda _: {},
     ) -> None:
         self.runtime = runtime
         self.question = question
@@ -112,7 +114,7 @@ class ActiveTurn:
             runtime, question, conversation, self.mode, self.evidence
         )
         clusters = runtime.clusters
-        self.extra_tools = self._build_change_tools()
+        self.extra_tools = {**self._build_change_tools(), **build_model_tools(self)}
         if question.subscriber:
             self.extra_tools[WatchTool.name] = WatchTool(runtime, question, question.subscriber)
         self.origin_tracker = OriginTracker(runtime, self.target.cluster or clusters.default)
@@ -165,17 +167,12 @@ class ActiveTurn:
         settings = self.runtime.settings.get_section(ApprovalsSettings)
         catalogue = describe_enabled_actions(settings)
         ownership = GitOwnershipChecker(self.runtime, requester.change_client)
-        tools: dict[str, Tool[Any]] = {
+        return {
             CHANGE_TOOL_NAME: build_change_request_tool(requester, catalogue, settings),
             WithdrawChange.name: WithdrawChange(requester),
             FIX_TOOL_NAME: build_fix_tool(ownership, self.question.principal),
             ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
         }
-        if self.models:
-            from interlock.agent.turn.change_list import ListChanges
-
-            tools[ListChanges.name] = ListChanges(self, requester)
-        return tools
 
     def keep_typed_values(self) -> None:
         """Let this and the asker's later questions use the addresses and IBANs that they typed."""
