@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import ssl
 from collections.abc import Mapping
 from functools import cache
@@ -38,10 +39,11 @@ def find_system_ca_bundle() -> str:
     """Return the file of the authorities that this system trusts, or else that of the standard ones.
 
     A library that brings its own OpenSSL, as psycopg's wheels do, does not find the system's file by itself.
+    Python's default comes last, because a Python from conda names its own file, without the company's authorities.
     """
     import certifi
 
-    paths = (ssl.get_default_verify_paths().cafile, *_SYSTEM_CA_BUNDLES)
+    paths = (os.environ.get("SSL_CERT_FILE"), *_SYSTEM_CA_BUNDLES, ssl.get_default_verify_paths().cafile)
     return next((path for path in paths if path and Path(path).is_file()), certifi.where())
 
 
