@@ -1,0 +1,61 @@
+"""The result of a query: a table, with what it was computed from."""
+
+from __future__ import annotations
+
+from typing import Literal, TypeAlias
+
+from interlock.core.text.wording import format_count
+from interlock.tools.typed_tool import ToolData
+
+TOOL_NAME = "sql_query"
+Cell: TypeAlias = bool | int | float | str | None
+
+
+class ResultColumn(ToolData):
+    """`constants` are the values of the query's own text that can reach the cells. Such cells prove nothing."""
+
+    name: str
+    type: Literal["number", "time", "boolean", "text"] = "text"
+    constants: tuple[str, ...] = ()
+
+
+class TableRead(ToolData):
+    table: str
+    rows: int
+    scope: str = ""
+
+    def __str__(self) -> str:
+        count = f"{format_count(self.rows, 'row')} of {self.table}"
+        return f"{count} ({self.scope})" if self.scope else count
+
+
+class SqlResult(ToolData):
+    """`rows` are the first of `row_count` rows. If any input is `missing`, no number in them is a total."""
+
+    columns: tuple[ResultColumn, ...] = ()
+    rows: tuple[tuple[Cell, ...], ...] = ()
+    row_count: int = 0
+    reads: tuple[TableRead, ...] = ()
+    missing: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+    error: str = ""
+
+    def list_cautions(self) -> list[str]:
+        """Return the lines that must stand with the rows, wherever these are shown."""
+        cautions = [f"Partial, not the total. Not read: {'; '.join(self.missing)}"] if self.missing else []
+        if self.row_count > len(self.rows):
+            cautions.append(f"Only the first {len(self.rows)} of {self.row_count} rows are kept.")
+        if typed_names := [column.name for column in self.columns if column.constants]:
+            cautions.append(f"The query's own constants are assumed in: {', '.join(typed_names)}")
+        return [*cautions, *self.notes]
+
+    def describe_reads(self) -> str:
+        return f"Read {'; '.join(map(str, self.reads)) or 'no table'}."
+
+
+def format_cell(cell: Cell) -> str:
+    if cell is None:
+        return "NULL"
+    if isinstance(cell, bool):
+        return str(cell).lower()
+    return "\\n".join(str(cell).splitlines())
