@@ -293,9 +293,7 @@ class ToolRunner:
                 result = _run_tool(tool, resolved_args, tool_context)
                 gap_log.add_gaps(result.gaps)
         except InterlockError as error:
-            error.message = self._redact_text(error.message)
-            error.hint = self._redact_text(error.hint) if error.hint else None
-            self.write_audit_event("tool.failed", tool, {"error": error.message})
+            self._redact_and_audit_error(tool, error)
             if isinstance(error, OutOfTime):
                 raise
             if cluster and isinstance(error, Unreachable):
@@ -315,7 +313,7 @@ class ToolRunner:
         result = replace(result, limits=limits, locators=locators)
         result = _add_gaps_to_result(result, gap_log)
         try:
-            return self._build_and_store_evidence(
+            evidence = self._build_and_store_evidence(
                 tool,
                 redacted_args,
                 result,
@@ -326,6 +324,15 @@ class ToolRunner:
         except NotServed as error:  # the redacted data does not fit the tool's model
             self.write_audit_event("tool.failed", tool, {"error": error.message})
             raise
+        if result.error:
+            self._redact_and_audit_error(tool, result.error)
+            raise result.error
+        return evidence
+
+    def _redact_and_audit_error(self, tool: Tool[Any], error: InterlockError) -> None:
+        error.message = self._redact_text(error.message)
+        error.hint = self._redact_text(error.hint) if error.hint else None
+        self.write_audit_event("tool.failed", tool, {"error": error.message})
 
     def store_user_input_as_evidence(self, tool: Tool[Any], result: Result) -> Evidence:
         """Turn content that the principal supplied into evidence.
@@ -655,6 +662,12 @@ class _ToolCallContext:
         if not self.redaction.serves_fixed_checks:
             # It goes below the other wrappers, so that they record nothing of an object that a selector dropped.
             reader = RedactingReader(reader, self.redaction.redactor)
+        return self._track_reads(reader, name)
+
+    def get_unredacted_log_reader(self, cluster: str) -> Callable[..., str]:
+        return self._track_reads(self._runner.get_cluster_reader(cluster), cluster).logs
+
+    def _track_reads(self, reader: ClusterReads, name: str) -> ClusterReads:
         reader = wrap_reader_to_record_denials(reader, self.access_denials)
         return track_cluster_reads(
             reader, self._runner.resolve_cluster_name(name), self.reads, self._runner.object_names

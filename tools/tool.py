@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from abc import ABC, abstractmethod
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import ClassVar, Generic, Literal, Protocol, Self, TypeVar, runtime_checkable
 
@@ -16,6 +16,7 @@ from pydantic import ConfigDict, JsonValue
 
 from interlock.core.clock import Clock
 from interlock.core.clusters.reader import ClusterReads
+from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.model import Evidence, EvidenceKind, FileLocator, ObjectLocator, QueryLocator
 from interlock.core.formats.json_view import view_json
@@ -75,7 +76,7 @@ class Result:
     `limits` lists what could not be read. `summary` is a few words for the progress view, and contains no
     untrusted text. The gate adds the reported gaps to `gaps`, and gives each of `gaps` a line in `limits`.
     A tool that searches or lists sets `says_none_found` for an empty result. If a needed read is missing,
-    the gate then opens the text with that gap.
+    the gate then opens the text with that gap. With `error`, it stores the evidence and then raises that error.
     """
 
     kind: EvidenceKind
@@ -86,6 +87,7 @@ class Result:
     summary: str = ""
     gaps: tuple[Gap, ...] = ()
     says_none_found: bool = False
+    error: InterlockError | None = None
 
 
 @runtime_checkable
@@ -105,6 +107,14 @@ class WorkspaceResolver(Protocol):
 
         Raises UnknownName if there is no such workspace, and NotServed if none is configured.
         """
+
+
+@runtime_checkable
+class UnredactedLogs(Protocol):
+    """A `Context` for a tool that takes fixed, typed values from long logs, and redacts whatever else it uses."""
+
+    def get_unredacted_log_reader(self, cluster: str) -> Callable[..., str]:
+        """Return `ClusterReads.logs`, with the policy and the record of reads, but without redaction."""
 
 
 class Context(Protocol):

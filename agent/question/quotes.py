@@ -16,6 +16,7 @@ from pydantic import JsonValue
 
 from interlock.core.evidence.model import Evidence, QueryLocator
 from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.tools.sql.inputs import Attachment
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
@@ -100,6 +101,11 @@ def convert_quotes_to_evidence(quotes: Sequence[Quote], tool_runner: ToolRunner)
             tool = ChatRead(origin, origin_quotes)
             evidence_by_origin[origin] = tool_runner.store_user_input_as_evidence(tool, tool.result)
     return evidence_by_origin
+
+
+def list_attachments(quotes: Sequence[Quote]) -> list[Attachment]:
+    """Return the quotes that SQL can read as files."""
+    return [Attachment(quote.source, quote.text, quote.unread_reason) for quote in quotes if quote.text]
 
 
 def format_unread_notices(quotes: Sequence[Quote]) -> list[str]:

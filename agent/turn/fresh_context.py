@@ -125,7 +125,7 @@ def _iter_earlier_blocks(turn: ActiveTurn, author_ids: frozenset[str]) -> Iterat
 
 def _iter_evidence_blocks(turn: ActiveTurn, own_words: set[str]) -> Iterator[str]:
     """Yield what was read from the team's systems: a diagnosis first, then the newest."""
-    reading_tools = load_all_tools().keys() - {DRAFT_TOOL}
+    reading_tools = load_all_tools().keys() - {DRAFT_TOOL, "sql_query"}  # SQL can repeat a colleague's file
     results = [evidence for _, evidence in reversed(turn.evidence.list_with_display_ids())]
     results.sort(key=lambda evidence: evidence.tool != "diagnose")
     remaining_length = _MAX_EVIDENCE_LENGTH

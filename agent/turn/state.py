@@ -24,6 +24,7 @@ from interlock.agent.question.quotes import (
     convert_quotes_to_evidence,
     format_picture_notices,
     format_unread_notices,
+    list_attachments,
 )
 from interlock.agent.routing.fleet_routing import FleetRoute
 from interlock.agent.settings import BUILT_IN_MODEL
@@ -51,6 +52,7 @@ from interlock.core.redaction import Redactor
 from interlock.core.store.conversations import Turn
 from interlock.core.store.typed_values import TypedValueStore
 from interlock.tools.fleet.report import FleetReport
+from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.tool import Tool, ToolCall
 
 if TYPE_CHECKING:
@@ -153,12 +155,18 @@ class ActiveTurn:
         self.alert = _serialize_redacted_alert(question.alert, runtime.redactor)
         self.question_text = runtime.redactor.clean_text(self.target.text)
         self.drafts = TurnDrafts(runtime, self.question_text, previous_turns, self.evidence)
-        self.tool_runner.add_backend(self.drafts)
+        self._add_backends()
         self.single_cluster = "" if self.route.fleet_call else self.target.cluster
         self.question_prompt = format_question_prompt(self.question_text, self.alert, self.single_cluster)
         self.fleet_report: FleetReport | None = None
         if self.route.lookup:
             self._record_evidence(self.route.lookup)
+
+    def _add_backends(self) -> None:
+        attachments = list_attachments(self.question.quotes)
+        query_inputs = QueryInputs(attachments, self.evidence.find_by_display_id, self.question_text)
+        self.tool_runner.add_backend(query_inputs)
+        self.tool_runner.add_backend(self.drafts)
 
     def _build_change_tools(self) -> dict[str, Tool[Any]]:
         requester = self.change_requester

@@ -81,6 +81,11 @@ class Gap:
         return self.source.partition(":")[0]
 
     @property
+    def subject(self) -> str:
+        """The text for a sentence that already says that it was not read."""
+        return self.limit.removeprefix(_LIMIT_PREFIX)
+
+    @property
     def limit(self) -> str:
         """The gap as a line of `limits`."""
         return format_unread(self.text)

@@ -44,6 +44,7 @@ class ConfinedCaller:
 
     run_child: Callable[[int], None] = run_answering_process
     max_bytes: int = MAX_MESSAGE_BYTES
+    failure_hint: str = "the files may be too large or malformed: docs/concepts/trusted-core.md"
 
     def call_function(
         self, name: str, result_type: type[_T], handlers: Sequence[Handler] = (), /, **arguments: object
@@ -71,10 +72,7 @@ class ConfinedCaller:
         raise_if_stopped()
         with suppress(Stopped):
             reason = child.peek_result() or reason
-        raise BadInput(
-            f"the confined process gave no answer: {reason}",
-            hint="the files may be too large or malformed: docs/concepts/trusted-core.md",
-        )
+        raise BadInput(f"the confined process gave no answer: {reason}", hint=self.failure_hint)
 
     def confine_parsers(self) -> AbstractContextManager[None]:
         """Give each call of a function with `mark_parser` its own child. Handlers always run in such a block."""

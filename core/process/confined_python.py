@@ -31,7 +31,7 @@ spec = importlib.util.spec_from_file_location("interlock", sys.argv[1] + "/__ini
 sys.modules["interlock"] = importlib.util.module_from_spec(spec)
 spec.loader.exec_module(sys.modules["interlock"])
 """
-_ANSWER_SCRIPT = "from interlock.core.process.confined_calls import answer_call; answer_call({descriptor})"
+ANSWER_SCRIPT = "from interlock.core.process.confined_calls import answer_call; answer_call({descriptor})"
 _PROBE_SCRIPT = "import ssl, sqlite3, re2"
 _CANNOT_START_CODES = (1, 126, 127, -signal.SIGABRT)
 _WORKING_CONFINEMENTS: set[str] = set()
@@ -45,7 +45,10 @@ def run_answering_process(descriptor: int, seconds: float = MAX_SECONDS) -> None
         logging.getLogger(__name__).warning("files are parsed without a sandbox: %s", problem)
     else:
         sandbox = build_python_sandbox()
-    finished = run_python(_ANSWER_SCRIPT.format(descriptor=descriptor), sandbox, (descriptor,), seconds)
+    raise_if_failed(run_python(ANSWER_SCRIPT.format(descriptor=descriptor), sandbox, (descriptor,), seconds))
+
+
+def raise_if_failed(finished: Finished) -> None:
     if finished.code:
         # The rest of the line can quote a file.
         last_line = finished.err.decode(errors="replace").strip().rpartition("\n")[2]

@@ -17,8 +17,9 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from copy import copy
@@ -28,6 +29,7 @@ from typing import Literal
 
 from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.context_variables import set_for_block
+from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.redaction import markers, own_credentials, structure
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.literals import build_literals_pattern
@@ -72,6 +74,7 @@ _PROCESS_KEY = os.urandom(32)
 _MATCH_BYTES = 200
 MAX_COUNTED_TEXT_BYTES = 50_000
 _TEXT_SEPARATOR = "\n\x00\n"
+_JSON_TEXT_PATTERN = re.compile(rb'"(?:[^"\\]++|\\.)*+"')
 _SCAN_CACHE: ContentCache[tuple[SecretMatch, ...]] = ContentCache(max_bytes=8 << 20)
 """The positions and kinds of the secrets in recent texts, without their values."""
 _SHARED_MARKERS: ContextVar[KeyedMarkers | CountedMarkers | None] = ContextVar("shared_markers", default=None)
@@ -129,6 +132,25 @@ class Redactor:
         redactor._typed_bytes = typed_text.encode(errors="replace").lower()
         redactor._earlier_spellings = tuple(self._seen_spellings or ())
         return redactor
+
+    def take_copy_hider(self) -> Callable[[bytes], bytes] | None:
+        """Return a function that hides, in JSON, the copies of the secrets that this call has found. Forget them.
+
+        It serves a tool that hides copies before it computes. Return None if no secret was found.
+        """
+        if not self._seen_spellings:
+            return None
+        spellings = [encode_compact_json(text.decode())[1:-1] for text in self._seen_spellings]
+        self._seen_spellings.clear()
+
+        def hide_copies(content: bytes) -> bytes:
+            copies = {content[match.start : match.end] for match in _find_secret_copies(content, spellings)}
+            if not copies:
+                return content
+            pattern = re.compile(build_literals_pattern(copies))
+            return _JSON_TEXT_PATTERN.sub(lambda text: pattern.sub(b"<secret:copy>", text[0]), content)
+
+        return hide_copies
 
     def compute_keyed_digest(self, text: str) -> str:
         """Return a digest against which nobody without the installation's key can test a guess."""

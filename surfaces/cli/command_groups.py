@@ -17,6 +17,7 @@ COMMON_COMMANDS = frozenset(
         "ask",
         "triage",
         "logs",
+        "sql",
         "changes",
         "search",
         "review",

@@ -43,4 +43,6 @@ def search_and_collect_namespaces(
     namespaces = {namespace for line in page.lines for namespace in list_line_namespaces(line) or [""]}
     if page.total > len(page.lines) and not query.namespace:
         namespaces |= allowed_namespaces if may_see else {EVERY_NAMESPACE}
+    if query.take_line and query.namespace:
+        namespaces.add(query.namespace)
     return page, namespaces

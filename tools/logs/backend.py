@@ -58,6 +58,10 @@ class LogQuery:
     """Redacts the lines and then matches the asker's criteria. `text` and `regex` only hold what the store may see."""
     has_fixed_text: bool = False
     """Whether a fixed check took `text` from the name of an existing object, so that it is nobody's guess."""
+    take_line: Callable[[LogLine], None] | None = field(default=None, compare=False)
+    """A store of files hands every matching line to this, in place of returning the newest."""
+    redacts_every_line: bool = False
+    """Whether lines are redacted as for a search by text. Otherwise `take_line` gets real values."""
 
     @property
     def criteria(self) -> LogQuery:

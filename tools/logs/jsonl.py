@@ -280,7 +280,10 @@ class LineCollector:
         else:
             self.total += 1
             self.undated_count += timestamp is None and self.query.start is not None
-            self._retain_line_if_among_newest(timestamp, line)
+            if self.query.take_line:
+                self.query.take_line(line if line.at else replace(line, at=timestamp))
+            else:
+                self._retain_line_if_among_newest(timestamp, line)
 
     def build_page(self) -> LogPage:
         """Build the result page from the collected lines and counts."""

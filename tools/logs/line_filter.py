@@ -45,7 +45,9 @@ class RedactedLineFilter:
         store_gets_criteria: bool = False,
     ) -> None:
         self.criteria = LogQuery(text=query.text, regex=query.regex, searches_fields=query.searches_fields)
-        self.has_criteria = bool(query.text or query.regex or query.labels or conditions)
+        self.has_criteria = bool(
+            query.text or query.regex or query.labels or conditions or query.redacts_every_line
+        )
         self.store_gets_criteria = store_gets_criteria
         self.prefilter_regex = _build_prefilter_regex(query)
         self._label_queries = [LogQuery(labels=(label,)) for label in query.labels]
@@ -99,7 +101,7 @@ class RedactedLineFilter:
         return replace(line, message=f"{head}{space}<secret:base64>")
 
     def _matches_line(self, raw_line: LogLine, redacted_line: LogLine) -> bool:
-        if not self.has_criteria:
+        if not (self.criteria.text or self.criteria.regex or self._label_queries or self._conditions):
             return True
         masked_line = self._mask_line(redacted_line)
         if match_line_against_query(masked_line, self.criteria) != "yes" and not self._matches_json_field(

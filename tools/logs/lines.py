@@ -113,7 +113,7 @@ def parse_log_line(text: str, time_defaults: TimeDefaults = UTC_DEFAULTS, depth:
     """Parse one log line, given without its line ending."""
     text = remove_progress_bars(text) if "\r" in text else text
     text = strip_control_characters(text).text if "\x1b" in text else text
-    if text.startswith("{") and (record := _parse_json_object(text)):
+    if text.startswith("{") and (record := parse_json_object(text)):
         return _parse_structured_record(text, record, time_defaults, depth)
     if depth < _MAX_ENVELOPE_DEPTH and (
         unwrapped_line := _parse_line_with_header(text, time_defaults, depth + 1)
@@ -127,7 +127,7 @@ def parse_log_line(text: str, time_defaults: TimeDefaults = UTC_DEFAULTS, depth:
         time_end
         and remainder.startswith("{")
         and depth < _MAX_ENVELOPE_DEPTH
-        and (record := _parse_json_object(remainder))
+        and (record := parse_json_object(remainder))
     ):
         parsed_line = _parse_structured_record(text, record, time_defaults, depth + 1)
         parsed_line.at = timestamp
@@ -142,7 +142,7 @@ def parse_log_line(text: str, time_defaults: TimeDefaults = UTC_DEFAULTS, depth:
 
 def parse_json_log_line(line: str, path: str, line_number: int) -> LogLine | None:
     """Parse one JSON Lines record. Return None if the line is not a JSON object with a message."""
-    record = _parse_json_object(line)
+    record = parse_json_object(line)
     parsed_line = _parse_structured_record(line, record, UTC_DEFAULTS, 0) if record else None
     return (
         parsed_line.to_log_line(path, line_number)
@@ -199,12 +199,12 @@ def _apply_syslog_priority(parsed_line: ParsedLine, priority: str | None) -> Par
     return parsed_line
 
 
-def _parse_json_object(text: str) -> dict[str, JsonValue] | None:
+def parse_json_object(text: str) -> dict[str, JsonValue] | None:
     try:
         document = large_json.parse_large_json(text)
     except (ValueError, RecursionError):
         quoted_text = _quote_bare_markers(text) if "<" in text else text
-        return None if quoted_text == text else _parse_json_object(quoted_text)
+        return None if quoted_text == text else parse_json_object(quoted_text)
     return document if isinstance(document, dict) else None
 
 

@@ -25,7 +25,7 @@ HTTP_REQUEST_PATTERN = compile_linear(
     r'\b(GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS) (/[^\s"?]*)[^\s"]*(?: HTTP/[\d.]+)?"? (?:-> )?([1-5]\d\d)\b'
 )
 _BOILERPLATE_PATTERN = compile_linear(r"(?:^|\s)(?:ts|time|timestamp|level|trace_?id|span_?id)=\S+")
-_STATUS_FIELDS = (
+STATUS_FIELDS = (
     "status",
     "status_code",
     "statusCode",
@@ -65,7 +65,7 @@ class LogRecord:
             case "minute":
                 return f"{line.at:%Y-%m-%dT%H:%M}Z" if line.at else ""
             case "status":
-                return next((self.fields[key] for key in _STATUS_FIELDS if key in self.fields), "")
+                return next((self.fields[key] for key in STATUS_FIELDS if key in self.fields), "")
         return self.fields.get(name) or next(iter(list_tag_values(line, (name,))), "")
 
 
@@ -103,14 +103,14 @@ def parse_log_records(redacted_lines: Sequence[LogLine]) -> Iterator[LogRecord]:
 def parse_log_record(redacted_line: LogLine) -> LogRecord:
     parsed_line = parse_log_line(redacted_line.message)
     text = parsed_line.to_log_line("", 0).text
-    fields = _parse_logfmt_pairs(parsed_line.message)
+    fields = parse_logfmt_pairs(parsed_line.message)
     if " /" in parsed_line.message and (request := HTTP_REQUEST_PATTERN.search(parsed_line.message)):
         fields = {"method": request[1], "path": request[2], "status": request[3], **fields}
     fields.update((name, stringify_json_value(value)) for name, value in parsed_line.fields.items())
     return LogRecord(redacted_line, text, parsed_line.message, fields)
 
 
-def _parse_logfmt_pairs(message: str) -> dict[str, str]:
+def parse_logfmt_pairs(message: str) -> dict[str, str]:
     if "=" not in message:
         return {}
     if message.isascii():

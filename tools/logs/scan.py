@@ -69,7 +69,9 @@ class FileScan:
         self._last_parsed_number = self._needed_count = self._document_stop_number = 0
         self._previous_block = b""
         criteria = query.has_content_filter, query.level, query.service, query.workload, query.namespace
-        self._matches_all_lines = not any(criteria) and not query.labels and collector.may_see is None
+        self._matches_all_lines = (
+            not any((*criteria, query.labels, query.take_line)) and collector.may_see is None
+        )
 
     def run(self, file: BufferedReader, lines_before: int, should_continue: Callable[[int], bool]) -> None:
         """Search the file from its current position.

@@ -238,7 +238,7 @@ class LogSources(NamedSources[LogSourceSettings]):
                 )
             )
         report_source_reads(SourceRead(LOG_SOURCE_PREFIX + name, namespace) for namespace in namespaces)
-        if store.capabilities.holds_machine_logs and not page.lines and _names_only_source(query, name):
+        if store.capabilities.holds_machine_logs and not page.total and _names_only_source(query, name):
             # These lines are named after their files or units, so the name means the whole source.
             return self._search_single_store(name, replace(query, workload="", service=""))
         is_narrowed = query.namespace or query.workload or query.level

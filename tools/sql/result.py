@@ -20,6 +20,8 @@ class ResultColumn(ToolData):
 
 
 class TableRead(ToolData):
+    """How many rows of a table the query got."""
+
     table: str
     rows: int
     scope: str = ""

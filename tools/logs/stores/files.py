@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import gzip
 import io
+import math
 import time
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -58,7 +59,8 @@ class FileStore:
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest log lines that match the query."""
         collector = LineCollector(replace(query, labels=(*self._labels, *query.labels)), may_see)
-        deadline = time.monotonic() + self._timeout_seconds
+        # Whoever takes every line has a time limit of their own.
+        deadline = math.inf if query.take_line else time.monotonic() + self._timeout_seconds
         files = [*self._iter_log_files()]
         for path in files:
             if time.monotonic() > deadline:

@@ -1,0 +1,60 @@
+"""`interlock sql`: runs one query, and prints its table."""
+
+from __future__ import annotations
+
+import json
+import sys
+
+import click
+
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
+
+_EXIT_INCOMPLETE = 6
+
+
+@click.command(
+    epilog="\b\nExamples:\n"
+    '  interlock sql "SELECT namespace, sum(gpus) FROM pods WHERE NOT finished GROUP BY 1"\n'
+    "  interlock sql \"SELECT status, count(*) FROM logs WHERE workload = 'web' GROUP BY 1\"\n"
+    '  interlock sql "SELECT action, count(*) FROM plan GROUP BY 1" --input plan.json\n'
+    '  interlock sql "DESCRIBE nodes"\n\n'
+    "\b\nExit codes: 0 computed; 6 partial, because some input was not read."
+)
+@click.argument("query", required=False, default="")
+@click.option(
+    "--input",
+    "paths",
+    multiple=True,
+    metavar="FILE",
+    help="A CSV, JSON, plan or log for file('FILE'); - is standard input (repeatable).",
+)
+@add_source_and_demo_options
+@add_json_option
+def sql(query: str, paths: tuple[str, ...], source: RuntimeOptions, as_json: bool) -> None:
+    """Compute with SQL over objects, logs, metrics and files.
+
+    QUERY is one SELECT in DuckDB's SQL. Without it, the tables are listed.
+    """
+    from interlock.agent.question.quotes import list_attachments
+    from interlock.core.progress import listen_to_progress
+    from interlock.surfaces.cli.piped_input import read_question_input
+    from interlock.tools.sql.inputs import QueryInputs
+    from interlock.tools.sql.query import TABLE_GUIDE
+    from interlock.tools.sql.result import TOOL_NAME, SqlResult
+
+    if not query.strip():
+        click.echo(TABLE_GUIDE)
+        return
+    quotes = [quote for path in paths for quote in read_question_input(path)]
+    with source.open_runtime() as runtime, listen_to_progress(_print_progress):
+        runner = runtime.calls(runtime.principal, "")
+        runner.add_backend(QueryInputs(list_attachments(quotes), question_text=query))
+        evidence = runner.call_tool(TOOL_NAME, {"query": query})
+    click.echo(json.dumps(evidence.data) if as_json else evidence.full_text)
+    if evidence.parse_data(SqlResult).missing:
+        raise click.exceptions.Exit(_EXIT_INCOMPLETE)
+
+
+def _print_progress(text: str) -> None:
+    if sys.stderr.isatty():
+        click.echo(text, err=True)

@@ -1,0 +1,1 @@
+"""Runs a query in DuckDB. Only the confined process imports this package."""

@@ -1,0 +1,175 @@
+"""Finds the slips that SQL answers without complaint: a key or a value that no row has, and numbers sorted as text."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from difflib import SequenceMatcher
+from typing import TYPE_CHECKING
+
+from interlock.core.errors import BadInput
+from interlock.tools.sql.engine.syntax import (
+    Node,
+    get_literal,
+    get_operation,
+    iter_nodes,
+    list_operands,
+    quote_name,
+)
+from interlock.tools.sql.messages import JSON, TEXT
+
+if TYPE_CHECKING:
+    from duckdb import DuckDBPyConnection
+
+_PATH_OPERATIONS = (
+    *("->>", "lambda", "array_extract", "json_extract", "json_extract_string"),
+    *("json_each", "json_array_length", "json_keys", "json_value"),
+)
+_ORDERING_PATTERN = re.compile(r"min|max|median|quantile\w*|compare_(less|greater)\w+")
+_PATH_KEY_PATTERN = re.compile(r'\."([^"]+)"|\.([^.\[*]+)')
+_MAX_CHOICES = 30
+_SAMPLED_ROWS = 50_000
+
+
+@dataclass(frozen=True)
+class _Access:
+    """A column, or a place in its JSON."""
+
+    column: str
+    paths: tuple[str | int, ...] = ()
+
+    def __str__(self) -> str:
+        return "->".join([self.column, *map(repr, self.paths)])
+
+
+class MissFinder:
+    """`types_by_table` has the columns that were read, of the tables that have rows."""
+
+    def __init__(
+        self, connection: DuckDBPyConnection, types_by_table: Mapping[str, Mapping[str, str]]
+    ) -> None:
+        self._connection = connection
+        self._columns = [
+            (table, name.lower(), column_type)
+            for table, types in types_by_table.items()
+            for name, column_type in types.items()
+            if column_type in (JSON, TEXT)
+        ]
+
+    def check_query(self, tree: Node) -> list[str]:
+        """Raise BadInput for a slip. Return a note for each compared value that no row has, which may be the answer."""
+        nodes = list(iter_nodes(tree))
+        aliases = {node["alias"].lower(): node for node in nodes if "class" in node and node["alias"]}
+        accesses = [
+            access for node in reversed(nodes) if (access := self._parse_access(node)) and access.paths
+        ]
+        for access in dict.fromkeys(accesses):
+            if self._list_tables(access, JSON) and access.column not in aliases:
+                self._require_path(access)
+            else:
+                self._require_keys_anywhere(access)
+        notes: list[str] = []
+        for node in nodes:
+            operation, operands = get_operation(node), list_operands(node)
+            access = self._parse_access(operands[0]) if operands else None
+            if access and access.column in aliases and not access.paths:
+                access = self._parse_access(aliases[access.column])
+            if access and _ORDERING_PATTERN.fullmatch(operation):
+                self._reject_numbers_as_text(access)
+            if access and operation in ("compare_equal", "compare_notequal", "compare_in", "compare_not_in"):
+                notes += self._describe_absent_values(access, operands[1:])
+        return list(dict.fromkeys(notes))
+
+    def _parse_access(self, node: Node) -> _Access | None:
+        if node.get("class") == "COLUMN_REF":
+            names = node["column_names"]
+            for index, name in enumerate(names):
+                if self._list_tables(_Access(name.lower()), JSON):
+                    return _Access(name.lower(), tuple(names[index + 1 :]))
+            return _Access(names[-1].lower())
+        operands = list_operands(node)
+        if get_operation(node) not in _PATH_OPERATIONS or len(operands) != 2:
+            return None
+        parent = self._parse_access(operands[0]) or _Access("")
+        path = get_literal(operands[1])
+        if path is None:
+            return None
+        step = int(path) if operands[1]["literal"]["kind"] == "INTEGER" else path
+        return _Access(parent.column, (*parent.paths, step))
+
+    def _list_tables(self, access: _Access, column_type: str) -> list[str]:
+        return [table for table, *column in self._columns if column == [access.column, column_type]]
+
+    def _select_values(self, access: _Access, outer_query: str, *arguments: str) -> list[str]:
+        """Run a query on `found(value)`: the values of the access as text, from every table that has its column."""
+        expression = quote_name(access.column)
+        for path in access.paths:
+            literal = path if isinstance(path, int) else "'" + path.replace("'", "''") + "'"
+            expression = f"json_extract({expression}, {literal})"
+        if access.paths:
+            expression = f"to_json({expression})->>'$'"
+        tables = self._list_tables(access, JSON) or ([] if access.paths else self._list_tables(access, TEXT))
+        if not tables:
+            return []
+        selects = (f"SELECT {expression} FROM {quote_name(table)}" for table in tables)
+        query = f"WITH found(value) AS ({' UNION ALL '.join(selects)}) {outer_query}"
+        return [value for (value,) in self._connection.execute(query, arguments).fetchall()]
+
+    def _require_path(self, access: _Access) -> None:
+        last_path = str(access.paths[-1])
+        test = "value <> '[]'" if "*" in last_path else "value IS NOT NULL"
+        if self._select_values(access, f"FROM found WHERE {test} LIMIT 1"):
+            return
+        sample = f"SELECT DISTINCT json_structure(value) AS shape FROM (FROM found WHERE json_valid(value) LIMIT {_SAMPLED_ROWS})"
+        paths_query = rf"SELECT DISTINCT replace(fullkey, '[0]', '[*]') FROM ({sample} LIMIT 300), json_tree(shape) WHERE atom IS NOT NULL"
+        known_paths = self._select_values(_Access(access.column, access.paths[:-1]), paths_query)
+        raise BadInput(
+            f"no row that was read has {access}",
+            hint=f"they have {_format_choices(known_paths, last_path)}. To test for a missing key, use json_exists",
+        )
+
+    def _require_keys_anywhere(self, access: _Access) -> None:
+        """The JSON is a part of a row or is parsed from a text, so only the keys themselves can be looked for."""
+        path = access.paths[-1]
+        if isinstance(path, int) or path.startswith("/") or not self._columns:
+            return
+        keys = map("".join, _PATH_KEY_PATTERN.findall(path)) if path.startswith("$") else [path]
+        for key in keys:
+            quoted_key = json.dumps(key, ensure_ascii=False)[:-1]
+            pattern = re.escape(quoted_key) + r'\\?"'
+            query = "SELECT '' FROM found WHERE regexp_matches(value, ?) LIMIT 1"
+            if not any(self._select_values(_Access(name), query, pattern) for _, name, _ in self._columns):
+                raise BadInput(
+                    f"no row that was read has the key {key!r}",
+                    hint="json_keys lists the keys. To test for a missing key, use json_exists",
+                )
+
+    def _reject_numbers_as_text(self, access: _Access) -> None:
+        values = self._select_values(access, "FROM found WHERE value IS NOT NULL LIMIT 100")
+        if values and all(re.fullmatch(r"-?\d+(\.\d+)?[A-Za-z]{0,2}", value) for value in values):
+            raise BadInput(
+                f"{access} is text, in which 9 comes after 10",
+                hint="write (...)::DOUBLE or quantity(...) for a number, or (...)::VARCHAR to keep the text",
+            )
+
+    def _describe_absent_values(self, access: _Access, operands: list[Node]) -> Iterator[str]:
+        for operand in operands:
+            text = get_literal(operand)
+            if not text or operand["literal"]["kind"] != "STRING":
+                continue
+            if self._select_values(access, "FROM found WHERE value::VARCHAR = ? LIMIT 1", text):
+                continue
+            query = "SELECT DISTINCT left(value, 60) FROM found WHERE value IS NOT NULL ORDER BY 1 LIMIT 1000"
+            if values := self._select_values(access, query):
+                yield f"No row that was read has {access} = {text!r}. They have {_format_choices(values, text, 8)}."
+
+
+def _format_choices(choices: list[str], typed_text: str, limit: int = _MAX_CHOICES) -> str:
+    def rate_difference(choice: str) -> float:
+        return -SequenceMatcher(None, choice.lower(), typed_text.lower()).ratio()
+
+    nearest_choices = sorted(sorted(choices)[:2000], key=rate_difference)[:limit]
+    rest = f" and {len(choices) - limit} more" if len(choices) > limit else ""
+    return ", ".join(nearest_choices) + rest or "none"

@@ -1,0 +1,89 @@
+"""The `sql_query` tool."""
+
+from __future__ import annotations
+
+from pydantic import Field
+
+from interlock.core.errors import InterlockError
+from interlock.core.evidence.gaps import list_current_gaps
+from interlock.core.evidence.model import QueryLocator
+from interlock.core.text.wording import format_count
+from interlock.tools.sql.batches import restore_marker_numbers
+from interlock.tools.sql.result import TOOL_NAME, SqlResult, format_cell
+from interlock.tools.tool import Args, Context, Result
+from interlock.tools.typed_tool import TypedResult, TypedTool
+
+MAX_QUERY_CHARS = 8_000
+TABLE_GUIDE = """\
+objects('KIND'): any kind; namespace, name, labels, created_at, doc (all of it: doc->>'$.spec.replicas')
+pods: those and node, workload_kind, workload, phase, status (kubectl's), finished, ready, restarts, AMOUNTS (as the \
+scheduler adds them up; finished pods hold none of theirs), started_at, finished_at, uses (['Secret/db'])
+containers: namespace, pod, name, type (main, init, sidecar), image, state, reason, last_reason, exit_code, restarts, \
+AMOUNTS, started_at, finished_at, spec
+AMOUNTS: cpu_request_cores, cpu_limit_cores, memory_request_gib, memory_limit_gib, gpus
+nodes: name, labels, doc, ready, unschedulable, cpu_allocatable_cores, memory_allocatable_gib, gpus_allocatable, and of \
+their unfinished pods cpu_request_cores, memory_request_gib, gpus_requested, pod_count
+events: namespace, type, reason, object_kind, object_name, message, occurrences, first_at, last_at
+logs, logs('STORE' or 'pods'): ts, namespace, workload, pod, container, level, status (HTTP), duration_ms, message (the \
+line), fields (JSON or logfmt: fields->>'user.id'; an access log has method, path). Limit namespace, workload and ts in WHERE
+metrics('PromQL, or a question of metrics_measure', minutes := 60, that tool's other arguments): ts, labels, value
+plan('workspace or attached file'): address, module, type, action (no-op, read, create, update, replace, delete); a \
+file also has before, after
+file('NAME'): an attached CSV (numbers are parsed), JSON or log. evidence('E3'): an earlier result
+Use the column cluster to read all clusters. Also: labels->>'team', quantity('2Gi'), quantile_cont(x, 0.95), now() in UTC"""
+
+
+class SqlArgs(Args):
+    """One query."""
+
+    query: str = Field(min_length=1, max_length=MAX_QUERY_CHARS, description="one SELECT")
+
+
+class SqlQuery(TypedTool[SqlArgs, SqlResult]):
+    """Computes a table from the rows that the asker may read."""
+
+    name = TOOL_NAME
+    title = "Compute with SQL"
+    description = (
+        "Counts, adds up, ranks and joins exactly, in DuckDB's SQL. Use it for every calculation over many rows. "
+        f"An unknown column or key is answered with the known ones. Tables:\n{TABLE_GUIDE}"
+    )
+    systems = ("sql",)
+    argument_uses = (("query", "redacted"),)
+    cost = "moderate"
+    spans_clusters = True
+    args = SqlArgs
+    data = SqlResult
+
+    def run(self, args: SqlArgs, context: Context) -> Result:
+        """An error can quote rows, so it becomes evidence too, with the readers of those rows."""
+        try:
+            return super().run(args, context)
+        except InterlockError as error:
+            error.message = restore_marker_numbers(error.message)
+            data = SqlResult(error=error.format_with_hint()).model_dump(mode="json")
+            return Result(kind="report", subject="", data=data, error=error)
+
+    def read_data(self, args: SqlArgs, context: Context) -> TypedResult[SqlResult]:
+        from interlock.tools.sql.session import QuerySession
+
+        result = QuerySession(context).run_query(args.query)
+        return TypedResult(
+            kind="table",
+            subject="",
+            data=result,
+            locators=(QueryLocator(system="sql", query=args.query),),
+            summary=format_count(result.row_count, "row"),
+            gaps=tuple(gap for gap in list_current_gaps() if gap.is_needed),
+        )
+
+    def render_data(self, report: SqlResult) -> str:
+        if report.error:
+            return f"The query failed: {report.error}"
+        header = " | ".join(format_cell(column.name) for column in report.columns)
+        rows = [" | ".join(map(format_cell, row)) for row in report.rows]
+        footer = f"{format_count(report.row_count, 'row')}. {report.describe_reads()}"
+        return "\n".join([*report.list_cautions(), header, *rows, footer])
+
+
+TOOL = SqlQuery()

@@ -1,0 +1,130 @@
+"""Serves the tables that the engine asks for, and puts the result of one query together.
+
+Threat: SQL can cut, reverse and compare text, so nothing can be hidden after it has run.
+Mechanism: the engine gets only rows that the asker may read, and only after their redaction.
+"""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable
+from dataclasses import replace
+
+from interlock.core.errors import BadInput, UnknownName
+from interlock.core.evidence.gaps import list_current_gaps
+from interlock.tools.sql.batches import ReadBudget, RowWriter, mask_marker_numbers, restore_marker_numbers
+from interlock.tools.sql.inputs import QueryInputs
+from interlock.tools.sql.messages import Scan, TableCall, TableSchema
+from interlock.tools.sql.process import run_engine
+from interlock.tools.sql.result import Cell, ResultColumn, SqlResult, TableRead
+from interlock.tools.sql.tables import cluster, evidence, files, logs
+from interlock.tools.sql.tables.table import Table
+from interlock.tools.tool import Context
+
+TABLES: dict[str, Callable[..., Table]] = {
+    "pods": cluster.open_pods,
+    "containers": cluster.open_containers,
+    "nodes": cluster.open_nodes,
+    "events": cluster.open_events,
+    "objects": cluster.open_objects,
+    "logs": logs.open_logs,
+    "metrics": evidence.open_metrics,
+    "plan": evidence.open_plan,
+    "file": files.open_file,
+    "evidence": evidence.open_evidence,
+}
+"""Each function takes the context and then the table's arguments, as text."""
+MAX_TABLES = 12
+_CARD_SIZED_NUMBER = 10**11
+
+
+class QuerySession:
+    """One query. The engine calls `open_table` and `read_tables`."""
+
+    def __init__(self, context: Context) -> None:
+        self._context = context
+        self._tables: dict[str, Table] = {}
+        self._reads: list[TableRead] = []
+        self._notes: list[str] = []
+
+    def run_query(self, query: str) -> SqlResult:
+        context = self._context
+        question_text = (context.get_backend(QueryInputs) or QueryInputs()).question_text
+        try:
+            answer = run_engine(
+                [self.open_table, self.read_tables],
+                query=mask_marker_numbers(context.redaction.hidden_values.mark_personal_values(query)),
+                now=context.clock.now().isoformat(),
+                asked_numbers=re.findall(r"[0-9]+(?:\.[0-9]+)?", question_text),
+            )
+        finally:
+            context.redaction.redactor.take_copy_hider()  # a result that hid a copy would confirm a guess
+        has_no_input = not self._reads
+        return SqlResult(
+            columns=tuple(
+                ResultColumn(
+                    name=column.name,
+                    type=column.type,
+                    constants=("no table",) if has_no_input else column.constants,
+                )
+                for column in answer.columns
+            ),
+            rows=tuple(tuple(map(self._restore_cell, row)) for row in answer.rows),
+            row_count=answer.row_count,
+            reads=tuple(self._reads),
+            missing=tuple(dict.fromkeys(gap.subject for gap in list_current_gaps() if gap.is_needed)),
+            notes=tuple(dict.fromkeys([*self._notes, *map(restore_marker_numbers, answer.notes)])),
+        )
+
+    def open_table(self, name: str, call: TableCall) -> TableSchema:
+        if len(self._tables) >= MAX_TABLES:
+            raise BadInput(f"a query reads at most {MAX_TABLES} tables")
+        if call.name not in TABLES:
+            hint = f"the tables are {', '.join(TABLES)}; any kind is objects('KIND')"
+            raise UnknownName("table", call.name, (), fallback_hint=hint)
+        open_rows = TABLES[call.name]
+        signature = inspect.signature(open_rows)
+        arguments = [self._context, *map(restore_marker_numbers, call.arguments)]
+        try:
+            signature.bind(*arguments, **call.options)
+        except TypeError as error:
+            usage = f"{call.name}({', '.join(list(signature.parameters)[1:])})"
+            raise BadInput(f"{usage}: {error}", hint="conditions go into WHERE") from None
+        self._tables[name] = open_rows(*arguments, **call.options)
+        return self._tables[name].schema
+
+    def read_tables(self, scans: dict[str, Scan]) -> dict[str, list[bytes]]:
+        budget = ReadBudget()
+        writers = {name: RowWriter(budget) for name in self._tables if name in scans}
+        for name, writer in writers.items():
+            table = self._tables[name]
+            coverage = table.read_rows(self._check_scan(scans[name], table), writer)
+            writer.pack_rows()
+            self._reads.append(TableRead(table=table.title, rows=writer.row_count, scope=coverage.scope))
+            self._notes += coverage.notes
+        if hide_copies := self._context.redaction.redactor.take_copy_hider():
+            for name, writer in writers.items():
+                if self._tables[name].is_source:
+                    writer.rewrite_batches(hide_copies)
+        return {name: writer.batches for name, writer in writers.items()}
+
+    def _check_scan(self, scan: Scan, table: Table) -> Scan:
+        """A source gets only plain names. The engine may have put one together that the call's checks never saw."""
+        if not table.schema.types.keys() >= set(scan.columns):
+            raise BadInput(f"the engine asked for a column that {table.title} lacks")
+        redactor = self._context.redaction.hidden_values.redactor
+        values = {
+            column: texts
+            for column, texts in scan.values.items()
+            if all(re.fullmatch(r"[\w.:/@-]+", text) for text in texts)
+            and redactor.clean_texts(texts) == [*texts]
+        }
+        return replace(scan, values=values)
+
+    def _restore_cell(self, cell: Cell) -> Cell:
+        """A computed number can pass for a card number. No card was in the rows, so it gets separators instead."""
+        if isinstance(cell, str):
+            return restore_marker_numbers(cell)
+        is_long = cell is not None and abs(cell) >= _CARD_SIZED_NUMBER
+        return f"{cell:,}" if is_long and self._context.redact_value(str(cell)) != str(cell) else cell

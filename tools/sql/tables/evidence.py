@@ -1,0 +1,101 @@
+"""The tables that come from other tools: metric series, plans and earlier results. They keep their gaps and readers."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC, datetime
+
+from pydantic import JsonValue
+
+from interlock.core.clock import format_time
+from interlock.core.errors import BadInput
+from interlock.core.evidence.gaps import report_gap
+from interlock.core.evidence.model import Evidence
+from interlock.core.evidence.provenance import report_nested_calls
+from interlock.core.formats.json_view import view_json
+from interlock.tools.metrics.questions.catalogue import QUESTIONS
+from interlock.tools.metrics.report import MetricReport
+from interlock.tools.sql.inputs import QueryInputs
+from interlock.tools.sql.messages import FLAG, JSON, REAL, TEXT, TIME, TIME_COLUMN, TableSchema
+from interlock.tools.sql.result import TOOL_NAME, SqlResult
+from interlock.tools.sql.tables.files import PLAN_TYPES, list_attachments, open_document, open_file
+from interlock.tools.sql.tables.table import Table, build_record_table, number_repeated_names
+from interlock.tools.tool import Context
+
+_RESULT_TYPES = {"number": REAL, "time": TIME, "boolean": FLAG, "text": TEXT}
+_MODULE_PATTERN = re.compile(r"(?:module\.[\w-]+(?:\[[^\]]*\])?\.)+")
+
+
+def open_metrics(context: Context, query: str, **options: str) -> Table:
+    args: dict[str, JsonValue] = {**options}
+    if query in QUESTIONS:
+        return _open_result("metrics", context.call_tool("metrics_measure", args | {"question": query}))
+    return _open_result("metrics", context.call_tool("metrics_query", args | {"query": query}))
+
+
+def open_plan(context: Context, workspace: str = "", pull_request: str = "0") -> Table:
+    if any('"resource_changes"' in file.text for file in list_attachments(context, workspace)):
+        return open_file(context, workspace)
+    return _open_result(
+        "plan", context.call_tool("terraform_review", {"workspace": workspace, "pull_request": pull_request})
+    )
+
+
+def open_evidence(context: Context, evidence_id: str, key: str = "") -> Table:
+    evidence = (context.get_backend(QueryInputs) or QueryInputs()).find_evidence(evidence_id)
+    if evidence is None:
+        raise BadInput(f"there is no evidence {evidence_id!r}", hint="give the id of an earlier result")
+    report_nested_calls(evidence.list_call_records())
+    return _open_result(f"{evidence.tool} at {format_time(evidence.taken_at)}", evidence, key)
+
+
+def _open_result(title: str, evidence: Evidence, key: str = "") -> Table:
+    for limit in evidence.limits:
+        report_gap("evidence", "cut", limit)
+    if evidence.tool == TOOL_NAME:
+        return _open_sql_result(title, evidence.parse_data(SqlResult))
+    if evidence.tool in ("metrics_query", "metrics_measure"):
+        return _open_series(title, evidence)
+    if evidence.tool in ("terraform_review", "terraform_plan"):
+        return _open_reviewed_changes(title, evidence)
+    return open_document(title, evidence.data, key)
+
+
+def _open_sql_result(title: str, result: SqlResult) -> Table:
+    if result.error or result.row_count > len(result.rows):
+        raise BadInput("that result is not whole", hint="repeat its query in a WITH")
+    columns = dict(
+        zip(number_repeated_names(column.name for column in result.columns), result.columns, strict=True)
+    )
+    schema = TableSchema(
+        types={name: _RESULT_TYPES[column.type] for name, column in columns.items()},
+        constants={name: column.constants for name, column in columns.items()},
+    )
+    return build_record_table(title, [dict(zip(columns, row, strict=True)) for row in result.rows], schema)
+
+
+def _open_series(title: str, evidence: Evidence) -> Table:
+    report = evidence.parse_data(MetricReport)
+    if not report.series:
+        raise BadInput("the metric query gives no series", hint="metrics_find lists names and labels")
+    records = [
+        {TIME_COLUMN: datetime.fromtimestamp(seconds, UTC), "labels": series.labels, "value": value}
+        for series in report.series
+        for seconds, value in series.points
+    ]
+    window = f"{report.start} to {report.end}, every {report.step} seconds" if report.step else report.end
+    scope = f"{len(report.series)} series, {window}{f', unit {report.unit}' if report.unit else ''}"
+    return build_record_table(
+        title, records, TableSchema({TIME_COLUMN: TIME, "labels": JSON, "value": REAL}), scope
+    )
+
+
+def _open_reviewed_changes(title: str, evidence: Evidence) -> Table:
+    """A review keeps only some values of a change, so its table has none that could be added up."""
+    records = []
+    for change in view_json(evidence.data).get_children("review", "changes"):
+        module = _MODULE_PATTERN.match(change.get_text("address"))
+        records.append({**change.raw, "module": module[0].rstrip(".") if module else None})
+    types = {name: TEXT for name in PLAN_TYPES if PLAN_TYPES[name] == TEXT}
+    schema = TableSchema({**types, "attributes": JSON, "forced_by": JSON})
+    return build_record_table(title, records, schema, f"the changes of {evidence.subject}")

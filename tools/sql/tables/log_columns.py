@@ -1,0 +1,89 @@
+"""The columns of log lines. Each cell is computed only if the query uses it, because there may be millions."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import lru_cache
+
+from pydantic import JsonValue
+
+from interlock.tools.logs.access_lines import parse_access_log_line
+from interlock.tools.logs.counts import parse_duration_ms
+from interlock.tools.logs.fields import flatten_record
+from interlock.tools.logs.lines import parse_json_object, parse_log_line
+from interlock.tools.logs.records import STATUS_FIELDS, parse_logfmt_pairs
+from interlock.tools.sql.messages import JSON, REAL, TEXT, TIME, TIME_COLUMN, WHOLE
+
+LOG_TYPES = {
+    TIME_COLUMN: TIME,
+    **dict.fromkeys(("namespace", "workload", "pod", "container", "level"), TEXT),
+    "status": WHOLE,
+    "duration_ms": REAL,
+    "message": TEXT,
+    "fields": JSON,
+}
+FREE_TEXT_COLUMNS = frozenset({"message", "fields"})
+"""A query that uses one of these needs redacted lines. The other cells are times, names, levels and small numbers."""
+_DURATION_NAME_PATTERN = re.compile(r"(?i)(?:duration|latency|elapsed|took)_?(ms|s|seconds|)")
+_DURATION_PATTERN = re.compile(r"([0-9]{1,9}(?:\.[0-9]{1,9})?)[0-9]*(ms|s|µs|us|)")
+_MILLISECONDS = {"ms": 1, "s": 1000, "seconds": 1000, "µs": 0.001, "us": 0.001}
+_STATUS_CODES: dict[object, int] = {key: code for code in range(100, 600) for key in (code, str(code))}
+_MAX_DURATION = 10**9
+Fields = Mapping[str, JsonValue]
+
+
+def iter_log_rows(
+    columns: Sequence[str],
+    lines: Iterable[tuple[object, str]],
+    known_cells: Mapping[str, object],
+    known_fields: Fields | None = None,
+) -> Iterator[list[object]]:
+    """Yield a row for each time and text. All lines share the known cells and fields."""
+    cells = dict(known_cells)
+    needs_fields = not {"status", "duration_ms", "fields"}.isdisjoint(columns)
+    needs_level = "level" in columns and "level" not in known_cells
+    needs_duration = "duration_ms" in columns
+    for at, text in lines:
+        cells[TIME_COLUMN] = at
+        cells["message"] = text
+        if needs_level:
+            cells["level"] = parse_log_line(text).level or None
+        if needs_fields:
+            fields = {**_parse_fields(text), **known_fields} if known_fields else _parse_fields(text)
+            status_name, duration_name, unit = _find_typed_fields(tuple(fields))
+            status = fields.get(status_name)
+            cells["fields"] = fields
+            cells["status"] = _STATUS_CODES.get(status) if isinstance(status, (int, str)) else None
+            if needs_duration and duration_name:
+                cells["duration_ms"] = _convert_duration(fields[duration_name], unit)
+            elif needs_duration:
+                cells["duration_ms"] = parse_duration_ms(text) if "method" in fields or not fields else None
+        yield [*map(cells.get, columns)]
+
+
+def _parse_fields(text: str) -> Fields:
+    if text.endswith("}") and (record := parse_json_object(text[text.find("{") :])):
+        return flatten_record(record) if text.count("{") > 1 else record
+    fields = parse_logfmt_pairs(text)
+    if "/" in text and "status" not in fields and (request := parse_access_log_line(text)):
+        return {"method": request.method, "path": request.path, "status": request.status, **fields}
+    return fields
+
+
+@lru_cache(maxsize=256)
+def _find_typed_fields(names: tuple[str, ...]) -> tuple[str, str, str]:
+    """Return the names of the status and of the duration, and the unit that the second name states."""
+    status_name = next((name for name in STATUS_FIELDS if name in names), "")
+    duration = next(filter(None, map(_DURATION_NAME_PATTERN.fullmatch, names)), None)
+    return (status_name, duration[0], duration[1].lower()) if duration else (status_name, "", "")
+
+
+def _convert_duration(value: JsonValue, unit: str) -> float | None:
+    """Return None if neither the name nor the value states the unit."""
+    if isinstance(value, str) and (match := _DURATION_PATTERN.fullmatch(value)):
+        value = float(value.removesuffix(match[2]))
+        unit = match[2] or unit
+    if unit and isinstance(value, (int, float)) and 0 <= value < _MAX_DURATION:
+        return round(value * _MILLISECONDS[unit], 6)
+    return None

@@ -1,0 +1,103 @@
+"""Reads a CSV file as people save it: with any usual separator, and with either decimal sign."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from collections.abc import Mapping, Sequence
+
+from interlock.core.errors import BadInput
+from interlock.core.text.wording import parse_time_or_none
+from interlock.tools.sql.messages import REAL, TEXT, TIME, WHOLE, TableSchema
+from interlock.tools.sql.tables.table import (
+    Table,
+    build_record_table,
+    number_repeated_names,
+    require_few_columns,
+)
+
+_SEPARATOR_LINE_PATTERN = re.compile(r"sep=(.)\r?\n")
+_NUMBER_REGEX = (
+    r"[-+]?(?:0|[1-9]\d{0,14}|[1-9]\d{0,2}(?:[%s '\xa0\u202f]\d{3}){1,4})(?:[%s]\d+)?(?:[eE][-+]\d\d?)?"
+)
+_NUMBER_PATTERNS = {
+    ".": re.compile(_NUMBER_REGEX % (",", "."), re.ASCII),
+    ",": re.compile(_NUMBER_REGEX % (".", ","), re.ASCII),
+}
+_DOTTED_DATE_PATTERN = re.compile(r"^(\d\d)\.(\d\d)\.(\d{4})")
+_SAMPLE_LINES = 20
+
+
+def find_separator(text: str) -> str:
+    """Return the sign that gives the first rows the same, largest number of cells, or '' if none does."""
+    if declaration := _SEPARATOR_LINE_PATTERN.match(text):
+        return declaration[1]
+    widths = {}
+    for separator in "\t;,|":
+        try:
+            rows = zip(
+                range(_SAMPLE_LINES),
+                filter(None, csv.reader(io.StringIO(text, newline=""), delimiter=separator)),
+                strict=False,
+            )
+            lengths = {len(row) for _, row in rows}
+        except csv.Error:
+            continue
+        if len(lengths) == 1 and lengths != {1}:
+            widths[separator] = lengths.pop()
+    return max(widths, key=widths.__getitem__, default="")
+
+
+def parse_sheet(title: str, text: str) -> Table:
+    separator = find_separator(text) or max(",;\t", key=text.partition("\n")[0].count)
+    if declaration := _SEPARATOR_LINE_PATTERN.match(text):
+        text = text[declaration.end() :]
+    try:
+        rows = [
+            row
+            for row in csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
+            if any(row)
+        ]
+    except csv.Error as error:
+        raise BadInput(f"{title} is not valid CSV: {error}") from None
+    header, *rows = rows or [[]]
+    require_few_columns(title, len(header))
+    for number, row in enumerate(rows, 2):
+        if len(row) != len(header):
+            raise BadInput(f"row {number} of {title} has {len(row)} cells, and its header has {len(header)}")
+    names = number_repeated_names(map(str.strip, header))
+    cells_by_name = {name: [row[index].strip() for row in rows] for index, name in enumerate(names)}
+    usual_sign = _find_usual_decimal_sign(cells_by_name) or ("." if separator == "," else "")
+    columns = {name: _convert_column(cells, usual_sign) for name, cells in cells_by_name.items()}
+    records = [{name: columns[name][1][index] for name in names} for index in range(len(rows))]
+    return build_record_table(title, records, TableSchema({name: columns[name][0] for name in names}))
+
+
+def _list_decimal_signs(cells: Sequence[str]) -> list[str]:
+    return [
+        sign for sign, pattern in _NUMBER_PATTERNS.items() if all(map(pattern.fullmatch, filter(None, cells)))
+    ]
+
+
+def _find_usual_decimal_sign(cells_by_name: Mapping[str, Sequence[str]]) -> str:
+    certain_signs = {
+        signs[0] for signs in map(_list_decimal_signs, cells_by_name.values()) if len(signs) == 1
+    }
+    return certain_signs.pop() if len(certain_signs) == 1 else ""
+
+
+def _convert_column(cells: Sequence[str], usual_sign: str) -> tuple[str, Sequence[object]]:
+    """A column stays text if it could mean two things, as 1.200 and 03/04/2026 can."""
+    signs = _list_decimal_signs(cells) if any(cells) else []
+    if len(signs) == 2 and re.search("[.,]", "".join(cells)):
+        signs = list(usual_sign)
+    if signs:
+        numbers = [re.sub(rf"[^-+\deE{signs[0]}]", "", cell).replace(",", ".") for cell in cells]
+        return REAL if re.search("[.eE]", "".join(numbers)) else WHOLE, [number or None for number in numbers]
+    iso_cells = [_DOTTED_DATE_PATTERN.sub(r"\3-\2-\1", cell) for cell in cells]
+    if any(cells) and all(
+        cell[4:8:3] == "--" and parse_time_or_none(cell) for cell in filter(None, iso_cells)
+    ):
+        return TIME, [parse_time_or_none(cell) for cell in iso_cells]
+    return TEXT, [cell or None for cell in cells]
