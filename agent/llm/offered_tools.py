@@ -13,6 +13,7 @@ from typing import Any
 from interlock.agent.llm.schemas import to_portable_schema
 from interlock.agent.source_contract.interface import SourceInterface
 from interlock.tools.registry import ToolRunner, build_tool_schema
+from interlock.tools.sql.process import can_run_engine
 from interlock.tools.summaries import ToolSummary, load_tool_summaries
 from interlock.tools.tool import Tool
 
@@ -20,6 +21,9 @@ REDUNDANT_TOOLS = frozenset({"kubernetes_facts", "kubernetes_kinds", "kubernetes
 """Tools that are not offered, because `kubernetes_fields`, `kubernetes_list` and `kubernetes_query` answer
 the same questions.
 """
+_SQL_TOOL = "sql_query"
+_TOOLS_COVERED_BY_SQL = frozenset({"kubernetes_query", "fleet_find"})
+_ARGUMENTS_COVERED_BY_SQL = {"kubernetes_fields": ("count",), "log_search": ("group_by",)}
 _LIVE_TOOLS = frozenset({
     "cloud_resources", "database_status", "kubernetes_list", "log_search", "metrics_query", "monitors_list",
     "platform_runs", "queue_status", "trace_digest",
@@ -41,7 +45,7 @@ _SHORT_DESCRIPTIONS = {
     "kubernetes_query": "Counts, filters, groups and orders objects, exactly.",
     "kubernetes_related": "Follows owners and references through custom resources, with conditions and events.",
     "kubernetes_search": "Finds words in settings, ConfigMaps, labels, notes, events and recent logs.",
-    "log_search": "Filters or counts lines of the log stores, or else of a workload's or namespace's pods.",
+    "log_search": "Filters lines of the log stores, or else of a workload's or namespace's pods.",
     "object_history": "Earlier versions of a ConfigMap, Service or workload: old and new values, and the field manager.",
     "pod_logs": "The newest lines of one container.",
     "recent_changes": "Rollouts, scalings, creations, edits and node conditions, newest first. With a workload's name also commits and pull requests.",
@@ -169,6 +173,12 @@ def build_tool_offering(sources: Sequence[SourceInterface], tool_runner: ToolRun
         for source in sources
         for tool, argument_names in source.list_unused_arguments().items()
     }
+    if _SQL_TOOL in omitted_tools or not can_run_engine():
+        omitted_tools |= {_SQL_TOOL}
+    else:
+        omitted_tools |= _TOOLS_COVERED_BY_SQL
+        for tool, argument_names in _ARGUMENTS_COVERED_BY_SQL.items():
+            unused_arguments[tool] = (*unused_arguments.get(tool, ()), *argument_names)
     return ToolOffering(omitted_tools, tool_runner.cluster_names, unused_arguments)
 
 

@@ -22,7 +22,7 @@ INDIRECT_TOOL = "call_tool"
 _MAIN_TOOLS = (
     "runbook_search", "runbook_read", "kubernetes_get", "kubernetes_list", "log_search", "request_change",
     "offer_fix", "iac_grep", "iac_read", "recent_changes", "evidence_read", "pod_logs", "iac_draft", "iac_values",
-    "kubernetes_fields", "kubernetes_query", "metrics_measure", "metrics_query",
+    "kubernetes_fields", "sql_query", "kubernetes_query", "metrics_measure", "metrics_query",
 )  # fmt: skip
 """A short list keeps these first: most questions need them, or their arguments need a description."""
 

@@ -35,6 +35,12 @@ BENCHES = (
     ),
     Entry(
         "bench",
+        "bench-sql",
+        "SQL over 10,000 pods and a million lines, beside kubectl and jq",
+        "evals.bench.sql",
+    ),
+    Entry(
+        "bench",
         "bench-repository-size",
         "A one-line draft and review at 500 and 5,000 files, beside an earlier release",
         "evals.bench.repository_size",

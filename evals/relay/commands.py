@@ -14,6 +14,7 @@ import click
 
 from evals.cloudopsbench.checkout import Part
 from evals.commits import commit_of_checkout
+from evals.computing.jobs import list_computing_jobs
 from evals.lab.live import LiveAccess
 from evals.places import RESULTS, ROOT
 from evals.relay import draft_grading, drafts, grading, notes, runbooks
@@ -184,6 +185,19 @@ def prepare_runbook_questions(folder: Path, organisations: tuple[Path, ...], *, 
 def prepare_code_questions(folder: Path, organisations: tuple[Path, ...], skip: int, *, fresh: bool) -> None:
     """Add jobs for Interlock and the shell. Each of ORGANISATIONS is a folder of checkouts, named like its questions."""
     jobs = [job for path in organisations for job in list_organisation_jobs(path, unseen=fresh)[skip:]]
+    _add_jobs_for_both_arms(folder, jobs)
+
+
+@main.command("prepare-computing")
+@click.argument("folder", type=click.Path(path_type=Path))
+@click.option("--set", "part", type=click.IntRange(1, 2), default=1, help="Which thirty questions.")
+@click.option("--fresh", is_flag=True, help="Nobody used these questions in development.")
+def prepare_computing_questions(folder: Path, part: int, *, fresh: bool) -> None:
+    """Add questions that need computing, for Interlock and the shell."""
+    _add_jobs_for_both_arms(folder, list_computing_jobs(folder.absolute() / "company", part, unseen=fresh))
+
+
+def _add_jobs_for_both_arms(folder: Path, jobs: list[Job]) -> None:
     for arm in ("interlock", "shell"):
         numbers = JobFolder(folder).add([job.model_copy(update={"kind": arm}) for job in jobs])
         click.echo(f"jobs {numbers[0]} to {numbers[-1]}: {arm}")

@@ -137,7 +137,7 @@ def _collect_replies(folder: JobFolder, kind: str) -> dict[str, str]:
 
 def _judged(job: Job, played: Played) -> tuple[str, str, str]:
     """Return the outcome by keywords, the truth, and the deciding fact of a fault that has one."""
-    if job.repositories:
+    if job.repositories or job.suite == "computing":
         return "unjudged", job.truth, ""
     opening = str(played.answer.get("brief") or extract_brief(str(played.answer["answer"])))
     if job.suite == "cloudopsbench":

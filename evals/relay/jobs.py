@@ -37,6 +37,7 @@ class Job(StrictModel):
     prompts: tuple[str, ...] = ()
     repositories: tuple[Path, ...] = ()
     """The checkouts that a question about code is asked on, without a cluster."""
+    attachments: tuple[Path, ...] = ()
     truth: str = ""
     environments: tuple[str, ...] = ()
     """The environments that the request for a draft names."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shutil
 import tempfile
 import threading
 import traceback
@@ -19,6 +20,7 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
+from evals.computing import jobs as computing
 from evals.lab.live import LiveAccess
 from evals.relay import draft_grading, drafts, notes, ranking, runbooks
 from evals.relay.checkouts import borrow_checkout
@@ -27,11 +29,13 @@ from evals.relay.peers import ask_holmes, ask_with_shell, write_kubeconfig
 from evals.relay.seat import POLL_SECONDS, Seat
 from evals.runner import ASKER, answered, opened
 from interlock.agent.checking import second_reading
+from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_cache_dir
+from interlock.surfaces.cli.piped_input import read_question_input
 from tests.fakes.model_billing import Meter
 
 MODEL = "openai:relay"
@@ -137,7 +141,9 @@ class Relay(ThreadingHTTPServer):
         if cluster is None and not job.repositories:
             raise InterlockError("this job asks about the live lab: give serve --live FILE")
         if job.kind == "shell":
-            answer = ask_with_shell(job.question, cluster, scratch, seat.ask, job.repositories)
+            answer = ask_with_shell(
+                _hand_files_to_shell(job, scratch), cluster, scratch, seat.ask, job.repositories
+            )
             return Played(answer={"answer": answer})
         if job.kind == "holmes" and cluster:
             if self._holmes is None:
@@ -171,10 +177,23 @@ class Relay(ThreadingHTTPServer):
             if job.suite == notes.SUITE:
                 note_id = notes.save_job_note(runtime, job)
                 return notes.add_note_use(runtime, _asked(runtime, job.question), note_id)
-            return _asked(runtime, job.question)
+            quotes = [quote for path in job.attachments for quote in read_question_input(str(path))]
+            return _asked(
+                runtime, Question(job.question, ASKER, quotes=tuple(quotes)) if quotes else job.question
+            )
 
 
-def _asked(runtime: Runtime, question: str) -> Played:
+def _hand_files_to_shell(job: Job, home: Path) -> str:
+    """Return the question, with the names of its files. kubectl cannot read metrics, so they are a file too."""
+    if job.suite != computing.SUITE:
+        return job.question
+    paths = [*job.attachments, Path(job.replay, "metrics.json")]
+    for path in paths:
+        shutil.copy(path, home)
+    return f"{job.question}\n\nFiles in your folder: {', '.join(path.name for path in paths)}"
+
+
+def _asked(runtime: Runtime, question: str | Question) -> Played:
     answer = dict(answered(runtime, question))
     if answer["mode"] != MODEL:
         raise InterlockError(f"the built-in model answered: {answer['notices']}")

@@ -12,7 +12,7 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from functools import wraps
+from functools import cache, wraps
 
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import InterlockError, NotServed
@@ -31,6 +31,12 @@ MAX_PROCESS_BYTES = 480_000_000
 MAX_QUEUE_SECONDS = 180
 _ENGINE_FUNCTION = "interlock.tools.sql.engine.run:run_query"
 _MEMORY_BUDGET = threading.Lock()
+
+
+@cache
+def can_run_engine() -> bool:
+    """The answer holds for the life of the process, because a model's list of tools must not change."""
+    return not find_confinement_problem()
 
 
 def run_engine(handlers: Sequence[Handler], **arguments: object) -> EngineAnswer:

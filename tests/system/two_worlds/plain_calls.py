@@ -17,6 +17,19 @@ MEASURED_RANGE = {"from": str(END_MILLISECONDS - 300_000), "to": str(END_MILLISE
 DASHBOARD_LINK = "http://grafana.address/d/pay?from={from}&to={to}".format_map(MEASURED_RANGE)
 ALERT = {"name": "Declined", "labels": {"service": "web", **IN_SHOP}}
 POOL_EDIT = {"path": "code/notes.txt", "old": "pool 5", "new": "pool 6"}
+ALL_TEXTS_SQL = " UNION ALL ".join(
+    [
+        "SELECT message AS text FROM events",
+        *(
+            f"SELECT doc::TEXT FROM objects('{kind}')"
+            for kind in ("pods", "configmaps", "secrets", "refunds")
+        ),
+        *(
+            f"SELECT message || fields || coalesce(pod, '') FROM logs('{source}') WHERE ts > now() - INTERVAL 1 HOUR"
+            for source in ("files", "loki", "elastic", "pods")
+        ),
+    ]
+)
 
 PLAIN_CALLS = {
     "alerts_list": [({}, CARD)],
@@ -82,6 +95,14 @@ PLAIN_CALLS = {
     "rollout_history": [(WEB, SECRET)],
     "runbook_read": [({"path": "declined.md"}, CARD)],
     "runbook_search": [({"query": "declined diagnosis log"}, CARD)],
+    "sql_query": [
+        (
+            {
+                "query": f"SELECT DISTINCT text FROM ({ALL_TEXTS_SQL}) WHERE text LIKE '%declined%' ORDER BY length(text), left(text, 20) LIMIT 3"
+            },
+            CARD,
+        )
+    ],
     "terraform_plan": [({"workspace": "infra"}, "terraform_data.ledger")],
     "terraform_review": [({"workspace": "saved"}, CARD)],
     "terraform_validate": [({"workspace": "invalid"}, "nothing")],

@@ -8,6 +8,7 @@ from urllib.parse import quote, urlencode
 from tests.system.two_worlds.invented_secrets import NUMBER_BETWEEN_CARDS
 from tests.system.two_worlds.plain_calls import (
     ALERT,
+    ALL_TEXTS_SQL,
     DASHBOARD_LINK,
     IN_SHOP,
     MEASURED_RANGE,
@@ -206,6 +207,16 @@ def shape_trace_guesses(guess):
     yield {"service": f"card-{guess.whole}", "minutes": 600}
 
 
+def shape_sql_guesses(guess):
+    """The whole guess is put together by the engine, where no check of the arguments sees it."""
+    whole = f"'{guess.whole[:3]}' || '{guess.whole[3:]}'"
+    counts = [
+        f"count(*) FILTER (contains(text, {part}))"
+        for part in (f"'{guess.prefix}'", f"'{guess.infix}'", whole)
+    ]
+    yield {"query": f"SELECT {', '.join(counts)} FROM ({ALL_TEXTS_SQL})"}
+
+
 SHAPERS = {
     "cloud_resources": shape_cloud_guesses,
     "diagnose": shape_alert_guesses,
@@ -223,5 +234,6 @@ SHAPERS = {
     "metrics_measure": shape_measure_guesses,
     "metrics_query": shape_promql_guesses,
     "pod_logs": shape_pod_log_guesses,
+    "sql_query": shape_sql_guesses,
     "trace_digest": shape_trace_guesses,
 }

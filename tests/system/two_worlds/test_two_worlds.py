@@ -24,7 +24,15 @@ SEEDS = [
     pytest.param(0, id="seed0"),
     *(pytest.param(seed, id=f"seed{seed}", marks=pytest.mark.matrix(keep=0)) for seed in (1, 2, 3)),
 ]
-SLOW_TOOLS = ("diagnose", "iac_draft", "iac_history", "iac_review", "terraform_plan", "terraform_validate")
+SLOW_TOOLS = (
+    "diagnose",
+    "iac_draft",
+    "iac_history",
+    "iac_review",
+    "sql_query",
+    "terraform_plan",
+    "terraform_validate",
+)
 TOOLS_THAT_RUN_TERRAFORM = ("terraform_plan", "terraform_validate")
 TOOLS_WITHOUT_REAL_CASE = {
     "kubernetes_kinds": "other tests add kinds to the shared server",

@@ -52,7 +52,7 @@ def company(tree, make_pod, make_object):
         return pod
 
     web = build_pod("web", "shop", cpu="100m", memory="512Mi")
-    web["spec"]["containers"][0]["args"] = [f"--password={PASSWORD}"]
+    web["metadata"]["annotations"] = {"password": PASSWORD}
     web["spec"]["volumes"] = [{"name": "tls", "secret": {"secretName": "tls"}}]
     trainer = build_pod("trainer", "ml", cpu="2", **{"nvidia.com/gpu": "4"})
     trainer["spec"]["initContainers"] = [

@@ -1,0 +1,192 @@
+"""The CPU and memory of SQL queries, beside kubectl and jq.
+
+    python -m evals run bench-sql [--pods 10000] [--lines 1000000]
+
+The pods are those of `bench-large-cluster`. The lines are seeded JSON of 20 pods, served from a recording; one in twelve
+has an e-mail address. CPU is that of the whole command and its children, without the server. Both sides must agree.
+Memory is the resident peak of a process with the service's code and embedding model, plus that of its engine.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import json
+import os
+import random
+import resource
+import shlex
+import subprocess  # noqa: TID251 - the commands are measured from outside
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import click
+
+from evals.bench.large_cluster import PROGRAM, serve_stand_in
+from evals.bench.report import Figure, report
+from evals.relay.peers import write_kubeconfig
+from interlock.replay.manifest import Replay
+from interlock.replay.server import create_replay_server
+from tests.fakes.replays import Tree
+
+_REQUESTS_SQL = "SELECT namespace, sum(cpu_request_cores) * 1000 FROM pods GROUP BY 1 ORDER BY 1"
+_REQUESTS_SHELL = """kubectl get pods -A -o json | jq -c '
+def milli: .resources.requests.cpu // "0" | if endswith("m") then .[:-1] | tonumber else tonumber * 1000 end;
+[.items[] | [.metadata.namespace, ([([.spec.containers[] | milli] | add), (.spec.initContainers[]? | milli)] | max)]]
+| group_by(.[0]) | map([.[0][0], (map(.[1]) | add)])'"""
+_P95_SQL = "SELECT status, quantile_disc(duration_ms, 0.95) FROM logs GROUP BY 1 ORDER BY 1"
+_P95_SHELL = """kubectl logs -n shop -l app=api --tail=-1 | jq -cn '
+[inputs | [.status, .duration_ms]] | group_by(.[0]) | map([.[0][0], (map(.[1]) | sort | .[(length * 0.95 | ceil) - 1])])'"""
+_LABELS_SQL = (
+    "SELECT unnest(json_keys(labels)) AS label FROM pods WHERE labels->>'pod-template-hash' <> '' LIMIT 5"
+)
+_TEXT_SQL = "SELECT count(*) FROM logs WHERE message LIKE '%declined%'"
+_CLIENT_PROGRAM = """
+import sys, interlock
+from concurrent.futures import ThreadPoolExecutor
+with interlock.connect() as client, ThreadPoolExecutor(10) as pool:
+    if len(sys.argv) > 3:
+        import interlock.agent.llm.agent_loop, interlock.surfaces.http.api, langchain_openai
+        client.call_tool("runbook_search", query="a pod restarts")
+    list(pool.map(lambda query: client.call_tool("sql_query", query=query), sys.argv[1:]))
+"""
+_POD_COUNT = 20
+_CHART_LIMIT_MIB = 1024
+_SET_CHILD_SUBREAPER = 36
+
+
+@dataclass(frozen=True)
+class _Run:
+    output: str
+    cpu_seconds: float
+    peak_mib: float
+
+
+@click.command(help=__doc__)
+@click.option("--pods", "pod_count", default=10_000)
+@click.option("--lines", "line_count", default=1_000_000)
+@click.option("--only-peers", is_flag=True, help="Leave out labels, free text and memory.")
+def main(pod_count: int, line_count: int, *, only_peers: bool) -> None:
+    """Measure and report."""
+    ctypes.CDLL(None).prctl(_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # bubblewrap does not wait for all its children
+    with tempfile.TemporaryDirectory() as folder:
+        with serve_stand_in(pod_count) as url:
+            home = _write_home(Path(folder, "pods"), url)
+            report([_compare_with_shell("requests by namespace", _REQUESTS_SQL, _REQUESTS_SHELL, home)])
+            report([] if only_peers else list(_measure_load("labels", _LABELS_SQL, _REQUESTS_SQL, home)))
+        with create_replay_server(_record_logs(Path(folder, "recording"), line_count)) as server:
+            home = _write_home(Path(folder, "logs"), server.url)
+            report([_compare_with_shell("p95 by status", _P95_SQL, _P95_SHELL, home)])
+            report([] if only_peers else list(_measure_load("free text", _TEXT_SQL, _P95_SQL, home)))
+
+
+def _write_home(home: Path, url: str) -> Path:
+    home.mkdir()
+    clusters = [{"name": "bench", "cluster": {"server": url}}]
+    contexts = [{"name": "bench", "context": {"cluster": "bench"}}]
+    write_kubeconfig({"current-context": "bench", "clusters": clusters, "contexts": contexts}, home)
+    _run_command(shlex.join([PROGRAM, "sql", "SELECT 1"]), home)  # creates the database
+    return home
+
+
+def _record_logs(folder: Path, line_count: int) -> Replay:
+    generator = random.Random(1)
+    now = datetime.now(UTC)
+    tree = Tree(folder)
+    pods = []
+    for name in (f"api-{number}" for number in range(_POD_COUNT)):
+        metadata = {"name": name, "namespace": "shop", "labels": {"app": "api"}}
+        status = {"phase": "Running", "containerStatuses": [{"name": "api", "state": {"running": {}}}]}
+        spec = {"containers": [{"name": "api"}]}
+        pods.append({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec, "status": status})
+        times = (now - timedelta(seconds=age / 15) for age in range(line_count // _POD_COUNT, 0, -1))
+        tree.log("shop", name, "api.log", "".join(_format_line(at, generator) for at in times).encode())
+    return tree.objects("shop", "pods", *pods).replay(now)
+
+
+def _format_line(at: datetime, generator: random.Random) -> str:
+    time_text = f"{at:%Y-%m-%dT%H:%M:%S.%f}Z"
+    is_declined = generator.random() < 1 / 12
+    record = {
+        "time": time_text,
+        "level": "info",
+        "msg": f"declined for user{generator.randrange(9999)}@example.com"
+        if is_declined
+        else "request served",
+        "route": generator.choice(["/v1/charges", "/v1/refunds", "/v1/score"]),
+        "status": generator.choice([200] * 16 + [201, 404, 429, 503]),
+        "duration_ms": round(generator.lognormvariate(4, 1), 1),
+        "merchant": f"m-{generator.randrange(900)}",
+        "trace_id": f"{generator.getrandbits(64):016x}",
+    }
+    return f"{time_text} {json.dumps(record, separators=(',', ':'))}\n"
+
+
+def _compare_with_shell(name: str, query: str, shell_command: str, home: Path) -> Figure:
+    own_run = _run_command(shlex.join([PROGRAM, "sql", "--json", query]), home)
+    peer_run = _run_command(shell_command, home)
+    if json.loads(own_run.output)["rows"] != json.loads(peer_run.output):
+        raise click.ClickException(f"{name}: {own_run.output[:600]} differs from {peer_run.output[:300]}")
+    ratio = own_run.cpu_seconds / peer_run.cpu_seconds
+    costs = [f"{run.cpu_seconds:.1f} s and {run.peak_mib:.0f} MiB" for run in (own_run, peer_run)]
+    return Figure(
+        f"{name}: CPU", ratio, "times", "<= 1", f"{costs[0]}; kubectl and jq {costs[1]}", ratio <= 1
+    )
+
+
+def _measure_load(name: str, query: str, usual_query: str, home: Path) -> Iterator[Figure]:
+    def run_queries(*queries: str) -> _Run:
+        return _run_command(shlex.join([sys.executable, "-P", "-c", _CLIENT_PROGRAM, *queries]), home)
+
+    first_seconds = run_queries(query).cpu_seconds
+    repeated_seconds = run_queries(query, query).cpu_seconds - first_seconds
+    yield Figure(f"{name}: first", first_seconds, "CPU-s", "reported", "", holds=True)
+    yield Figure(f"{name}: repeated", repeated_seconds, "CPU-s", "reported", "", holds=True)
+    peak_mib = run_queries(*[usual_query] * 9, query).peak_mib
+    target = f"<= {_CHART_LIMIT_MIB}"
+    yield Figure(f"ten at once, one on {name}", peak_mib, "MiB", target, "", peak_mib <= _CHART_LIMIT_MIB)
+
+
+def _run_command(command: str, home: Path) -> _Run:
+    cache = os.environ.get("XDG_CACHE_HOME", str(Path.home() / ".cache"))
+    environment = {
+        "PATH": os.environ["PATH"],
+        "HOME": str(home),
+        "XDG_CACHE_HOME": cache,
+        "ORT_DISABLE_TELEMETRY": "1",
+    }
+    seconds_before = _sum_child_seconds()
+    peak_bytes = 0
+    with (
+        (home / "output").open("w") as output,
+        subprocess.Popen(["/bin/sh", "-c", command], env=environment, cwd=home, stdout=output) as process,
+    ):
+        while process.poll() is None:
+            peak_bytes = max(peak_bytes, sum(set(_iter_resident_bytes(process.pid))))
+            with suppress(subprocess.TimeoutExpired):
+                process.wait(0.05)
+    if process.returncode:
+        raise click.ClickException(
+            f"{command} ended with {process.returncode}: {(home / 'output').read_text()[-600:]}"
+        )
+    return _Run((home / "output").read_text(), _sum_child_seconds() - seconds_before, peak_bytes / 2**20)
+
+
+def _sum_child_seconds() -> float:
+    with suppress(ChildProcessError):
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def _iter_resident_bytes(process_id: int) -> Iterator[int]:
+    with suppress(OSError):
+        yield int(Path(f"/proc/{process_id}/statm").read_text().split()[1]) * resource.getpagesize()
+        for file in Path(f"/proc/{process_id}/task").glob("*/children"):
+            for child_id in file.read_text().split():
+                yield from _iter_resident_bytes(int(child_id))

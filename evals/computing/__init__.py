@@ -1,0 +1,1 @@
+"""Questions that need computing, and the generated company that they ask about."""
