@@ -18,6 +18,7 @@ from interlock.agent.answers.answer import Answer, Shown
 from interlock.agent.answers.draft_position import split_text_at_draft
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.parts import format_part_heading, render_part_lines
+from interlock.agent.answers.tables import ResultTable
 from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.evidence.model import FileLocator, Locator
@@ -202,9 +203,16 @@ def _render_answer_text(answer: Answer) -> list[str]:
         render_terminal_markdown(lead),
         _format_draft(answer.draft) if answer.draft else [],
         render_terminal_markdown(remainder),
+        *map(_format_result_table, answer.tables),
         [CORRECTION_HINT] if answer.outdated_runbook else [],
     ]
     return [line for paragraph in paragraphs if paragraph for line in ("", *paragraph)][1:]
+
+
+def _format_result_table(table: ResultTable) -> list[str]:
+    from interlock.surfaces.result_tables import list_csv_hints, render_table_lines
+
+    return [*map(escape_invisible_chars, render_table_lines(table)), *list_csv_hints(table)]
 
 
 def _format_answer_parts(answer: Answer) -> list[str]:

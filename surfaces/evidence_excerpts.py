@@ -57,7 +57,7 @@ def format_evidence_title(evidence: Shown) -> str:
     elif evidence.tool == "kubernetes_events":
         source = str(evidence.args.get("name") or evidence.args.get("namespace") or "the cluster")
     elif isinstance(first_locator, QueryLocator) and not evidence.args.get("pod"):
-        source = first_locator.query
+        source = " ".join(map(str.strip, first_locator.query.split("\n")))
         if evidence.tool not in _KIND_BY_TOOL and first_locator.system not in ("chat", "kubernetes"):
             source = f"{first_locator.system}: {source}"
     if evidence.tool in _KIND_BY_TOOL:

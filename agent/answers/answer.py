@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal
 
 from pydantic import Field, JsonValue
@@ -15,6 +15,7 @@ from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.notes import NoteProposal
 from interlock.agent.answers.offers import Command, Offer
 from interlock.agent.answers.parts import Part, Sentences, parse_answer_sections
+from interlock.agent.answers.tables import ResultTable
 from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.spend import Usage
 from interlock.core.evidence.model import Evidence, Locator
@@ -92,6 +93,8 @@ class CheckedReply:
     """
     rejects_diagnosis: bool = False
     """Whether the remedies of the diagnosis must not be offered under this answer."""
+    named_forms: Mapping[str, set[str]] = field(default_factory=dict)
+    """The forms in which a language model wants evidence shown, by display id."""
 
 
 class Omitted(StrictModel):
@@ -155,6 +158,7 @@ class Answer(StrictModel):
     sections: list[Sentences] = Field(default_factory=list, exclude_if=lambda sections: not sections)
     offers: list[Offer] = Field(default_factory=list, exclude_if=lambda offers: not offers)
     charts: list[Chart] = Field(default_factory=list, exclude_if=lambda charts: not charts)
+    tables: list[ResultTable] = Field(default_factory=list, exclude_if=lambda tables: not tables)
     draft: AnswerDraft | None = Field(default=None, exclude_if=lambda draft: draft is None)
     outdated_runbook: str = Field(
         default="",
@@ -218,7 +222,7 @@ def list_cited_evidence(
     evidence_list: EvidenceList,
     claims: Sequence[ClaimOut],
     verdict: DiagnosisOut | None,
-    parts: Sequence[Part | Offer | Chart | AnswerDraft] = (),
+    parts: Sequence[Part | Offer | Chart | AnswerDraft | ResultTable] = (),
 ) -> list[Shown]:
     """Return the evidence that the claims, verdict and `parts` cite, in the order in which it was read.
 

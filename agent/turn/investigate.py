@@ -7,7 +7,12 @@ from dataclasses import replace
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
 from interlock.agent.answers.finding import REVISION_LINE_PATTERN, REVISION_PROMPT
-from interlock.agent.charts.named_series import CHART_PROMPT, parse_named_series, remove_chart_lines
+from interlock.agent.charts.named_series import (
+    CHART_PROMPT,
+    parse_named_forms,
+    parse_named_series,
+    remove_display_lines,
+)
 from interlock.agent.checking import second_reading
 from interlock.agent.checking.agreement import (
     agrees_with_diagnosis,
@@ -101,16 +106,23 @@ def ask_language_models(
     turn.named_series = parse_named_series(model_output.text)
     is_later_answer = bool(turn.previous_turns) and not turn.alert
     turn.revises_finding = is_later_answer and bool(REVISION_LINE_PATTERN.search(model_output.text))
+    named_forms = parse_named_forms(model_output.text)
+    if named_forms and not text:
+        text = f"See {', '.join(named_forms)}."
+        return CheckedReply(
+            text, claims=[], brief=text, diagnosis_id="", rejects_diagnosis=True, named_forms=named_forms
+        )
     if not text:
         turn.notices.append(NO_MODEL_TEXT_NOTICE)
         return _build_budget_exhausted_reply(turn)
     turn.notices += [f"stopped early: {turn.spend.stop_reason}"] if turn.spend.stop_reason else []
     yield StatusEvent(text="checking the answer against its evidence")
-    return _check_and_repair_reply(turn, text, model_output, model_run.calls)
+    reply = _check_and_repair_reply(turn, text, model_output, model_run.calls)
+    return replace(reply, named_forms=named_forms)
 
 
 def _remove_control_lines(text: str) -> str:
-    return remove_chart_lines(REVISION_LINE_PATTERN.sub("", text))
+    return remove_display_lines(REVISION_LINE_PATTERN.sub("", text))
 
 
 def _check_and_repair_reply(

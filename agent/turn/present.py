@@ -27,6 +27,7 @@ from interlock.agent.charts.evidence import (
     select_chart_evidence,
 )
 from interlock.agent.charts.plot_request import is_plot_request
+from interlock.agent.charts.results import build_named_tables, iter_partial_notices
 from interlock.agent.charts.selection import ChartSources, build_answer_charts
 from interlock.agent.incidents.finding import derive_finding
 from interlock.agent.offers.drafts import offer_draft
@@ -88,15 +89,16 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     draft, draft_offers = _present_draft(turn)
     offers = _select_offers(turn, reply, draft_offers)
     drafts = [draft] if draft else []
+    tables, table_notices = build_named_tables(turn.evidence, reply.named_forms, turn.named_series)
     reply = _report_cluster_coverage(turn, reply)
     reply = _add_command_footnote(turn, reply)
     cited_evidence = list_cited_evidence(
-        turn.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts)
+        turn.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts, *tables)
     )
     turn.finding = _derive_turn_finding(turn, reply, verdict, cited_evidence)
     if charts := _build_charts(turn, reply, verdict, {evidence.id for evidence in cited_evidence}):
         cited_evidence = list_cited_evidence(
-            turn.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts, *charts)
+            turn.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts, *tables, *charts)
         )
     if turn.mode != BUILT_IN_MODEL:
         cited_evidence = [_lead_with_cited_code(evidence, reply) for evidence in cited_evidence]
@@ -118,11 +120,17 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         sections=list(reply.sections),
         offers=offers,
         charts=charts,
+        tables=tables,
         draft=draft,
         outdated_runbook=outdated_runbook,
         note=turn.notes.proposal,
         needs_cluster=reply.needs_cluster,
-        notices=[*turn.notices, *turn.unread_notices],
+        notices=[
+            *iter_partial_notices(turn.evidence, cited_evidence),
+            *table_notices,
+            *turn.notices,
+            *turn.unread_notices,
+        ],
     )
     if (
         turn.route.fleet_call is None

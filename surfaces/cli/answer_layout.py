@@ -21,6 +21,7 @@ from interlock.agent.answers.parts import (
     format_part_heading,
     render_part_lines,
 )
+from interlock.agent.answers.tables import ResultTable
 from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.answers import (
@@ -57,6 +58,7 @@ def lay_out_answer(
         paragraphs += [list(_lay_out_part(part, None if full else MAX_PART_LINES)) for part in answer.parts]
     else:
         paragraphs += _lay_out_model_text(answer)
+    paragraphs += [list(_lay_out_result(table, shows_chart=shows_charts)) for table in answer.tables]
     if shows_charts:
         paragraphs += map(lay_out_chart, answer.charts if full else answer.charts[:1])
     paragraphs.append(
@@ -149,6 +151,21 @@ def _lay_out_draft(draft: AnswerDraft) -> Iterator[str]:
     for remark in (*draft.checks.iter_lines(), *draft.preview.iter_remarks(), *draft.notes):
         yield from wrap_line(remark, colour="yellow")
     yield from wrap_line(PATCH_HINT, dim=True)
+
+
+def _lay_out_result(table: ResultTable, *, shows_chart: bool) -> Iterator[str]:
+    from interlock.surfaces import result_tables
+
+    for caution in table.cautions:
+        yield from wrap_line(caution, colour="yellow")
+    if table.chart and shows_chart:
+        yield from lay_out_chart(table.chart)
+    else:
+        heading = result_tables.format_table_heading(table, result_tables.MAX_SHOWN_ROWS)
+        yield style_line(f"{heading} [{table.display_id}]", bold=True)
+        yield from map(style_line, result_tables.render_aligned_rows(table, result_tables.MAX_SHOWN_ROWS))
+    for line in (*result_tables.list_source_lines(table), *result_tables.list_csv_hints(table)):
+        yield style_line(line, dim=True)
 
 
 def _lay_out_brief(answer: Answer) -> Iterator[str]:

@@ -94,7 +94,7 @@ def _print_progress_line(text: str) -> None:
 
 def _print_answer(answer: Answer, *, full: bool, chart: bool) -> None:
     """Print the plain form for a pipe, or the laid out form for a terminal and wherever a chart is wanted."""
-    if not (sys.stdout.isatty() or (chart and answer.charts)):
+    if not (sys.stdout.isatty() or (chart and (answer.charts or answer.tables))):
         lines = render_full_answer(answer) if full else render_short_answer(answer, _FULL_HINT)
         click.echo("\n".join(map(escape_control_chars, "\n".join(lines).split("\n"))))
         return

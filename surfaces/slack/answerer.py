@@ -60,6 +60,7 @@ from interlock.surfaces.slack.progress import ThreadProgress
 from interlock.surfaces.slack.replies import ReplyFilter
 from interlock.surfaces.slack.settings import SlackSettings
 from interlock.surfaces.slack.stops import RequestStopper
+from interlock.surfaces.slack.tables import add_result_tables
 from interlock.surfaces.slack.thread_links import MAX_LINKED_THREADS, find_linked_threads
 from interlock.surfaces.slack.thread_question import ThreadQuestion
 from interlock.surfaces.slack.thread_reader import ThreadReader
@@ -98,6 +99,7 @@ def build_answer_message(
             "\n".join(format_answer_notices(answer)),
         )
         content = build_model_answer_message(answer, summary, buttons, below=warnings)
+        content = add_result_tables(content, answer, turn)
         return insert_before_buttons(content, closing_blocks)
     lines = [
         *split_brief_into_lines(answer),

@@ -2,7 +2,7 @@
 
 After a 429, the client waits as long as Slack asks, up to `MAX_WAIT_SECONDS` and `MAX_RETRIES` times. With
 token rotation, a call with an expired token is sent again with a renewed token. Apart from token renewals and
-file downloads, nothing else is retried here, because a message whose response was lost may have been posted.
+file transfers, nothing else is retried here, because a message whose response was lost may have been posted.
 `SlackPoster` checks for that case.
 """
 
@@ -32,6 +32,7 @@ from interlock.core.errors import BadInput, InterlockError, Unreachable
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http.outbound import OutboundClient, require_secure_url
 from interlock.core.http.route_settings import RouteSettings
+from interlock.core.messaging.chat_threads import Thread
 from interlock.core.store import Store
 from interlock.surfaces.slack.settings import RotationSettings, SlackSettings
 from interlock.surfaces.slack.token_rotation import TokenRotation
@@ -175,6 +176,23 @@ class SlackApi:
         Raises BadInput if the URL is not Slack's, so that the token is never sent elsewhere. Raises
         Unreachable if Slack does not return the file.
         """
+        return self._build_file_client(url, {"authorization": f"Bearer {self.retrying_client.token}"}).get(
+            url
+        )
+
+    def upload_file(self, thread: Thread, name: str, content: bytes) -> str:
+        """Share a file in a thread, and return its id: https://docs.slack.dev/messaging/working-with-files."""
+        client = self.retrying_client
+        upload = self.call_method(client.files_getUploadURLExternal, filename=name, length=len(content))
+        url = upload.get_text("upload_url")
+        self._build_file_client(url, {}).post(url, content, content_type="application/octet-stream")
+        files: JsonValue = [{"id": upload.get_text("file_id"), "title": name}]
+        self.call_method(
+            client.files_completeUploadExternal, files=files, channel_id=thread.channel, thread_ts=thread.root
+        )
+        return upload.get_text("file_id")
+
+    def _build_file_client(self, url: str, headers: dict[str, str]) -> OutboundClient:
         api_url, file_url = urlsplit(self.retrying_client.base_url), urlsplit(url)
         if file_url.scheme != api_url.scheme or file_url.netloc not in (
             api_url.netloc,
@@ -186,9 +204,7 @@ class SlackApi:
             if self.retrying_client.proxy
             else None
         )
-        return OutboundClient(
-            headers={"authorization": f"Bearer {self.retrying_client.token}"}, max_attempts=2, route=route
-        ).get(url)
+        return OutboundClient(headers=headers, max_attempts=2, route=route)
 
     def _call_with_token_renewal(
         self, method: Callable[..., SlackResponse], **arguments: JsonValue

@@ -21,6 +21,7 @@ from interlock.surfaces.slack.deliveries import CORRECTION_ACTION, OFFER_ACTION_
 from interlock.surfaces.slack.drafts import format_draft_patch
 from interlock.surfaces.slack.evidence import build_evidence_message
 from interlock.surfaces.slack.feedback import build_rating_buttons
+from interlock.tools.sql.result import TOOL_NAME as SQL_TOOL
 
 PART_ACTION_PREFIX = "part_"
 _EVIDENCE_PART = "evidence"
@@ -28,6 +29,7 @@ _TITLE_BY_PART = {
     "whole": "Whole answer",
     "preview": "Preview",
     "patch": "Patch",
+    "query": "Query",
     "timeline": "Timeline",
     "ruled_out": "Ruled out",
     "runbook": "Runbook",
@@ -49,6 +51,11 @@ def _format_text_parts(answer: Answer) -> dict[str, str]:
         section.title: "\n".join(f"- {line}" for line in section.sentences) for section in answer.sections
     }
     text_by_title["Whole answer"] = "" if answer.is_built_in else answer.answer
+    text_by_title["Query"] = "\n\n".join(
+        f"-- {evidence.id}\n{evidence.args.get('query')}"
+        for evidence in answer.evidence
+        if evidence.tool == SQL_TOOL
+    )
     if answer.draft:
         text_by_title["Preview"] = "\n".join(answer.draft.iter_lines())
         text_by_title["Patch"] = format_draft_patch(answer.draft)

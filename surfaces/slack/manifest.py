@@ -20,6 +20,7 @@ SCOPES = {
     "chat:write": "answer",
     "commands": "/interlock and the message shortcut",
     "files:read": "read snippets and text files",
+    "files:write": "attach a table as a CSV file",
     "groups:history": "the same in private channels",
     "groups:read": "the same in private channels",
     "im:history": "direct messages",
@@ -31,8 +32,8 @@ SCOPES = {
     "users:read": "tell members from guests, bots and strangers",
     "users:read.email": "know people by their e-mail address",
 }
-OPTIONAL_SCOPES = frozenset({"files:read", "mpim:history", "mpim:read"})
-"""Scopes that the app can work without. If one is missing, the app reports what it could not read."""
+OPTIONAL_SCOPES = frozenset({"files:read", "files:write", "mpim:history", "mpim:read"})
+"""Scopes that the app can work without. If one is missing, the app reports what it could not do."""
 EVENTS = ("app_mention", "message.channels", "message.groups", "message.im", "message.mpim")
 SLASH_COMMAND = "/interlock"
 EVENTS_PATH = "/slack/events"

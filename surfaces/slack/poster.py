@@ -23,10 +23,12 @@ from interlock.agent.offers.runbook_update import RUNBOOK_UPDATE_LABEL, can_offe
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.errors import InterlockError, Unreachable
-from interlock.core.formats.json_view import view_json
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.messaging.chat_threads import PostedMessage, Thread, ThreadMessage, ThreadPoster
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.answers import format_answer_notices
+from interlock.surfaces.result_tables import CSV_FILE_ENCODING
+from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.api import NotPosted, SlackApi
 from interlock.surfaces.slack.blocks import (
     Button,
@@ -38,6 +40,7 @@ from interlock.surfaces.slack.deliveries import RUNBOOK_ACTION
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.drafts import build_model_answer_message
 from interlock.surfaces.slack.settings import SlackSettings
+from interlock.surfaces.slack.tables import FILES_KEY, add_result_tables
 
 EVENT_TYPE = "interlock_message"
 POSTMORTEM_ACTION = "postmortem"
@@ -78,7 +81,9 @@ class SlackPoster:
         """Replace the content of a message that the bot posted."""
         if message.conversation:
             self._threads.get_or_create_conversation(posted_message.thread, message.conversation)
-        self.replace_message_content(posted_message, self._build_message_content(message))
+        content = self._build_message_content(message)
+        self.replace_message_content(posted_message, content)
+        self._attach_files(posted_message.thread, content, timedelta())
 
     def post_content_once(
         self, thread: Thread, content: Content, *, key: str, claim_duration: timedelta = timedelta()
@@ -89,6 +94,45 @@ class SlackPoster:
         the same message at once, pass `claim_duration`. For that time the other processes get Unreachable and
         must retry.
         """
+        message = {name: value for name, value in content.items() if name != FILES_KEY}
+        posted = self._post_blocks_once(thread, message, key, claim_duration)
+        self._attach_files(posted.thread, content, claim_duration)
+        return posted
+
+    def _attach_files(self, thread: Thread, content: Content, claim_duration: timedelta) -> None:
+        """Upload each file at most once. It carries no key, so an upload with an unknown outcome gets a link."""
+        for file in JsonView(content).get_children(FILES_KEY):
+            key = f"{file.get_text('path')}:file:{thread.channel}:{thread.root}"
+            posted, was_attempted = self._threads.claim_message_post(
+                key, thread, claim_duration=claim_duration
+            )
+            if posted:
+                continue
+            try:
+                if was_attempted:
+                    raise Unreachable("the upload was interrupted")
+                body = file.get_text("text").encode(CSV_FILE_ENCODING)
+                post_id = self._api.upload_file(thread, file.get_text("name"), body)
+            except InterlockError as error:
+                post_id = self._post_file_link(thread, file, error).id
+            self._threads.mark_post_sent(key, post_id)
+
+    def _post_file_link(self, thread: Thread, file: JsonView, error: InterlockError) -> PostedMessage:
+        """The page that serves the file finds this post by its key, to tell whether a channel got the link."""
+        name = file.get_text("name")
+        path = file.get_text("path")
+        content = build_text_message(
+            f"The upload of {name} did not finish. {error.format_with_hint()}", bold=False
+        )
+        if public_url := self._runtime.settings.get_section(ServeSettings).public_url.rstrip("/"):
+            content = build_text_message(
+                name, [Button("Download CSV", "open", url=public_url + path)], bold=False
+            )
+        return self.post_content_once(thread, content, key=f"{path}:link:{thread.channel}:{thread.root}")
+
+    def _post_blocks_once(
+        self, thread: Thread, content: Content, key: str, claim_duration: timedelta
+    ) -> PostedMessage:
         stored_message, was_attempted = self._claim_or_recover_post(thread, key, claim_duration)
         if stored_message:
             return stored_message
@@ -133,6 +177,7 @@ class SlackPoster:
         """
         method = (self._api.retrying_client if should_wait else self._api.no_retry_client).chat_update
         supported_content = {name: value for name, value in content.items() if not name.startswith("unfurl")}
+        supported_content.pop(FILES_KEY, None)
         if isinstance(text := content.get("text"), str):
             supported_content["text"] = text.encode()[:_MAX_UPDATE_TEXT_BYTES].decode(errors="ignore")
         update = partial(self._api.call_method, method, channel=posted.thread.channel, ts=posted.id)
@@ -245,6 +290,7 @@ class SlackPoster:
             answer = parse_stored_answer(turn.answer)
             if thread_message.answer_footer and not answer.is_built_in:
                 content = _build_whole_answer_content(thread_message, answer, buttons)
+                content = add_result_tables(content, answer, turn)
             blocks = build_chart_blocks(answer.charts[0]) if answer.charts else []
             time_text = f"Findings as of {datetime.fromisoformat(turn.at):%Y-%m-%d %H:%M} UTC"
             blocks.append({"type": "context", "elements": [{"type": "plain_text", "text": time_text}]})

@@ -24,6 +24,7 @@ OPTIONAL = {
         "notices",
         "offers",
         "charts",
+        "tables",
         "draft",
         "outdated_runbook",
         "note",

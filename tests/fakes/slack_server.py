@@ -310,6 +310,10 @@ class Slack(Workspace):
             raise web.HTTPFound("/signin")
         return web.Response(body=self.files[request.match_info["name"]])
 
+    async def _receive_upload(self, request: web.Request) -> web.Response:
+        self.files[request.match_info["id"]] = await request.read()
+        return web.Response(text="OK")
+
     async def _responded(self, request: web.Request) -> web.Response:
         self.note(self.answers.append, await request.json())
         return web.Response(text="ok")
@@ -323,6 +327,7 @@ class Slack(Workspace):
         app.router.add_route("*", "/api/{method}", self._called)
         app.router.add_post("/services/{channel}", self._hooked)
         app.router.add_get("/files-pri/{name}", self._downloaded)
+        app.router.add_post("/upload/{id}", self._receive_upload)
         app.router.add_get("/link", self._linked)
         runner = web.AppRunner(app, shutdown_timeout=1)
         await runner.setup()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from decimal import Decimal
 from typing import Any
@@ -23,6 +24,7 @@ class WebApi:
 
     def __init__(self, workspace: Workspace, socket_url: Callable[[], str]) -> None:
         self._workspace, self._socket_url = workspace, socket_url
+        self._uploads: dict[str, dict[str, Any]] = {}
 
     def answer(self, method: str, given: dict[str, Any], token: str) -> dict[str, Any]:
         """What a method answers.
@@ -158,6 +160,24 @@ class WebApi:
         if f"D{user}" not in self._workspace.channels:
             self._workspace.add_channel(f"D{user}", user, self._workspace.installed.bot, kind="im")
         return {"channel": {"id": f"D{user}"}}
+
+    def _files_getUploadURLExternal(self, given: dict[str, Any], _: Any) -> dict[str, Any]:
+        file_id = f"F{self._workspace.new_ts()}"
+        self._uploads[file_id] = {"id": file_id, "name": given["filename"], "size": int(given["length"])}
+        host = self._socket_url().split("/")[2]
+        return {"file_id": file_id, "upload_url": f"http://{host}/upload/{file_id}"}
+
+    def _files_completeUploadExternal(self, given: dict[str, Any], _: Any) -> dict[str, Any]:
+        files = [self._uploads.pop(file["id"], None) for file in json.loads(given["files"])]
+        if not all(
+            file and len(self._workspace.files.get(file["id"], b"")) == file["size"] for file in files
+        ):
+            raise Refusal("file_not_found")
+        message = self._written({"text": " "}, self._workspace.channels[given["channel_id"]])
+        self._workspace.add_message(
+            {**message, "ts": self._workspace.new_ts(), "thread_ts": given["thread_ts"], "files": files}
+        )
+        return {"files": files}
 
     def _users_lookupByEmail(self, given: dict[str, Any], _: Any) -> dict[str, Any]:
         for user in self._workspace.users.values():

@@ -30,9 +30,10 @@ if TYPE_CHECKING:
 @click.option("--continue", "continued", is_flag=True, help="Continue your last conversation.")
 @click.option(
     "--input",
-    "input_path",
+    "input_paths",
+    multiple=True,
     metavar="FILE",
-    help="Attach a text file or screenshot as evidence; `-` waits for standard input to end. Piped text is attached without this.",
+    help="Attach a text file or screenshot as evidence (repeatable); `-` waits for standard input to end. Piped text is attached without this.",
 )
 @click.option(
     "--patch",
@@ -40,11 +41,15 @@ if TYPE_CHECKING:
     is_flag=True,
     help="Print the last draft of your last conversation, for `git apply`.",
 )
+@click.option(
+    "--csv", "csv_id", metavar="ID", help="Print a table of your last conversation, such as E3, as CSV."
+)
 @add_answer_options
 def ask(
     question: tuple[str, ...],
     continued: bool,
-    input_path: str | None,
+    input_paths: tuple[str, ...],
+    csv_id: str | None,
     prints_patch: bool,
     cluster: str,
     source: RuntimeOptions,
@@ -57,13 +62,11 @@ def ask(
     Every statement in the answer cites its evidence. `interlock ask help` lists what you can ask here.
     """
     text = " ".join(question).strip()
+    if csv_id:
+        _print_last_table(source, csv_id.upper(), has_other_request=bool(text or as_json or prints_patch))
+        return
     if prints_patch:
-        if text or as_json:
-            raise BadInput(
-                "--patch takes no question or --json",
-                hint="ask for the change first, and read its preview",
-            )
-        _print_last_patch(source)
+        _print_last_patch(source, has_other_request=bool(text or as_json))
         return
     if not text:
         raise BadInput("the question is empty", hint="interlock ask 'what is wrong in namespace shop?'")
@@ -80,12 +83,11 @@ def ask(
             answers = [parse_stored_answer(turn.answer) for turn in runtime.continue_last()]
             print_evidence(runtime, answers, evidence_request)
             return
-        if source.demo_role and not (continued or input_path or cluster or as_json):
+        if source.demo_role and not (continued or input_paths or cluster or as_json):
             _tell_demo_story(runtime, text, full=full, shows_charts=chart is not False)
             return
-        user_question = Question(
-            text, runtime.principal, cluster=cluster, quotes=read_question_input(input_path, text)
-        )
+        quotes = tuple(quote for path in input_paths or [None] for quote in read_question_input(path, text))
+        user_question = Question(text, runtime.principal, cluster=cluster, quotes=quotes)
         answer = print_progress_and_answer(
             runtime.ask(user_question, continued=continued), as_json=as_json, full=full, chart=chart
         )
@@ -125,9 +127,13 @@ def _tell_demo_story(runtime: Runtime, question: str, *, full: bool, shows_chart
         print_other_commands()
 
 
-def _print_last_patch(source: RuntimeOptions) -> None:
+def _print_last_patch(source: RuntimeOptions, *, has_other_request: bool) -> None:
     from interlock.agent.answers.answer import parse_stored_answer
 
+    if has_other_request:
+        raise BadInput(
+            "--patch takes no question or --json", hint="ask for the change first, and read its preview"
+        )
     with source.open_runtime() as runtime:
         drafts = [
             draft for turn in runtime.continue_last() if (draft := parse_stored_answer(turn.answer).draft)
@@ -137,6 +143,21 @@ def _print_last_patch(source: RuntimeOptions) -> None:
             "your last conversation has no draft", hint="interlock ask 'give the API 3 replicas in staging'"
         )
     click.echo(drafts[-1].patch.encode(), nl=False)
+
+
+def _print_last_table(source: RuntimeOptions, display_id: str, *, has_other_request: bool) -> None:
+    from interlock.agent.answers.answer import parse_stored_answer
+    from interlock.surfaces.result_tables import render_csv
+
+    if has_other_request:
+        raise BadInput("--csv takes no question, --json or --patch", hint="ask for the table first")
+    with source.open_runtime() as runtime:
+        answers = [parse_stored_answer(turn.answer) for turn in runtime.continue_last()]
+    tables_by_id = {table.display_id: table for answer in answers for table in answer.tables}
+    if display_id not in tables_by_id:
+        hint = f"it has {', '.join(tables_by_id)}" if tables_by_id else "ask for the table first"
+        raise BadInput(f"your last conversation has no table {display_id}", hint=hint)
+    click.echo(render_csv(tables_by_id[display_id]).encode(), nl=False)
 
 
 def _require_source_for_answer(runtime: Runtime, answer: Answer) -> None:

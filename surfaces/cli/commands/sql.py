@@ -4,10 +4,15 @@ from __future__ import annotations
 
 import json
 import sys
+from typing import TYPE_CHECKING
 
 import click
 
+from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
+
+if TYPE_CHECKING:
+    from interlock.tools.sql.result import SqlResult
 
 _EXIT_INCOMPLETE = 6
 
@@ -28,9 +33,10 @@ _EXIT_INCOMPLETE = 6
     metavar="FILE",
     help="A CSV, JSON, plan or log for file('FILE'); - is standard input (repeatable).",
 )
+@click.option("--csv", "as_csv", is_flag=True, help="Print CSV.")
 @add_source_and_demo_options
 @add_json_option
-def sql(query: str, paths: tuple[str, ...], source: RuntimeOptions, as_json: bool) -> None:
+def sql(query: str, paths: tuple[str, ...], as_csv: bool, source: RuntimeOptions, as_json: bool) -> None:
     """Compute with SQL over objects, logs, metrics and files.
 
     QUERY is one SELECT in DuckDB's SQL. Without it, the tables are listed.
@@ -42,6 +48,8 @@ def sql(query: str, paths: tuple[str, ...], source: RuntimeOptions, as_json: boo
     from interlock.tools.sql.query import TABLE_GUIDE
     from interlock.tools.sql.result import TOOL_NAME, SqlResult
 
+    if as_csv and as_json:
+        raise BadInput("use either --csv or --json")
     if not query.strip():
         click.echo(TABLE_GUIDE)
         return
@@ -50,9 +58,30 @@ def sql(query: str, paths: tuple[str, ...], source: RuntimeOptions, as_json: boo
         runner = runtime.calls(runtime.principal, "")
         runner.add_backend(QueryInputs(list_attachments(quotes), question_text=query))
         evidence = runner.call_tool(TOOL_NAME, {"query": query})
-    click.echo(json.dumps(evidence.data) if as_json else evidence.full_text)
-    if evidence.parse_data(SqlResult).missing:
+    result = evidence.parse_data(SqlResult)
+    if as_json:
+        click.echo(json.dumps(evidence.data))
+    else:
+        _print_result(result, query, as_csv=as_csv)
+    if result.missing:
         raise click.exceptions.Exit(_EXIT_INCOMPLETE)
+
+
+def _print_result(result: SqlResult, query: str, *, as_csv: bool) -> None:
+    """Print the rows. The remarks go to standard error, so that a pipe gets only the table."""
+    from interlock.agent.answers.tables import build_result_table
+    from interlock.core.text.invisible_chars import escape_invisible_chars
+    from interlock.surfaces.result_tables import format_table_heading, render_aligned_rows, render_csv
+
+    table = build_result_table(result, query)
+    if as_csv:
+        click.echo(render_csv(table).encode(), nl=False)
+    else:
+        click.echo(escape_invisible_chars("\n".join(render_aligned_rows(table))))
+    for caution in table.cautions:
+        click.secho(escape_invisible_chars(caution), fg="yellow", err=True)
+    footer = f"{format_table_heading(table, len(table.rows))}. {table.reads}"
+    click.secho(escape_invisible_chars(footer), dim=True, err=True)
 
 
 def _print_progress(text: str) -> None:

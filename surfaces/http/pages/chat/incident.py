@@ -31,6 +31,7 @@ from interlock.surfaces.http.pages.chat.incident_data import IncidentData
 from interlock.surfaces.http.pages.chat.live_changes import render_live_changes, render_live_status
 from interlock.surfaces.http.pages.chat.ranked_changes import render_activities, render_ranked_changes
 from interlock.surfaces.http.pages.chat.service_map import render_service_map
+from interlock.surfaces.http.pages.chat.tables import render_result_tables
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import render_backticks_as_code, render_page, render_section
 from interlock.surfaces.http.pages.navigation import CHAT_NAV
@@ -70,6 +71,7 @@ def render_diagnosis_sections(
     """Yield the short summary, the buttons and requested changes, the time axis, and two columns of panels."""
     incident, verdict = IncidentData(turn_view), turn_view.answer.verdict
     yield render_brief(turn_view)
+    yield render_result_tables(turn_view)
     yield actions
     yield render_answer_plots(turn_view, alert_marks)
     ruled_out = _render_bullet_list(

@@ -15,6 +15,7 @@ from fastapi import APIRouter, Request
 from fastapi.responses import PlainTextResponse, RedirectResponse, Response, StreamingResponse
 from starlette.concurrency import run_in_threadpool
 
+from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.question.model import Question
 from interlock.core.clock import SystemClock
@@ -40,11 +41,16 @@ from interlock.surfaces.http.pages.chat.home import (
 from interlock.surfaces.http.pages.chat.incident import render_incident_page
 from interlock.surfaces.http.pages.chat.live_changes import render_live_changes, render_live_status
 from interlock.surfaces.http.pages.chat.markdown import render_turn_as_markdown
-from interlock.surfaces.http.pages.chat.sharing import render_share_form, render_shared_by_note
+from interlock.surfaces.http.pages.chat.sharing import (
+    find_turn_of_file_link,
+    render_share_form,
+    render_shared_by_note,
+)
 from interlock.surfaces.http.pages.html import EMPTY_HTML
 from interlock.surfaces.http.pages.layout import split_at_stream_marker
 from interlock.surfaces.http.pages.responses import build_html_response, read_form
 from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
+from interlock.surfaces.result_tables import CSV_FILE_ENCODING, format_csv_name, render_csv
 
 
 class ChatPages:
@@ -66,6 +72,7 @@ class ChatPages:
             "/conversations/{name}/share", self.update_conversation_sharing, methods=["POST"]
         )
         router.add_api_route(f"{answer_path}/patch", self.download_patch, methods=["GET"])
+        router.add_api_route(f"{answer_path}/csv/{{item}}", self.download_table, methods=["GET"])
         router.add_api_route(f"{answer_path}/markdown", self.export_answer_as_markdown, methods=["GET"])
         router.add_api_route(f"{answer_path}/evidence/{{item}}", self.show_evidence, methods=["GET"])
         router.add_api_route(f"{answer_path}/incident", self.show_incident, methods=["GET"])
@@ -211,6 +218,26 @@ class ChatPages:
             )
 
         return await self._context.serve_authenticated_page(request, build_patch_response)
+
+    async def download_table(self, request: Request, name: str, number: int, item: str) -> Response:
+        """Return a table of an answer as a CSV file. `item` is the global id of its evidence."""
+
+        def build_csv_response(caller: Caller) -> Response:
+            runtime = self._context.runtime
+            turn = find_turn_of_file_link(runtime, number, item, caller.principal)
+            turn = turn or self._context.load_turn(name, number, caller.principal).turn
+            answer = parse_stored_answer(turn.answer)
+            display_ids = [evidence.id for evidence in answer.evidence if evidence.ref == item]
+            table = next((table for table in answer.tables if table.display_id in display_ids), None)
+            if table is None:
+                raise NotFound("this answer has no such table")
+            runtime.audit.note("evidence.read", {"principal": caller.principal.id, "evidence": item})
+            headers = {"content-disposition": f'attachment; filename="{format_csv_name(turn, table)}"'}
+            return Response(
+                render_csv(table).encode(CSV_FILE_ENCODING), media_type="text/csv", headers=headers
+            )
+
+        return await self._context.serve_authenticated_page(request, build_csv_response)
 
     async def show_evidence(
         self, request: Request, name: str, number: int, item: str, statement: int | None = None

@@ -17,11 +17,13 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.store.conversations import Turn
 from interlock.core.store.shares import get_last_shared_turn
 from interlock.core.text.wording import format_count
 from interlock.surfaces.http.pages.html import Html, render_tag
+from interlock.surfaces.result_tables import format_csv_path
 
 
 def load_visible_shared_turns(
@@ -47,6 +49,19 @@ def load_visible_shared_turns(
             hint="ask it yourself, for an answer from what you may read",
         )
     return turns
+
+
+def find_turn_of_file_link(
+    runtime: Runtime, number: int, evidence_ref: str, reader: Principal
+) -> Turn | None:
+    """Return the turn if the reader asked it, or if its link was posted in a channel and they may read its evidence."""
+    turn = runtime.conversations.find_turn_by_number(number)
+    if turn is None or turn.principal == reader.id:
+        return turn
+    key_prefix = f"{format_csv_path(turn, evidence_ref)}:link:"
+    threads = ThreadStore(runtime.store, runtime.clock).find_post_threads_by_prefix(key_prefix)
+    is_private = all(thread.channel.startswith("D") for thread in threads.values())  # Slack's direct messages
+    return turn if not is_private and _can_reader_see_turn(runtime, reader, turn) else None
 
 
 def _can_reader_see_turn(runtime: Runtime, reader: Principal, turn: Turn) -> bool:

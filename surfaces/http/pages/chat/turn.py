@@ -13,6 +13,7 @@ from interlock.surfaces.http.pages.chat.answer_plots import render_answer_plots
 from interlock.surfaces.http.pages.chat.change_draft import render_change_draft
 from interlock.surfaces.http.pages.chat.live_changes import render_live_changes, render_live_status
 from interlock.surfaces.http.pages.chat.note_proposal import render_note_proposal
+from interlock.surfaces.http.pages.chat.tables import render_result_tables
 from interlock.surfaces.http.pages.chat.typed_parts import render_typed_parts
 from interlock.surfaces.http.pages.html import Html, render_tag
 
@@ -26,6 +27,7 @@ def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
         *_render_text_and_draft(turn_view),
         _render_incident_link(turn_view),
         render_typed_parts(turn_view),
+        render_result_tables(turn_view),
         render_note_proposal(turn_view),
         render_live_changes(turn_view, turn_view.live_url, turn_view.path),
         render_answer_plots(turn_view),
