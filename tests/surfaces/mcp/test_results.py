@@ -51,6 +51,7 @@ ARGS: dict[str, dict[str, Any]] = {
     "iac_search": {"query": "orders"},
     "kubernetes_fields": {"kinds": ["pods"]},
     "kubernetes_list": {"kind": "pods"},
+    "sql_query": {"query": "SELECT count(*) FROM pods"},
     "kubernetes_query": {"kind": "pods"},
     "kubernetes_search": {"words": ["checkout"]},
     "kubernetes_uses": {"kind": "configmap", **WORKLOAD},

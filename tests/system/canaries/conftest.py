@@ -259,6 +259,7 @@ def every_read(world: World) -> tuple[tuple[str, dict[str, JsonValue]], ...]:
         ("kubernetes_fields", {"kinds": ["workloads", "configmaps"], "fields": ["env", "data"], "count": True}),
         ("log_search", {"source": "pods", "namespace": "agents", "since_minutes": None, "group_by": ["message"]}),
         ("kubernetes_uses", {"kind": "configmap", "name": "planner", "namespace": "agents"}),
+        ("sql_query", {"query": "SELECT doc::TEXT FROM pods UNION SELECT message FROM logs('pods')"}),
         ("kubernetes_query", {"kind": "pods", "namespace": "agents"}),
         ("kubernetes_related", {"kind": "deployment", "name": "tool-router", "namespace": "agents"}),
         ("kubernetes_facts", {"name": "tool-router", "namespace": "agents"}),

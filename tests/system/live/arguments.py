@@ -112,6 +112,9 @@ ARGUMENTS: dict[str, list[Json]] = {
         {"kind": "backups"},
         {"kind": "crd"},
     ],
+    "sql_query": [
+        {"query": "SELECT name, status, cpu_request_cores FROM pods WHERE namespace = '$A' ORDER BY 1"}
+    ],
     "kubernetes_query": [
         {"kind": "pods"},
         {"kind": "pods", "where": [{"attribute": "ready", "value": False}]},

@@ -24,6 +24,7 @@ Answered = Callable[..., dict[str, Any]]
 USERS = {"oidc:ana": "ana-user", "oidc:bo": "bo-user"}
 CALLS: tuple[tuple[str, dict[str, Any]], ...] = (
     ("kubernetes_list", {"kind": "pods"}),
+    ("sql_query", {"query": "SELECT namespace, name FROM pods"}),
     ("kubernetes_query", {"kind": "pods", "group_by": "node"}),
     ("kubernetes_summary", {}),
     ("kubernetes_search", {"words": ["user"]}),
