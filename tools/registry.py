@@ -52,6 +52,7 @@ from interlock.core.evidence.provenance import (
     capture_reads,
     select_text_arguments,
 )
+from interlock.core.formats.json_view import iter_json_strings
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize, check, refusal
 from interlock.core.text.truncation import truncate_middle_lines
@@ -505,6 +506,7 @@ class ToolRunner:
             uncut=redacted.text if truncated.omitted_bytes else "",
             provenance=provenance,
             gaps=tuple(replace(gap, text=self._redact_text(gap.text)) for gap in result.gaps),
+            echoes=self._list_echoes(result, args, redacted.text, redactor),
         )
         evidence, is_stored = self._store_evidence_with_audit_entry(
             tool, evidence, redacted.text, is_truncated=bool(truncated.omitted_bytes)
@@ -516,6 +518,21 @@ class ToolRunner:
         )
         self._dependencies.on_evidence(evidence)
         return evidence
+
+    def _list_echoes(
+        self, result: Result, redacted_args: dict[str, JsonValue], text: str, redactor: Redactor
+    ) -> tuple[str, ...]:
+        """Return the typed text that no source confirmed. That includes a word that only a limit repeats."""
+        typed_text = " ".join(iter_json_strings(redacted_args | {"cluster": ""}))
+        words = typed_text.replace(",", " ").split()
+        if result.echoes is not None or not result.says_none_found:
+            limits_text = self._redact_text("\n".join(result.limits))
+            shown_text = f"{self._redact_text(result.subject)} {text}".lower()
+            words = [word for word in words if word in limits_text and word.lower() not in shown_text]
+        declared_echoes = [
+            self.hidden_values.conceal_text(redactor.clean_text(echo)) for echo in result.echoes or () if echo
+        ]
+        return tuple(dict.fromkeys([*declared_echoes, *words]))
 
     def _qualify_none_found(self, result: Result, text: str) -> str:
         """Open an unproven "none found" with its gap. No line is added, because callers count lines."""

@@ -75,7 +75,8 @@ class Result:
     `limits` lists what could not be read. `summary` is a few words for the progress view, and contains no
     untrusted text. The gate adds the reported gaps to `gaps`, and gives each of `gaps` a line in `limits`.
     A tool that searches or lists sets `says_none_found` for an empty result. If a needed read is missing,
-    the gate then opens the text with that gap.
+    the gate then opens the text with that gap. `echoes` are the pieces of the text that only repeat what the
+    caller typed. By default, they are all words of the arguments if nothing was found.
     """
 
     kind: EvidenceKind
@@ -86,6 +87,7 @@ class Result:
     summary: str = ""
     gaps: tuple[Gap, ...] = ()
     says_none_found: bool = False
+    echoes: tuple[str, ...] | None = None
 
 
 @runtime_checkable

@@ -49,6 +49,7 @@ class TypedResult(Generic[DataT]):
     summary: str = ""
     gaps: tuple[Gap, ...] = ()
     says_none_found: bool = False
+    echoes: tuple[str, ...] | None = None
 
 
 class TypedTool(Tool[ArgsT], Generic[ArgsT, DataT]):
@@ -75,6 +76,7 @@ class TypedTool(Tool[ArgsT], Generic[ArgsT, DataT]):
             summary=result.summary,
             gaps=result.gaps,
             says_none_found=result.says_none_found,
+            echoes=result.echoes,
         )
 
     def render_text(self, data: JsonValue) -> str:

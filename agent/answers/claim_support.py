@@ -51,8 +51,10 @@ def is_supported_by_citations(text: str, citations: Sequence[tuple[str, Evidence
 
 def is_copied_from_evidence(text: str, citations: Sequence[tuple[str, Evidence]]) -> bool:
     """Return whether a sentence is a line, or part of a line, of the evidence that it cites."""
+    from interlock.agent.citations.lookup import remove_echoes
+
     return _is_exact_evidence_quote(text, citations) or any(
-        text.rstrip(".") in evidence.full_text for _, evidence in citations
+        text.rstrip(".") in remove_echoes(evidence.full_text, evidence.echoes) for _, evidence in citations
     )
 
 
@@ -70,7 +72,7 @@ def index_evidence(evidence: Evidence) -> IndexedText:
     """Index everything that a model saw of the evidence: the untruncated text, its subject and its limits.
 
     Only the arguments that describe the scope of the read are included. Search terms are excluded because
-    they prove nothing.
+    they prove nothing, and so are their echoes in the text.
     """
     from interlock.agent.citations.lookup import build_text_index
 
@@ -84,6 +86,7 @@ def index_evidence(evidence: Evidence) -> IndexedText:
             ]
         ),
         wraps_lines=evidence.kind == "document",
+        echoes=evidence.echoes,
     )
 
 

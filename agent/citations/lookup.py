@@ -39,10 +39,12 @@ class IndexedText:
     """A piece of evidence, or one line of it, prepared for lookups. Each index is built on first use.
 
     `wraps_lines` says that a sentence can continue on the next line, as in a document but not in a log.
+    `echoes` are typed text that the evidence repeats. They support only a value that may be denied.
     """
 
-    def __init__(self, text: str, *, wraps_lines: bool = False) -> None:
-        self.text = text
+    def __init__(self, text: str, *, wraps_lines: bool = False, echoes: tuple[str, ...] = ()) -> None:
+        self.text = remove_echoes(text, echoes)
+        self._with_echoes = IndexedText(text, wraps_lines=wraps_lines) if echoes else None
         self._wraps_lines = wraps_lines
 
     @cached_property
@@ -84,6 +86,8 @@ class IndexedText:
 
     def has_value(self, value: Value) -> bool:
         """Return whether the text contains a value."""
+        if value.may_be_denied and self._with_echoes:
+            return self._with_echoes.has_value(value)
         if value.kind in ("code", "name") and self._has_line_range(value.text):
             return True
         match value.kind:
@@ -175,9 +179,17 @@ class IndexedText:
 
 
 @lru_cache(maxsize=64)
-def build_text_index(text: str, *, wraps_lines: bool = False) -> IndexedText:
+def build_text_index(text: str, *, wraps_lines: bool = False, echoes: tuple[str, ...] = ()) -> IndexedText:
     """Return the index of a text. The index is cached, so the statements of one answer share it."""
-    return IndexedText(text, wraps_lines=wraps_lines)
+    return IndexedText(text, wraps_lines=wraps_lines, echoes=echoes)
+
+
+def remove_echoes(text: str, echoes: Sequence[str]) -> str:
+    """Blank each echo, in any case and with any punctuation. A longer name or number that has it stays."""
+    for echo in sorted(echoes, key=len, reverse=True):
+        if pattern := r"[^\w\n]+".join(re.findall(r"\w+", echo)):
+            text = re.sub(rf"(?i)(?<!\w)(?<!\w[.-]){pattern}(?![.-]?\w)", " ", text)
+    return text
 
 
 def normalize_line_for_comparison(text: str) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
 from interlock.agent.citations import lexicon
@@ -73,6 +73,8 @@ class Value:
     text: str
     quantity: Quantity | None = None
     is_approximate: bool = False
+    may_be_denied: bool = field(default=False, compare=False)
+    """Whether the statement may say that the value was not found. Only a reviewer can tell that it does."""
 
 
 def extract_checkable_values(statement: str, *, english: bool = True) -> tuple[Value, ...]:
@@ -81,7 +83,16 @@ def extract_checkable_values(statement: str, *, english: bool = True) -> tuple[V
     Capitalized words count as names only if `english` is set, because other languages capitalize ordinary
     nouns. Identifiers always count.
     """
-    return tuple(dict.fromkeys(_scan_checkable_values(statement, english=english)))
+    values = tuple(dict.fromkeys(_scan_checkable_values(statement, english=english)))
+    if english and not _has_negation(statement):
+        return values
+    return tuple(replace(value, may_be_denied=True) for value in values)
+
+
+def _has_negation(statement: str) -> bool:
+    own_text = _QUOTE_PATTERN.sub(" ", statement).lower()
+    words = _WORD_PATTERN.findall(re.sub("n['’]t", " not", own_text))
+    return "0" in words or not lexicon.NEGATORS.isdisjoint(words)
 
 
 def _scan_checkable_values(text: str, *, english: bool) -> Iterator[Value]:

@@ -124,6 +124,8 @@ class Evidence:
     """
     gaps: tuple[Gap, ...] = ()
     """What the call and its nested calls did not read. Code decides by these, and people read `limits`."""
+    echoes: tuple[str, ...] = ()
+    """The pieces of the text that only repeat what the caller typed. They prove nothing."""
 
     @property
     def full_text(self) -> str:

@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.checking.claims import verify_answer_against_evidence
 from interlock.agent.checking.statements import StatementChecker
+from interlock.agent.checking.support import Statement, SupportFinder
 from interlock.core.evidence.model import Evidence
 
 AGREEMENT = "\n".join(f"{number} holds" for number in range(1, 20))
@@ -23,6 +24,13 @@ def create_checker(*texts, kind="document", prompts=None, diagnosis=""):
         return AGREEMENT
 
     return StatementChecker(evidence, agree, diagnosis=diagnosis)
+
+
+def list_unsupported_values(sentence, evidence):
+    evidence_list = EvidenceList()
+    evidence_list.add(evidence)
+    (support,) = SupportFinder(evidence_list, "").find_supporting_evidence([Statement(sentence, ("E1",))])
+    return [value.text for value in support.missing_values]
 
 
 def list_failures(answer, *texts, **options):

@@ -113,7 +113,12 @@ class FleetDiff(FleetTool[FleetDiffArgs]):
                 if args.name
             ),
         )
-        result = build_fleet_result(report, f"compare {' and '.join(sides)}")
+        result = build_fleet_result(
+            report,
+            f"compare {' and '.join(sides)}",
+            args.namespace,
+            has_subject=bool(report.objects) or not args.name,
+        )
         if omitted_count := len(differences[MAX_ROWS:]):
             note = f"{omitted_count} more differences are not listed; name a namespace or a workload"
             return replace(result, limits=(*result.limits, note))

@@ -76,7 +76,9 @@ class FleetFind(FleetTool[FleetFindArgs]):
             },
             objects=tuple(objects),
         )
-        return build_fleet_result(report, f"find {' '.join(args.names)}")
+        return build_fleet_result(
+            report, f"find {' '.join(args.names)}", args.namespace, has_subject=bool(objects)
+        )
 
 
 def _find_named_objects(cluster: ClusterReads, args: FleetFindArgs) -> ClusterWorkloads:

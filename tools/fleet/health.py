@@ -93,7 +93,13 @@ class FleetHealth(FleetTool[FleetHealthArgs]):
                 for cluster, problem in problems
             ),
         )
-        return build_fleet_result(report, f"health of {args.name or args.namespace or 'everything'}")
+        has_subject = any(health.has_subject for health in survey.results.values())
+        return build_fleet_result(
+            report,
+            f"health of {args.name or args.namespace or 'everything'}",
+            args.namespace,
+            has_subject=has_subject,
+        )
 
 
 class _ClusterDiagnoser:

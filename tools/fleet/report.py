@@ -80,7 +80,9 @@ class FleetTool(TypedTool[FleetArgsT, FleetReport]):
         return "\n".join(filter(None, [*report.summary, report.coverage_sentence, *report.row_lines]))
 
 
-def build_fleet_result(report: FleetReport, query: str) -> TypedResult[FleetReport]:
+def build_fleet_result(
+    report: FleetReport, query: str, namespace: str, *, has_subject: bool
+) -> TypedResult[FleetReport]:
     """Build a tool result from a report. Its limits give the reason for each cluster that was not read in full."""
     limits = (
         *(
@@ -99,6 +101,7 @@ def build_fleet_result(report: FleetReport, query: str) -> TypedResult[FleetRepo
         locators=(QueryLocator(system="fleet", query=query),),
         limits=limits,
         summary=f"{len(report.read)} clusters read",
+        echoes=() if has_subject else (*report.summary, namespace),
     )
 
 

@@ -74,6 +74,7 @@ class ImageStatus(TypedTool[ImageStatusArgs, ImageReport]):
             limits=tuple(dict.fromkeys(reader.limits)),
             summary=format_count(len(states), "image"),
             says_none_found=not states,
+            echoes=(f"none that matches {args.vulnerability}",) if states else None,
         )
 
     def render_data(self, report: ImageReport) -> str:

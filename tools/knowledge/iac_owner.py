@@ -119,7 +119,8 @@ class IacOwner(Tool[IacOwnerArgs]):
         result = build_code_statements_result(
             library, code, description, statements, limits, subject=target.live.title
         )
-        return replace(result, locators=(*result.locators, *code_owners))
+        echoes = () if candidates.candidates else (args.kind, args.namespace, args.name)
+        return replace(result, locators=(*result.locators, *code_owners), echoes=echoes)
 
     def render_text(self, data: JsonValue) -> str:
         """Render one statement per line."""

@@ -58,6 +58,7 @@ class KubernetesGet(Tool[GetArgs]):
             data=document | ({_FIELD_FILTER_KEY: list(args.fields)} if args.fields else {}),
             locators=(build_object_locator(cluster.name, kube_object),),
             summary=f"1 {kube_object.kind}",
+            echoes=(f"{' or '.join(args.fields)} in their path",) if args.fields else (),
         )
 
     def render_text(self, data: JsonValue) -> str:

@@ -90,6 +90,7 @@ def build_platform_result(
             f"{len(typed_records)} {key}" for key, typed_records in records.items() if typed_records
         )
         or "nothing",
+        echoes=() if any(records.values()) else (query_description,),
     )
 
 

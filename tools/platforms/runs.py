@@ -6,6 +6,7 @@ It lists runs of pipelines, DAGs, training jobs and workflows, and shows why the
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
@@ -110,9 +111,12 @@ class PlatformRuns(PlatformTool[RunsArgs]):
         records: dict[str, Sequence[BaseModel]] = {"runs": _select_runs_to_show(runs)}
         if notices:
             records["notices"] = notices
-        return build_platform_result(
+        result = build_platform_result(
             query_description, records, platforms.sort_names(names), limits, source_locators, context=context
         )
+        if runs and args.branch and not any(run.branch for run in runs):
+            return replace(result, echoes=(f"on {args.branch}",))
+        return result
 
 
 def sort_runs_newest_first(runs: Sequence[Run]) -> list[Run]:

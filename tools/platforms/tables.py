@@ -90,6 +90,7 @@ class PlatformTables(TypedTool[PlatformArgs, TablesReport]):
             locators=build_platform_locators(table_platforms, report.asked),
             limits=listing.limits,
             summary=f"{len(report.tables)} tables",
+            echoes=() if report.tables else (args.name,),
         )
 
     def render_data(self, report: TablesReport) -> str:

@@ -163,6 +163,7 @@ def build_server_result(
         limits=tuple(limits),
         summary=f"{format_count(len(digests), 'server')}, {format_count(anomaly_count, 'finding')}",
         says_none_found=not anomaly_count,
+        echoes=(),
     )
 
 

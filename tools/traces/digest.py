@@ -91,6 +91,7 @@ class TraceDigest(TypedTool[TraceArgs, TraceDigestReport]):
             limits=tuple(limits),
             summary=format_count(sum(len(digest.anomalies) for digest, _ in replies), "finding"),
             says_none_found=not any(digest.anomalies for digest, _ in replies),
+            echoes=(f"named {args.service}",),
         )
 
     def render_data(self, report: TraceDigestReport) -> str:
