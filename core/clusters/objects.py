@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
 
@@ -32,6 +32,8 @@ class KubeObject(JsonView):
     """
 
     resource: str = ""
+    cells: Mapping[str, JsonValue] = field(default_factory=dict, compare=False, repr=False)
+    """What the server prints for the object, by lower-case column name, if the list asked for `columns`."""
 
     @cached_property
     def kind(self) -> str:

@@ -118,7 +118,7 @@ class PolicedTransport:
         refused = [namespace for namespace in namespaces if not is_allowed(namespace)]
         if "continue" not in params and _is_cheaper_by_namespace(params, len(namespaces), len(refused)):
             raise Forbidden(_LIST_REFUSAL)
-        if "includeObject" in params:
+        if params.get("includeObject") in ("None", "Metadata"):
             params = _request_row_metadata(path, params)
         try:
             reply = self._inner.get(path, _add_namespace_exclusions(params, refused), accept=accept)

@@ -10,9 +10,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Protocol, TypedDict, TypeVar, Unpack
+from typing import Literal, Protocol, TypedDict, TypeVar, Unpack
 
 from pydantic import JsonValue
 
@@ -25,6 +25,7 @@ from interlock.core.clusters.tables import (
     TABLE_MEDIA_TYPE,
     Table,
     TableRow,
+    parse_printed_cells,
     parse_table_columns,
     parse_table_row,
 )
@@ -95,9 +96,10 @@ class Selectors(TypedDict, total=False):
 
 
 class ListOptions(Selectors, total=False):
-    """Selectors, and the largest number of objects to return."""
+    """Selectors, and the largest number of objects to return. With `columns`, objects get their `cells`."""
 
     limit: int | None
+    columns: Literal["", "default", "wide"]
 
 
 class TableOptions(Selectors, total=False):
@@ -215,7 +217,8 @@ class ClusterReader:
         self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List at most `limit` objects of a kind, page by page. A limit of None lists all objects."""
-        return self._list_objects_with_retry(resource, namespace, options, JSON_MEDIA_TYPE)
+        accept = TABLE_MEDIA_TYPE if options.get("columns") else JSON_MEDIA_TYPE
+        return self._list_objects_with_retry(resource, namespace, options, accept)
 
     def list_metadata(
         self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
@@ -258,12 +261,19 @@ class ClusterReader:
             return {
                 **_build_selector_params(options),
                 "limit": str(page_size if limit is None else min(page_size, limit - len(objects))),
+                **({"includeObject": "Object"} if accept == TABLE_MEDIA_TYPE else {}),
             }
 
         page = JsonView({})
+        definitions: list[JsonView] = []
         for reply, page in self._iter_pages(
             _build_collection_path(resource_type, namespace), build_page_params, accept
         ):
+            definitions = page.get_children("columnDefinitions") or definitions
+            for row in page.get_children("rows"):
+                cells = parse_printed_cells(row, definitions, is_wide=options.get("columns") == "wide")
+                row_object = _build_sanitized_object(resource_type, row.get_child("object").raw)
+                objects.append(replace(row_object, cells=cells))
             previous_object: dict[str, JsonValue] = {}
             raw_objects = page.get_children("items")
             is_shared = isinstance(reply, ParsedReply) and reply.is_shared

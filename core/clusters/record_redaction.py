@@ -17,6 +17,8 @@ from typing import Any, TypeAlias
 
 from pydantic import JsonValue
 
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.sanitize import SECRET_PLACEHOLDER
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.gc_pause import pause_garbage_collection
 from interlock.core.redaction import Redactor
@@ -31,6 +33,8 @@ _GENERATED_VALUE_PATTERN = re.compile(
     r"|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|containerd://[0-9a-f]{64}"
 )
 """Times, versions, IP addresses and ids. They are most of the texts, and none is a secret by its form."""
+_MIN_COPIED_LENGTH = 6
+"""In a built-in kind's cell, such as `1/1`, a shorter text is equal to a secret only by chance."""
 
 
 def _is_text_tag(key: str, value: JsonValue) -> bool:
@@ -98,6 +102,27 @@ def redact_records(records: Sequence[Record], text_fields: TextFields, redactor:
             for index in group.indexes:
                 redacted_records[index] = _apply_changes(records[index], group.template, redacted_template)
         return redacted_records
+
+
+def may_be_custom_resource(resource: str) -> bool:
+    """Return whether the API group has a dot, which that of a custom resource must have."""
+    return resource.count(".") > 1
+
+
+def hide_copied_cells(kube_object: KubeObject, redacted_record: Record, redacted_cells: Record) -> Record:
+    """Hide the cells that show what redaction hid in their object. A column can point at any field."""
+    shown_texts = set(map(str, _list_scalars([dict(redacted_record)])))
+    hidden_texts = set(map(str, _list_scalars([dict(kube_object.raw)]))) - shown_texts
+    min_length = 1 if may_be_custom_resource(kube_object.resource) else _MIN_COPIED_LENGTH
+    cells = dict(redacted_cells)
+    for name, redacted_cell in redacted_cells.items():
+        cell = str(kube_object.cells.get(name))
+        has_copy = any(len(text) >= min_length and text in cell for text in hidden_texts)
+        # The server prints a mapping or a list as JSON.
+        may_have_escaped_copy = bool(hidden_texts) and "\\" in cell
+        if (has_copy or may_have_escaped_copy) and str(redacted_cell) not in shown_texts:
+            cells[name] = SECRET_PLACEHOLDER
+    return cells
 
 
 def redact_text_groups(text_groups: Sequence[Sequence[str]], redactor: Redactor) -> list[Sequence[str]]:

@@ -19,7 +19,14 @@ from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, POD_LO
 from interlock.core.clusters.log_redaction import redact_limited_log, redact_log
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions, TableOptions
-from interlock.core.clusters.record_redaction import Record, TextFields, get_text_fields, redact_records
+from interlock.core.clusters.record_redaction import (
+    Record,
+    TextFields,
+    get_text_fields,
+    hide_copied_cells,
+    may_be_custom_resource,
+    redact_records,
+)
 from interlock.core.clusters.sanitize import LAST_APPLIED_ANNOTATION
 from interlock.core.clusters.selector_plan import FieldTest, SelectorPlan, plan_selectors
 from interlock.core.clusters.tables import Table, TableRow
@@ -53,7 +60,9 @@ class RedactingReader:
         self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         plan = self._plan_selectors(resource, options)
-        read_list = partial(self._reader.list_objects, resource, namespace)
+        read_list = partial(
+            self._reader.list_objects, resource, namespace, columns=options.get("columns", "")
+        )
         return self._list_matches(read_list, plan, options.get("limit"))
 
     def list_metadata(
@@ -182,14 +191,23 @@ class RedactingReader:
         resource = objects[0].resource
         documents = [_omit_bulky_metadata(kube_object) for kube_object in objects]
         redacted_documents = redact_records(documents, get_text_fields(resource), self._redactor)
-        return [KubeObject(document, resource) for document in redacted_documents]
+        if not any(kube_object.cells for kube_object in objects):
+            return [KubeObject(document, resource) for document in redacted_documents]
+        all_cells = self._redact_cells([kube_object.cells for kube_object in objects], resource)
+        return [
+            KubeObject(document, resource, hide_copied_cells(kube_object, document, cells))
+            for kube_object, document, cells in zip(objects, redacted_documents, all_cells, strict=True)
+        ]
+
+    def _redact_cells(self, cells: Sequence[Record], resource: str) -> list[Record]:
+        # The columns of a custom resource can have any name, such as `password`.
+        text_columns: TextFields = (
+            {} if may_be_custom_resource(resource) or not cells else dict.fromkeys(cells[0])
+        )
+        return redact_records(cells, text_columns, self._redactor)
 
     def _iter_redacted_rows(self, table: Table) -> Iterator[TableRow]:
-        cells = [row.cells for row in table.rows]
-        # The columns of a custom resource can have any name, such as `password`.
-        is_custom_resource = "." in table.type.group
-        text_columns: TextFields = {} if is_custom_resource or not cells else dict.fromkeys(cells[0])
-        redacted_cells = redact_records(cells, text_columns, self._redactor)
+        redacted_cells = self._redact_cells([row.cells for row in table.rows], table.type.full_name)
         objects = iter(self._redact_objects([row.kube_object for row in table.rows if row.kube_object]))
         for row, row_cells in zip(table.rows, redacted_cells, strict=True):
             yield TableRow(row_cells, next(objects) if row.kube_object else None, row.terminal_phase)

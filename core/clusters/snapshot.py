@@ -82,9 +82,13 @@ class SnapshotReader:
         self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List the objects of a kind, from the cache if this list or a broader one was read completely
-        before.
+        before. Only the server can print `columns`.
         """
         key = self._build_cache_key(resource, namespace, options)
+        if options.get("columns"):
+            return self._read_unless_refused_before(
+                key, lambda: self._reader.list_objects(key[0], key[1], **options)
+            )
         limit = options.get("limit")
         with self._get_lock(key):
             listing = _find_cached_listing(key, self._full_listings) or self._cut_listings.get((key, limit))

@@ -51,6 +51,19 @@ def parse_table_columns(page: JsonView) -> list[str]:
     return [column.get_text("name").lower() for column in page.get_children("columnDefinitions")]
 
 
+def parse_printed_cells(
+    raw_row: JsonView, definitions: list[JsonView], *, is_wide: bool
+) -> dict[str, JsonValue]:
+    """Return the cells that `kubectl get` shows, with or without `-o wide`. A repeated name gets its position."""
+    raw_cells = raw_row.get_value("cells")
+    cells: dict[str, JsonValue] = {}
+    for column, cell in zip(definitions, raw_cells if isinstance(raw_cells, list) else [], strict=False):
+        name = column.get_text("name").lower()
+        if is_wide or not column.get_int("priority"):
+            cells[f"{name} {len(cells) + 1}" if name in cells or name == "namespace" else name] = cell
+    return cells
+
+
 def parse_table_row(raw_row: JsonView, columns: list[str], kube_object: KubeObject | None) -> TableRow:
     cells = raw_row.get_value("cells")
     terminal_phases = [

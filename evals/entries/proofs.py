@@ -185,6 +185,15 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "prove-lists",
+        "Lists of 27 kinds, five of them custom, have kubectl's values on a real API server",
+        "pytest",
+        ("-m", "prove", "-rA", "--tb=short", "tests/tools/test_kubernetes_list_on_a_real_server.py"),
+        servers=True,
+        fetch=needs.current_kubernetes,
+    ),
+    Entry(
+        "proof",
         "prove-fleet",
         "Questions across twelve clusters: two real API servers, one dead and one slow cluster",
         "pytest",

@@ -212,9 +212,8 @@ def test_a_comparison_of_clusters_shows_that_hidden_values_differ_and_no_digest(
 
 def test_a_guess_that_a_result_repeats_gets_no_number(readers, store):
     dependencies = build_dependencies(readers[0], store)
-    condition = {"attribute": "password", "value": PASSWORDS[0]}
     evidence = ToolRunner(dependencies, ANA, "conversation").call_tool(
-        "kubernetes_query", {"kind": "services", "where": [condition]}
+        "kubernetes_search", {"name": "absent", "words": ["password", PASSWORDS[0]]}
     )
     assert "<secret:" in evidence.text
     assert "#" not in evidence.text

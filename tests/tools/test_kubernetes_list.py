@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from interlock.core.clusters.objects import KubeObject
@@ -11,6 +13,7 @@ from interlock.tools.kubernetes import columns
 from interlock.tools.kubernetes.tables import build_table_data, render_table
 from tests.fakes.kube_api import KubeApi
 from tests.fakes.replays import NOW, Make, MakeCalls, Serve, Tree
+from tests.support.printed_objects import COLUMNS_BY_KIND, VAULT, VAULT_SECRETS
 
 
 def rows(evidence: Evidence) -> list[list[str]]:
@@ -118,3 +121,27 @@ def test_kinds_are_listed_as_the_server_serves_them(
     tree.objects("shop", "pods", make_pod("api-1"))
     evidence = calls(cluster=served(tree.replay())).call_tool("kubernetes_kinds", {})
     assert ["pods", "Pod", "v1", "true", "po"] in rows(evidence)
+
+
+def test_a_custom_resource_has_its_own_columns_without_its_secrets(tree, served, calls):
+    tree.objects("shop", "vaults.example.com", VAULT)
+    resource = {
+        "group": "example.com",
+        "version": "v1",
+        "kind": "Vault",
+        "plural": "vaults",
+        "namespaced": True,
+    }
+    metadata = {"formatVersion": 1, "resources": [resource | {"printerColumns": COLUMNS_BY_KIND["Vault"]}]}
+    (tree.folder / "cluster" / "recorded.json").write_text(json.dumps(metadata))
+    evidence = calls(cluster=served(tree.replay())).call_tool("kubernetes_list", {"kind": "vaults"})
+    assert evidence.data["rows"][0]["phase"] == "Sealed"
+    assert not any(secret in f"{evidence.text}{evidence.data}" for secret in VAULT_SECRETS)
+
+
+def test_a_claim_that_is_being_deleted_is_terminating(tree, served, calls, make_object):
+    metadata = {"deletionTimestamp": "2026-03-02T11:00:00Z"}
+    claim = make_object("PersistentVolumeClaim", "data", metadata=metadata, status={"phase": "Bound"})
+    tree.objects("shop", "persistentvolumeclaims", claim)
+    evidence = calls(cluster=served(tree.replay())).call_tool("kubernetes_list", {"kind": "pvc"})
+    assert evidence.data["rows"][0]["status"] == "Terminating"

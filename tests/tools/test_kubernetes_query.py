@@ -108,9 +108,9 @@ def test_a_wrong_namespace_is_no_empty_one(pods: Tree, served: Serve, calls: Mak
     assert "shop" in str(caught.value.hint)
 
 
-def test_an_attribute_no_object_has_orders_nothing(pods: Tree, served: Serve, calls: MakeCalls) -> None:
-    with pytest.raises(BadInput, match="ordered by colour"):
-        query(calls, served, pods, kind="pods", order_by="colour")
+def test_an_attribute_without_numbers_orders_nothing(pods: Tree, served: Serve, calls: MakeCalls) -> None:
+    with pytest.raises(BadInput, match="ordered by status"):
+        query(calls, served, pods, kind="pods", order_by="status")
 
 
 def test_an_unknown_argument_of_a_condition_is_refused(pods: Tree, served: Serve, calls: MakeCalls) -> None:

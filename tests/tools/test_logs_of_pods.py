@@ -33,7 +33,8 @@ def test_a_workloads_name_finds_the_lines_of_its_pods(door: ToolRunner) -> None:
 
 def test_lines_say_whose_they_are_where_the_question_does_not(door: ToolRunner) -> None:
     """Who may see an answer is judged by the namespaces that its places name."""
-    found = door.call_tool("log_search", {"workload": "cart", "limit": 4})
+    pod_name = door.call_tool("pod_logs", {"namespace": "cart-eu", "pod": "cart"}).data["pod"]
+    found = door.call_tool("log_search", {"workload": pod_name, "limit": 4})
     pods = {line.partition("/")[0] for line in found.text.splitlines()}
     places = {(place.namespace, place.name) for place in found.locators if place.kind == "object"}
     assert places == {("cart-eu", pod) for pod in pods}

@@ -153,7 +153,7 @@ def _build_workload_timeline_result(
     if len(namespaces) > _MAX_MATCHING_NAMESPACES:
         raise BadInput(
             f"{len(namespaces)} namespaces have a workload {args.name}",
-            hint=f"name one, such as {namespaces[0]}",
+            hint=f"name one of: {', '.join(namespaces)}",
         )
     focus = _build_focus_from_diagnosis(args, workloads, change_reader.limits, context)
     timeline_reader = TimelineReader(

@@ -272,7 +272,8 @@ def resolve_subject_namespace(inventory: Inventory, namespace: str, name: str) -
         raise NotFound(f"no workload or Service is named {name!r}", hint="kubernetes_list shows the names")
     if len(namespaces) > 1:
         raise BadInput(
-            f"{len(namespaces)} namespaces have a workload {name}", hint=f"name one, such as {namespaces[0]}"
+            f"{len(namespaces)} namespaces have a workload {name}",
+            hint=f"name one of: {', '.join(namespaces)}",
         )
     return namespaces[0]
 

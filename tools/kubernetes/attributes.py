@@ -50,6 +50,13 @@ def extract_object_attributes(kube_object: KubeObject, now: datetime) -> Attribu
     }
 
 
+def list_attribute_names(resource: str) -> list[str]:
+    """Return the attributes that an object of this resource can have."""
+    extract_attributes = _ATTRIBUTE_EXTRACTORS.get(resource, _extract_generic_attributes)
+    names = ["name", "namespace", "created", "age", "minutes", *extract_attributes(KubeObject({}, resource))]
+    return [*names, "endpoints"] if resource == "services" else names
+
+
 def extract_metadata_attributes(kube_object: KubeObject, now: datetime) -> Attributes:
     """Return the attributes that come from any object's metadata: name, namespace, creation time and age."""
     attributes: Attributes = {"name": kube_object.name, "namespace": kube_object.namespace}

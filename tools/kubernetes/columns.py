@@ -1,12 +1,13 @@
-"""Builds the table columns for each kind of object, similar to kubectl's wide output.
+"""Builds the rows of a list from the cells that the API server prints for kubectl.
 
-To support a new kind, add one function and one line in `_CELL_BUILDERS`.
+`_CELL_BUILDERS` adds the cells that the server lacks, or prints with another type than our rows have.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from datetime import datetime
+from typing import Literal
 
 from pydantic import JsonValue
 
@@ -14,14 +15,29 @@ from interlock.core.clock import format_short_age
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.quantities import require_nonnegative_quantity
-from interlock.core.clusters.rules.placement import format_node_status
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, format_json_value
 from interlock.tools.kubernetes.objects import list_secret_key_names
 
 Cells = dict[str, JsonValue]
 _WIDE_COLUMNS = ("node", "selector", "taints", "used", "keys", "message", "images")
 """Columns that come last, so that a long cell does not push the other columns out of view."""
 _NODE_ROLE_LABEL_PREFIX = "node-role.kubernetes.io/"
+_KEYS_BY_SERVER_COLUMN = {"port(s)": "ports", "reference": "target", "minpods": "min", "maxpods": "max"}
+_OWN_FORMAT_KEYS = ("name", "age", "last-schedule", "object")
+_SERVER_PLACEHOLDERS = ("<none>", "<unset>", "N/A")
+
+
+def select_server_columns(resource: str, *, is_wide: bool) -> Literal["", "default", "wide"]:
+    """Return the columns to ask the server for.
+
+    Pods are many, so their plain list comes from the caches; `compute_pod_status` gives the server's cells.
+    Usage is shown as `kubectl top` does.
+    """
+    if resource.endswith(".metrics.k8s.io"):
+        return ""
+    if is_wide:
+        return "wide"
+    return "" if resource == "pods" else "default"
 
 
 def build_table_columns_and_rows(
@@ -36,6 +52,9 @@ def build_table_columns_and_rows(
     column_names = list(rows[0]) if rows else ["namespace", "name", "age"]
     if rows and not any(kube_object.namespace for kube_object in objects):
         column_names.remove("namespace")
+    if rows and objects[0].cells and resource not in _CELL_BUILDERS:
+        empty_keys = {key for key in ("status", "ready") if not any(row[key] for row in rows)}
+        column_names = [name for name in column_names if name in objects[0].cells or name not in empty_keys]
     return column_names, rows
 
 
@@ -54,15 +73,20 @@ def list_node_roles(node: KubeObject) -> list[str]:
 
 
 def list_node_pressure_conditions(node: JsonView) -> list[str]:
-    """Return a node's true conditions other than Ready, such as MemoryPressure, DiskPressure and
-    NetworkUnavailable.
-    """
-    conditions = node.get_children("status", "conditions")
-    return [
-        condition.get_text("type")
-        for condition in conditions
-        if condition.get_text("type") != "Ready" and condition.get_text("status") == "True"
-    ]
+    """Return a node's failing conditions other than Ready, such as `DiskPressure` or `KernelReady=False`."""
+    statuses = find_suspect_node_conditions(node)
+    return [name if status == "True" else f"{name}={status}" for name, status in statuses.items()]
+
+
+def find_suspect_node_conditions(node: JsonView) -> dict[str, str]:
+    """Return their statuses by name. `KernelReady` is good when it is true, and `KernelDeadlock` is not."""
+    statuses = {}
+    for condition in node.get_children("status", "conditions"):
+        name = condition.get_text("type")
+        is_good_if_true = name.endswith(("Ready", "Healthy", "Available")) and "Not" not in name
+        if name != "Ready" and is_good_if_true != (condition.get_text("status") == "True"):
+            statuses[name] = condition.get_text("status")
+    return statuses
 
 
 def get_job_status(job: KubeObject) -> str:
@@ -74,7 +98,30 @@ def list_node_taints(node: KubeObject) -> list[JsonValue]:
     return [f"{taint.get_text('key')}:{taint.get_text('effect')}" for taint in taints]
 
 
-def _build_table_row(kube_object: KubeObject, cells: Cells, now: datetime) -> Cells:
+def _merge_server_cells(kube_object: KubeObject, own_cells: Cells) -> Cells:
+    """Return the server's cells, followed by our others. A cell that both have keeps our type."""
+    cells: Cells = {}
+    for column, printed_cell in kube_object.cells.items():
+        # The redactor takes a row with `type` and `data` for a Secret.
+        key = "data-count" if column == "data" and isinstance(printed_cell, int) else column.replace(" ", "-")
+        if _KEYS_BY_SERVER_COLUMN.get(key) in own_cells:
+            key = _KEYS_BY_SERVER_COLUMN[key]
+        if key in _OWN_FORMAT_KEYS and key in ("name", "age", *own_cells):
+            continue
+        cell = "" if printed_cell in _SERVER_PLACEHOLDERS else printed_cell
+        if key not in own_cells or type(cell) is type(own_cells[key]):
+            cells[key] = cell
+        elif isinstance(own_cells[key], str) and kube_object.resource not in _CELL_BUILDERS:
+            cells[key] = "" if cell is None else format_json_value(cell)
+        elif key == "ports":
+            cells[key] = [*filter(None, str(cell).split(","))]
+        else:
+            cells[key] = own_cells[key]
+    return cells | own_cells | cells
+
+
+def _build_table_row(kube_object: KubeObject, own_cells: Cells, now: datetime) -> Cells:
+    cells = _merge_server_cells(kube_object, own_cells)
     age = format_short_age(now, kube_object.created_at) if kube_object.created_at else None
     wide_cells = {key: value for key, value in cells.items() if key in _WIDE_COLUMNS}
     narrow_cells = {key: value for key, value in cells.items() if key not in _WIDE_COLUMNS}
@@ -91,11 +138,6 @@ def _list_pod_template_images(workload: KubeObject) -> list[JsonValue]:
     return list(list_container_images(workload.get_child("spec", "template")))
 
 
-def _format_actual_over_desired(workload: KubeObject, status_field: str, spec_field: str = "replicas") -> str:
-    desired = workload.get_int("spec", spec_field)
-    return f"{workload.get_int('status', status_field) or 0}/{1 if desired is None else desired}"
-
-
 def _build_pod_cells(pod: KubeObject) -> Cells:
     status = compute_pod_status(pod)
     return {
@@ -107,19 +149,15 @@ def _build_pod_cells(pod: KubeObject) -> Cells:
     }
 
 
-def _build_deployment_cells(deployment: KubeObject) -> Cells:
-    return {
-        "ready": _format_actual_over_desired(deployment, "readyReplicas"),
-        "up-to-date": deployment.get_int("status", "updatedReplicas"),
-        "available": deployment.get_int("status", "availableReplicas"),
-        "images": _list_pod_template_images(deployment),
-    }
+def _build_image_cells(workload: KubeObject) -> Cells:
+    return {"images": _list_pod_template_images(workload)}
 
 
 def _build_replica_set_cells(replica_set: KubeObject) -> Cells:
     owner = replica_set.controller
+    desired = replica_set.get_int("spec", "replicas")
     return {
-        "ready": _format_actual_over_desired(replica_set, "readyReplicas"),
+        "ready": f"{replica_set.get_int('status', 'readyReplicas') or 0}/{1 if desired is None else desired}",
         "revision": replica_set.annotations.get("deployment.kubernetes.io/revision"),
         "owner": f"{owner[0]}/{owner[1]}" if owner else None,
         "images": _list_pod_template_images(replica_set),
@@ -128,27 +166,14 @@ def _build_replica_set_cells(replica_set: KubeObject) -> Cells:
 
 def _build_stateful_set_cells(stateful_set: KubeObject) -> Cells:
     return {
-        "ready": _format_actual_over_desired(stateful_set, "readyReplicas"),
         "up-to-date": stateful_set.get_int("status", "updatedReplicas"),
         "images": _list_pod_template_images(stateful_set),
-    }
-
-
-def _build_daemon_set_cells(daemon_set: KubeObject) -> Cells:
-    status = daemon_set.get_child("status")
-    return {
-        "desired": status.get_int("desiredNumberScheduled"),
-        "ready": status.get_int("numberReady"),
-        "up-to-date": status.get_int("updatedNumberScheduled"),
-        "available": status.get_int("numberAvailable"),
-        "images": _list_pod_template_images(daemon_set),
     }
 
 
 def _build_job_cells(job: KubeObject) -> Cells:
     return {
         "status": get_job_status(job),
-        "completions": _format_actual_over_desired(job, "succeeded", "completions"),
         "failed": job.get_int("status", "failed") or 0,
         "images": _list_pod_template_images(job),
     }
@@ -156,18 +181,14 @@ def _build_job_cells(job: KubeObject) -> Cells:
 
 def _build_cron_job_cells(cron_job: KubeObject) -> Cells:
     return {
-        "schedule": cron_job.get_text("spec", "schedule"),
         "suspend": bool(cron_job.get_bool("spec", "suspend")),
-        "active": len(cron_job.get_children("status", "active")),
         "last-schedule": cron_job.get_text("status", "lastScheduleTime"),
     }
 
 
 def _build_node_cells(node: KubeObject) -> Cells:
     return {
-        "status": format_node_status(node),
         "roles": list(list_node_roles(node)),
-        "version": node.get_text("status", "nodeInfo", "kubeletVersion"),
         "pressure": list(list_node_pressure_conditions(node)),
         "taints": list_node_taints(node),
     }
@@ -181,7 +202,6 @@ def build_service_cells(service: KubeObject) -> Cells:
     selector = service.get_string_map("spec", "selector")
     return {
         "type": service.get_text("spec", "type"),
-        "cluster-ip": service.get_text("spec", "clusterIP"),
         "ports": ports,
         "selector": [f"{key}={value}" for key, value in sorted(selector.items())],
     }
@@ -204,23 +224,8 @@ def _build_endpoint_slice_cells(endpoint_slice: KubeObject) -> Cells:
     return {"service": service, "addresses": ready_count, "not-ready": len(endpoints) - ready_count}
 
 
-def _build_volume_claim_cells(claim: KubeObject) -> Cells:
-    return {
-        "status": claim.get_text("status", "phase"),
-        "volume": claim.get_text("spec", "volumeName"),
-        "capacity": claim.get_text("status", "capacity", "storage"),
-        "storageclass": claim.get_text("spec", "storageClassName"),
-    }
-
-
 def _build_persistent_volume_cells(volume: KubeObject) -> Cells:
-    claim = volume.get_child("spec", "claimRef")
-    return {
-        "status": volume.get_text("status", "phase"),
-        "capacity": volume.get_text("spec", "capacity", "storage"),
-        "claim": f"{claim.get_text('namespace')}/{claim.get_text('name')}" if claim else None,
-        "storageclass": volume.get_text("spec", "storageClassName"),
-    }
+    return {} if volume.get_child("spec", "claimRef") else {"claim": None}
 
 
 def _build_autoscaler_cells(autoscaler: KubeObject) -> Cells:
@@ -229,7 +234,6 @@ def _build_autoscaler_cells(autoscaler: KubeObject) -> Cells:
         "target": f"{target.get_text('kind')}/{target.get_text('name')}",
         "min": autoscaler.get_int("spec", "minReplicas"),
         "max": autoscaler.get_int("spec", "maxReplicas"),
-        "replicas": autoscaler.get_int("status", "currentReplicas"),
         "desired": autoscaler.get_int("status", "desiredReplicas"),
     }
 
@@ -248,19 +252,13 @@ def _build_quota_cells(quota: KubeObject) -> Cells:
 
 def _build_disruption_budget_cells(budget: KubeObject) -> Cells:
     return {
-        "min-available": budget.get_text("spec", "minAvailable"),
-        "max-unavailable": budget.get_text("spec", "maxUnavailable"),
-        "allowed-disruptions": budget.get_int("status", "disruptionsAllowed"),
         "healthy": f"{budget.get_int('status', 'currentHealthy') or 0}/{budget.get_int('status', 'desiredHealthy') or 0}",
     }
 
 
 def _build_ingress_cells(ingress: KubeObject) -> Cells:
     rules = ingress.get_children("spec", "rules")
-    return {
-        "class": ingress.get_text("spec", "ingressClassName"),
-        "hosts": [rule.get_text("host") or "*" for rule in rules],
-    }
+    return {"hosts": [rule.get_text("host") or "*" for rule in rules]}
 
 
 def build_config_map_cells(config_map: KubeObject) -> Cells:
@@ -312,17 +310,17 @@ _CELL_BUILDERS: Mapping[str, Callable[[KubeObject], Cells]] = {
     "pods": _build_pod_cells,
     "pods.metrics.k8s.io": _build_resource_usage_cells,
     "nodes.metrics.k8s.io": _build_resource_usage_cells,
-    "deployments.apps": _build_deployment_cells,
+    "deployments.apps": _build_image_cells,
     "replicasets.apps": _build_replica_set_cells,
     "statefulsets.apps": _build_stateful_set_cells,
-    "daemonsets.apps": _build_daemon_set_cells,
+    "daemonsets.apps": _build_image_cells,
     "jobs.batch": _build_job_cells,
     "cronjobs.batch": _build_cron_job_cells,
     "nodes": _build_node_cells,
     "services": build_service_cells,
     "endpoints": _build_endpoints_cells,
     "endpointslices.discovery.k8s.io": _build_endpoint_slice_cells,
-    "persistentvolumeclaims": _build_volume_claim_cells,
+    "persistentvolumeclaims": lambda _: {},
     "persistentvolumes": _build_persistent_volume_cells,
     "horizontalpodautoscalers.autoscaling": _build_autoscaler_cells,
     "resourcequotas": _build_quota_cells,

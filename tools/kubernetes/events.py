@@ -9,7 +9,11 @@ from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.tools.kubernetes.eventlines import KubeEvent, list_events, render_events
 from interlock.tools.kubernetes.list import describe_incomplete_listing
-from interlock.tools.kubernetes.names import find_missing_namespace_error, find_object
+from interlock.tools.kubernetes.lookup import describe_similar_objects
+from interlock.tools.kubernetes.names import (
+    find_object,
+    require_namespace,
+)
 from interlock.tools.kubernetes.objects import build_object_locator
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -48,8 +52,11 @@ class KubernetesEvents(Tool[EventsArgs]):
         matching_events = [
             event for event in events if _matches_event_filters(event, args, kind, redacted_name)
         ]
+        name_notes: tuple[str, ...] = ()
         if not matching_events:
             _require_namespace_and_object_exist(cluster, args)
+            if not args.kind:
+                name_notes = describe_similar_objects(cluster, args.name, args.namespace)
         newest_events = matching_events[-args.limit :]
         description = _describe_event_filters(args)
         data: dict[str, JsonValue] = {
@@ -66,7 +73,10 @@ class KubernetesEvents(Tool[EventsArgs]):
             subject=_format_common_event_subject(newest_events),
             data=data,
             locators=tuple(locators) or (query_locator,),
-            limits=_describe_omitted_events(listing, len(matching_events), len(newest_events)),
+            limits=(
+                *name_notes,
+                *_describe_omitted_events(listing, len(matching_events), len(newest_events)),
+            ),
             summary=f"{len(newest_events)} events",
             says_none_found=not newest_events,
         )
@@ -98,8 +108,7 @@ def _require_namespace_and_object_exist(cluster: ClusterReads, args: EventsArgs)
     This explains an empty list of events. The object is checked only if both its kind and name were given and
     it can be read.
     """
-    if args.namespace and (namespace_error := find_missing_namespace_error(cluster, args.namespace)):
-        raise namespace_error
+    require_namespace(cluster, args.namespace)
     if args.kind and args.name:
         try:
             find_object(cluster, args.kind, args.name, args.namespace)

@@ -24,7 +24,10 @@ from interlock.core.text.wording import format_name_list, truncate_words_with_el
 from interlock.tools.kubernetes.list import describe_incomplete_listing
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
 from interlock.tools.kubernetes.marker_search import describe_unsearched_values, remove_unsought_numbers
-from interlock.tools.kubernetes.names import find_missing_namespace_error
+from interlock.tools.kubernetes.names import (
+    describe_unknown_labels,
+    require_namespace,
+)
 from interlock.tools.kubernetes.objects import build_object_locator, prune_object_fields, render_object_fields
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -48,6 +51,10 @@ class FieldsArgs(Args):
     exclude: str = Field("", description="regex of lines to leave out")
     count: bool = Field(False, description="count the objects by line, which shows where they differ")
     cluster: str = Field("", description="empty: the default cluster")
+
+    @property
+    def expanded_kinds(self) -> list[str]:
+        return [kind for name in self.kinds for kind in (_ALL_WORKLOADS if name == "workloads" else (name,))]
 
 
 class KubernetesFields(Tool[FieldsArgs]):
@@ -74,12 +81,8 @@ class KubernetesFields(Tool[FieldsArgs]):
         cluster = context.get_cluster_reader(args.cluster)
         name_prefixes = tuple(map(hidden_values.mark_personal_values, args.names))
         objects, limits = _list_objects(cluster, args, name_prefixes)
-        if (
-            not objects
-            and args.namespace
-            and (namespace_error := find_missing_namespace_error(cluster, args.namespace))
-        ):
-            raise namespace_error
+        if not objects:
+            require_namespace(cluster, args.namespace)
         field_lines = [_list_field_lines(kube_object, args.fields) for kube_object in objects]
         redacted_lines = redact_text_groups(field_lines, context.redaction.redactor)
         matches_line = _build_line_test(include, exclude)
@@ -98,6 +101,8 @@ class KubernetesFields(Tool[FieldsArgs]):
         description = ", ".join(args.kinds) + (f" in namespace {args.namespace}" if args.namespace else "")
         summary = f"{len(matches)} of {len(objects)} objects match"
         headline = f"{summary}{', of those that could be read' if limits else ''}: {description}"
+        if not objects:
+            limits += describe_unknown_labels(cluster, args.expanded_kinds, args.namespace, args.labels)
         if include and not matches:
             limits += describe_unsearched_values(line for lines in redacted_lines for line in lines)
         lines_data: list[JsonValue] = [headline, *body_lines[:_MAX_LINES]]
@@ -118,11 +123,7 @@ class KubernetesFields(Tool[FieldsArgs]):
 def _list_objects(
     cluster: ClusterReads, args: FieldsArgs, name_prefixes: tuple[str, ...]
 ) -> tuple[list[KubeObject], list[str]]:
-    kinds = [
-        kind
-        for requested_kind in args.kinds
-        for kind in (_ALL_WORKLOADS if requested_kind == "workloads" else (requested_kind,))
-    ]
+    kinds = args.expanded_kinds
     objects: list[KubeObject] = []
     limits: list[str] = []
     for kind in dict.fromkeys(kinds):

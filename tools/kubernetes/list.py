@@ -9,8 +9,11 @@ from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.model import QueryLocator
-from interlock.tools.kubernetes.columns import build_table_columns_and_rows
-from interlock.tools.kubernetes.names import find_missing_namespace_error
+from interlock.tools.kubernetes.columns import build_table_columns_and_rows, select_server_columns
+from interlock.tools.kubernetes.names import (
+    describe_unknown_labels,
+    require_namespace,
+)
 from interlock.tools.kubernetes.objects import build_object_locator
 from interlock.tools.kubernetes.tables import TableTool, build_table_data
 from interlock.tools.kubernetes.wide_columns import build_wide_column_cells
@@ -52,18 +55,13 @@ class KubernetesList(TableTool[ListArgs]):
     def run(self, args: ListArgs, context: Context) -> Result:
         """List the objects and build their table."""
         cluster = context.get_cluster_reader(args.cluster)
-        namespace = args.namespace or None
         listing = _list_requested_objects(cluster, args)
-        if (
-            not listing.objects
-            and namespace
-            and listing.type.namespaced
-            and (namespace_error := find_missing_namespace_error(cluster, namespace))
-        ):
-            raise namespace_error
+        unread_notes: list[str] = []
+        if not listing.objects:
+            require_namespace(cluster, args.namespace if listing.type.namespaced else "")
+            unread_notes = describe_unknown_labels(cluster, [args.kind], args.namespace, args.labels)
         column_resource = "" if args.names_only else listing.type.full_name
         columns, rows = build_table_columns_and_rows(column_resource, listing.objects, context.clock.now())
-        unread_notes: list[str] = []
         if args.wide and rows:
             extra_cells, unread_notes = build_wide_column_cells(cluster, column_resource, listing.objects)
             columns = list(dict.fromkeys([*columns, *extra_cells[0]]))
@@ -95,6 +93,8 @@ class KubernetesList(TableTool[ListArgs]):
 
 def _list_requested_objects(cluster: ClusterReads, args: ListArgs) -> Listing:
     """List the objects. A field selector cannot match several names, so each name costs one request."""
+    resource = cluster.discovery.resolve_resource_type(args.kind).full_name
+    columns = "" if args.names_only else select_server_columns(resource, is_wide=args.wide)
     list_objects = cluster.list_metadata if args.names_only else cluster.list_objects
     name_selectors = [build_name_field_selector(name) for name in dict.fromkeys(args.names)]
     listings = [
@@ -104,6 +104,7 @@ def _list_requested_objects(cluster: ClusterReads, args: ListArgs) -> Listing:
             label_selector=args.labels,
             field_selector=",".join(filter(None, [args.fields, name_selector])),
             limit=args.limit,
+            columns=columns,
         )
         for name_selector in name_selectors or [""]
     ]

@@ -150,6 +150,18 @@ def find_similarly_named_objects(
     ]
 
 
+def describe_similar_objects(cluster: ClusterReads, name: str, namespace: str) -> tuple[str, ...]:
+    """Return a limit for an empty result if no workload or pod has the name, but one has a similar name."""
+    kinds = (*WORKLOAD_RESOURCES, "pods") if name else ()
+    names = [
+        kube_object.name for kind in kinds for kube_object in _list_object_metadata(cluster, kind, namespace)
+    ]
+    similar_names = [] if name in names else suggest_similar_object_names(name, names)
+    return (
+        (f"no workload is named {name}; did you mean {' or '.join(similar_names)}?",) if similar_names else ()
+    )
+
+
 def _list_likely_kinds(name: str, required_attributes: Sequence[str]) -> Sequence[str]:
     kind_groups = [
         _RESOURCES_BY_ATTRIBUTE.get(attribute, LOOKUP_RESOURCES) for attribute in required_attributes
@@ -204,9 +216,9 @@ def _list_with_all_namespaces_fallback(
         return cluster.list_objects(kind, field_selector=field_selector)
 
 
-def _list_object_metadata(cluster: ClusterReads, kind: str) -> tuple[KubeObject, ...]:
+def _list_object_metadata(cluster: ClusterReads, kind: str, namespace: str = "") -> tuple[KubeObject, ...]:
     try:
-        return cluster.list_metadata(kind, limit=MAX_NAMES_PER_KIND).objects
+        return cluster.list_metadata(kind, namespace or None, limit=MAX_NAMES_PER_KIND).objects
     except (NotServed, Forbidden):
         return ()
 

@@ -5,18 +5,23 @@ If the object does not exist, the error suggests similar names, all of which exi
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
 
 from interlock.core.clusters.discovery import ResourceType
+from interlock.core.clusters.label_requirements import parse_label_selector
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.record_redaction import redact_text_groups
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, find_similar_names
 from interlock.core.redaction import Redactor
+from interlock.core.redaction.marker_numbers import remove_marker_numbers
+from interlock.core.text.wording import format_name_list
 
 _MAX_LISTED_NAMES = 2000
 _MAX_SUGGESTIONS = 3
+_MAX_CHOICES = 12
 
 
 def find_object(cluster: ClusterReads, kind: str, name: str, namespace: str) -> KubeObject:
@@ -94,6 +99,51 @@ def find_missing_namespace_error(cluster: ClusterReads, namespace: str) -> NoNam
     return NoNamespace(namespace, suggest_similar_object_names(namespace, known_names))
 
 
+def require_namespace(cluster: ClusterReads, namespace: str) -> None:
+    """Raise NoNamespace if a namespace is given that certainly does not exist."""
+    if namespace and (error := find_missing_namespace_error(cluster, namespace)):
+        raise error
+
+
+def require_one_namespace(namesakes: Sequence[KubeObject], name: str) -> None:
+    """Raise BadInput with the choices if the objects of this name are in several namespaces."""
+    namespaces = sorted({namesake.namespace for namesake in namesakes})
+    if len(namespaces) > 1:
+        kinds = " or ".join(dict.fromkeys(namesake.kind for namesake in namesakes))
+        raise BadInput(
+            f"several namespaces have a {kinds} {name!r}", hint=f"name one of: {', '.join(namespaces)}"
+        )
+
+
+def describe_unknown_name(noun: str, field: str, name: str, redacted_names: Iterable[str]) -> tuple[str, ...]:
+    """Return a limit with the choices, similar ones first, if a filter asks for a name that no record has."""
+    known_names = sorted(set(filter(None, redacted_names)), key=remove_marker_numbers)
+    if not name or not known_names or name in known_names:
+        return ()
+    choices = list(dict.fromkeys([*suggest_similar_object_names(name, known_names), *known_names]))
+    return (f"no {noun} has the {field} {name}, only {format_name_list(choices, _MAX_CHOICES)}",)
+
+
+def describe_unknown_labels(
+    cluster: ClusterReads, kinds: Iterable[str], namespace: str, selector: str
+) -> list[str]:
+    """Explain an empty list by the keys and values of its label selector that no object has."""
+    labels: list[tuple[str, str]] = []
+    for kind in kinds if selector else ():
+        with suppress(Forbidden, NotServed):
+            listing = cluster.list_metadata(kind, namespace or None, limit=_MAX_LISTED_NAMES)
+            if not listing.complete:
+                return []
+            labels += [label for kube_object in listing.objects for label in kube_object.labels.items()]
+    limits: list[str] = []
+    for term in parse_label_selector(selector):
+        limits += describe_unknown_name("such object", "label", term.key, dict(labels))
+        known_values = [value for key, value in labels if key == term.key]
+        for value in sorted(term.values):
+            limits += describe_unknown_name("such object", term.key, value, known_values)
+    return limits
+
+
 def suggest_similar_object_names(name: str, known_names: Iterable[str]) -> list[str]:
     """Return the known names that are spelled almost like `name`, or that differ only by a generated suffix
     (`api` and `api-6c4ab5d9c-x7gr9`).
@@ -124,11 +174,7 @@ def _find_object_in_any_namespace(
         raise Forbidden(error.message, hint="name a namespace: you may not look into all of them") from None
     if not objects:
         raise build_object_not_found_error(cluster, resource_type, name, "")
-    if len(objects) > 1:
-        namespaces = ", ".join(sorted(kube_object.namespace for kube_object in objects))
-        raise BadInput(
-            f"several namespaces have a {resource_type.kind} {name!r}", hint=f"name one of: {namespaces}"
-        )
+    require_one_namespace(objects, name)
     return objects[0]
 
 

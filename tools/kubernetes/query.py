@@ -16,7 +16,10 @@ from interlock.core.evidence.model import QueryLocator
 from interlock.core.strict_model import StrictModel
 from interlock.tools.kubernetes.attributes import Attributes
 from interlock.tools.kubernetes.marker_search import remove_unsought_numbers
-from interlock.tools.kubernetes.names import find_missing_namespace_error
+from interlock.tools.kubernetes.names import (
+    describe_unknown_labels,
+    require_namespace,
+)
 from interlock.tools.kubernetes.objects import build_object_locator
 from interlock.tools.kubernetes.select import (
     PARTIAL_COUNT_SUFFIX,
@@ -121,7 +124,8 @@ class KubernetesQuery(Tool[QueryArgs]):
     def run(self, args: QueryArgs, context: Context) -> Result:
         """Select the matching objects, then count, group or order them."""
         cluster = context.get_cluster_reader(args.cluster)
-        selection = select_objects(cluster, _build_selection_request(args, context), context.clock.now())
+        request = _build_selection_request(args, context)
+        selection = select_objects(cluster, request, context.clock.now())
         if not selection.examined_count:
             _require_namespace_and_nodes_exist(cluster, args)
         description = describe_selection(selection.plural, args.namespace, args.labels, args.where)
@@ -139,6 +143,8 @@ class KubernetesQuery(Tool[QueryArgs]):
             for name, count in selection.without.items()
             if count and name in OPTIONAL_ATTRIBUTES
         ]
+        if not selection.examined_count:
+            limits += describe_unknown_labels(cluster, request.kinds, args.namespace, args.labels)
         query_locator = QueryLocator(system="kubernetes", query=f"list {description}")
         object_locators = (
             build_object_locator(cluster.name, match.kube_object)
@@ -153,6 +159,7 @@ class KubernetesQuery(Tool[QueryArgs]):
             limits=tuple(limits),
             summary=f"{selection.count} {selection.plural}",
             says_none_found=not selection.count,
+            echoes=() if selection.count else (description, args.labels, args.namespace),
         )
 
 
@@ -174,8 +181,7 @@ def _build_selection_request(args: QueryArgs, context: Context) -> SelectionRequ
 
 
 def _require_namespace_and_nodes_exist(cluster: ClusterReads, args: QueryArgs) -> None:
-    if args.namespace and (namespace_error := find_missing_namespace_error(cluster, args.namespace)):
-        raise namespace_error
+    require_namespace(cluster, args.namespace)
     for condition in args.where:
         if condition.attribute == "node" and condition.operator == "is":
             cluster.get("nodes", str(condition.value))

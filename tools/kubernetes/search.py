@@ -36,8 +36,11 @@ from interlock.core.evidence.gaps import GapReason, report_error_gap, report_gap
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.redaction import Redactor
 from interlock.tools.kubernetes.eventlines import list_events
-from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
+from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES, describe_similar_objects
 from interlock.tools.kubernetes.marker_search import describe_unsearched_values, remove_unsought_numbers
+from interlock.tools.kubernetes.names import (
+    require_namespace,
+)
 from interlock.tools.kubernetes.podlogs import (
     PodLogLine,
     is_container_running,
@@ -148,7 +151,8 @@ class KubernetesSearch(TypedTool[ClusterSearchArgs, ClusterSearchReport]):
     def read_data(self, args: ClusterSearchArgs, context: Context) -> TypedResult[ClusterSearchReport]:
         """Collect the cluster's statements and rank them against the search words."""
         search_terms = [word.split("|") for word in args.words if word.strip("| ")]
-        collector = _ClusterTextCollector(context.get_cluster_reader(args.cluster), args)
+        cluster = context.get_cluster_reader(args.cluster)
+        collector = _ClusterTextCollector(cluster, args)
         texts = [
             text
             for text in collector.iter_searchable_texts()
@@ -172,6 +176,9 @@ class KubernetesSearch(TypedTool[ClusterSearchArgs, ClusterSearchReport]):
                 collector.limits.insert(0, "no statement has one of the words; these are only similar")
             if not matches:
                 collector.limits += describe_unsearched_values(text.text for text in (*texts, *other_texts))
+        if not matches:
+            require_namespace(cluster, args.namespace)
+            collector.limits += describe_similar_objects(cluster, args.name, args.namespace)
         top_matches = matches[: args.limit]
         if search_terms and not args.similar and len(matches) > args.limit:
             collector.limits.append(f"{len(matches) - args.limit} more statements match; raise `limit`")

@@ -17,13 +17,16 @@ from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.namespace_fallback import is_partial_listing
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.errors import Forbidden, NotServed
+from interlock.core.errors import BadInput, Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.formats.image_names import shorten_image_name, split_image_name
 from interlock.core.strict_model import LazyModel
-from interlock.tools.kubernetes.attributes import Attributes, extract_object_attributes
+from interlock.tools.kubernetes.attributes import Attributes, extract_object_attributes, list_attribute_names
 from interlock.tools.kubernetes.endpoints import count_ready_service_addresses
 from interlock.tools.kubernetes.list import describe_incomplete_listing
+from interlock.tools.kubernetes.names import (
+    suggest_similar_object_names,
+)
 from interlock.tools.kubernetes.table_attributes import (
     build_object_from_table_row,
     can_table_provide_attributes,
@@ -40,7 +43,7 @@ class Condition(LazyModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
 
     attribute: str = Field(
-        description="such as status, ready, restarts, node, owner, image, tag, suspended, endpoints, missing (limits, requests, probes)"
+        description="such as status, ready, restarts, node, owner, image, tag, gpus, suspended, endpoints, missing (limits, requests, probes)"
     )
     operator: Operator = "is"
     value: str | int | bool = ""
@@ -93,8 +96,6 @@ def _to_float_or_nan(value: JsonValue) -> float:
 
 
 def _is_attribute_equal(actual: JsonValue, expected: str | int | bool) -> bool:
-    if isinstance(actual, bool) or isinstance(expected, bool):
-        return actual is expected
     return str(expected).lower() in [text.lower() for text in _to_string_list(actual)]
 
 
@@ -164,6 +165,10 @@ class SelectionRequest:
     """Attributes needed in addition to those of the conditions, such as one to group or sort by."""
     count_only: bool = False
     """Whether only the number of objects is needed."""
+
+    @property
+    def kinds(self) -> tuple[str, ...]:
+        return WORKLOAD_KINDS if self.kind == "workloads" else (self.kind,)
 
     @property
     def required_attributes(self) -> set[str]:
@@ -243,9 +248,9 @@ def select_objects(cluster: ClusterReads, selection: SelectionRequest, now: date
 
     The kind `workloads` means Deployments, StatefulSets and DaemonSets together. If one of these is not
     served or is forbidden, that is noted in the result's limits. For a single kind, NotServed or Forbidden is
-    raised instead. UnknownName and Unreachable are always raised.
+    raised instead. Unreachable is always raised, and BadInput for an unknown kind or attribute.
     """
-    kinds = WORKLOAD_KINDS if selection.kind == "workloads" else (selection.kind,)
+    kinds = selection.kinds
     batches: list[_KindMatches] = []
     limits: list[str] = []
     is_complete = True
@@ -269,6 +274,9 @@ def select_objects(cluster: ClusterReads, selection: SelectionRequest, now: date
         for candidate in candidates
         if all(condition.matches_attributes(candidate.attributes) for condition in selection.conditions)
     )
+    for condition in () if selected else selection.conditions:
+        if condition.operator == "is" and isinstance(condition.value, str):
+            limits += _describe_unknown_value(condition, candidates)
     missing_attribute_counts = {
         condition.attribute: sum(condition.attribute not in candidate.attributes for candidate in candidates)
         for condition in selection.conditions
@@ -286,9 +294,27 @@ def select_objects(cluster: ClusterReads, selection: SelectionRequest, now: date
     )
 
 
+def _describe_unknown_value(condition: Condition, candidates: Sequence[MatchedObject]) -> tuple[str, ...]:
+    """Name the values that are spelled almost like one that no object has."""
+    attribute_values = (candidate.attributes.get(condition.attribute, []) for candidate in candidates)
+    texts = sorted({text for value in attribute_values for text in _to_string_list(value)})
+    similar_texts = suggest_similar_object_names(str(condition.value), texts)
+    if not similar_texts or _is_attribute_equal([*texts], condition.value):
+        return ()
+    return (
+        f"none has the {condition.attribute} {condition.value}; did you mean {' or '.join(similar_texts)}?",
+    )
+
+
 def _read_objects_of_kind(cluster: ClusterReads, selection: SelectionRequest, now: datetime) -> _KindMatches:
     """Read one kind in the smallest sufficient form: the server's count, table rows, or full objects."""
     resource_type = cluster.discovery.resolve_resource_type(selection.kind)
+    attribute_names = list_attribute_names(resource_type.full_name)
+    if unknown_names := selection.required_attributes.difference(attribute_names):
+        raise BadInput(
+            f"{resource_type.plural} have no attribute {min(unknown_names)!r}",
+            hint=f"they have: {', '.join(attribute_names)}. kubernetes_fields reads labels and other fields",
+        )
     if (
         selection.count_only
         and not selection.conditions

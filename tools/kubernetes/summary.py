@@ -21,7 +21,9 @@ from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
 from interlock.tools.kubernetes.columns import list_node_pressure_conditions
 from interlock.tools.kubernetes.eventlines import KubeEvent, list_events
-from interlock.tools.kubernetes.names import find_missing_namespace_error
+from interlock.tools.kubernetes.names import (
+    find_missing_namespace_error,
+)
 from interlock.tools.kubernetes.select import PARTIAL_COUNT_SUFFIX
 from interlock.tools.tool import Args, Context, Result, Tool
 

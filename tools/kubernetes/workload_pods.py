@@ -9,25 +9,38 @@ from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.transport import build_name_field_selector
-from interlock.core.errors import NotServed
+from interlock.core.errors import Forbidden, NotServed
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
+from interlock.tools.kubernetes.names import (
+    require_one_namespace,
+)
 from interlock.tools.kubernetes.owned_objects import list_owned_objects
 
 _POD_OWNER_KINDS = (*WORKLOAD_RESOURCES, "jobs.batch", "cronjobs.batch")
 
 
 def find_workload_pods(cluster: ClusterReads, name: str, namespace: str) -> list[KubeObject] | None:
-    """Return the pods of the workload with this name, or None if there is no such workload."""
+    """Return the pods of the workload with this name, or None if there is no such workload.
+
+    Raises BadInput if no namespace is given and several have such a workload.
+    """
+    workloads: list[KubeObject] = []
     for kind in _POD_OWNER_KINDS:
         try:
-            workloads = cluster.list_objects(
+            workloads += cluster.list_objects(
                 kind, namespace or None, field_selector=build_name_field_selector(name)
             ).objects
         except NotServed:  # a recording may lack a kind
             continue
-        for workload in workloads:
-            return list_owned_objects(cluster, "pods", workload, lambda pod: pod.name.startswith(f"{name}-"))
-    return None
+        except Forbidden:
+            if not workloads:
+                raise
+        if workloads and namespace:
+            break
+    if not workloads:
+        return None
+    require_one_namespace(workloads, name)
+    return list_owned_objects(cluster, "pods", workloads[0], lambda pod: pod.name.startswith(f"{name}-"))
 
 
 def sort_pods_failing_first(pods: Sequence[KubeObject]) -> list[KubeObject]:
