@@ -79,3 +79,25 @@ def test_of_many_pods_the_failing_one_is_read(
     found = calls(cluster=served(tree.replay())).call_tool("log_search", {"namespace": "shop"})
     assert "panic" in found.text
     assert found.limits[-1] == "only the logs of 40 of 42 pods were read, not those of a-39 and a-40"
+
+
+def test_a_count_reads_beyond_the_tail_of_a_log(tree, served, calls, make_pod):
+    log = b"2026-03-02T11:10:00Z ERROR refused\n" + b"2026-03-02T11:50:00Z INFO served\n" * 999
+    tree.objects("shop", "pods", make_pod("api-1"))
+    tree.log("shop", "api-1", "api.log", b"2026-03-02T11:05:00Z ERROR refused\n" * 4 + log)
+    runner = calls(cluster=served(tree.replay()))
+    for counting in ({"count_by": "time"}, {"group_by": ["pod"]}):
+        evidence = runner.call_tool("log_search", {"namespace": "shop", "level": "error", **counting})
+        assert evidence.text.startswith("5 log lines: ")
+
+
+def test_a_count_of_some_pods_shows_no_total_and_no_zero(tree, served, calls, make_pod):
+    tree.objects("shop", "pods", *(make_pod(f"api-{number}") for number in range(41)))
+    tree.log("shop", "api-0", "api.log", b"2026-03-02T11:50:00Z ERROR refused\n" * 5)
+    runner = calls(cluster=served(tree.replay()))
+    for counting in ({"count_by": "time"}, {"count_by": "pod"}, {"group_by": ["level"]}):
+        text = runner.call_tool("log_search", {"namespace": "shop", **counting}).text
+        assert "at least 5 log lines" in text
+        assert "at least 5 lines" in text
+        assert " 0 " not in text
+        assert "no line for" not in text

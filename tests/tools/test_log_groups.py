@@ -40,11 +40,13 @@ def search(request, tree, served, calls, make_pod):
 
 def test_lines_are_counted_by_pod_and_status(search):
     text = search(group_by=["pod", "status"], exclude="using")
-    assert "pod=api-1 status=200: 8 of 8 lines" in text and "pod=api-2 status=503: 4 of 8 lines" in text
+    assert (
+        "pod=api-1 status=200: 8 lines" in text and "pod=api-2 status=503: 4 of 8 lines of this pod" in text
+    )
 
 
 def test_lines_are_counted_by_minute(search):
-    assert "status=503 minute=2026-03-02T11:59Z: 4 of 4 lines" in search(group_by=["status", "minute"])
+    assert "status=503 minute=2026-03-02T11:59Z: 4 lines" in search(group_by=["status", "minute"])
 
 
 def test_a_kind_of_message_keeps_its_status_and_names_the_pods_that_never_wrote_it(search):

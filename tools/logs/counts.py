@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 from statistics import median
@@ -16,11 +15,9 @@ from typing import Literal
 from interlock.core.clock import format_time
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_count, format_duration
-from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
+from interlock.tools.logs.backend import LogBackend, LogLine, LogPage
 from interlock.tools.logs.patterns.origins import count_lines_by_origin
-from interlock.tools.logs.patterns.search import MAX_ANALYSED_LINES, MAX_MESSAGE_LENGTH
-from interlock.tools.logs.provenance import build_counts_result
-from interlock.tools.tool import Context, Result
+from interlock.tools.logs.pods import PodLogStore
 
 CountBy = Literal["", "time", "pod", "node"]
 BUCKET_SECONDS = (10, 30, 60, 120, 300, 600, 900, 1800, 3600, 3 * 3600, 6 * 3600, 86_400, 7 * 86_400)
@@ -32,43 +29,58 @@ _DURATION_PATTERN = compile_linear(
 )
 
 
-def build_log_count_report(
-    store: LogBackend, query: LogQuery, count_by: CountBy, query_description: str, context: Context
-) -> Result:
-    """Search the logs and return one count per time bucket, pod or node.
+def find_exact_start(
+    store: LogBackend, page: LogPage, start: datetime | None, end: datetime
+) -> datetime | None:
+    """Return the time after which the page has every matching line, or None if it has those of the whole window."""
+    if not page.complete:
+        return end
+    cut_times = []
+    if isinstance(store, PodLogStore) and (complete_start := store.find_complete_start()):
+        cut_times.append(complete_start)
+    if page.has_more or page.total > len(page.lines):
+        cut_times.append(min((line.at for line in page.lines if line.at), default=end))
+    return max((cut_time for cut_time in cut_times if start is None or cut_time >= start), default=None)
 
-    At most the newest `MAX_ANALYSED_LINES` lines are counted.
-    """
-    query = replace(query, limit=MAX_ANALYSED_LINES, max_message_length=MAX_MESSAGE_LENGTH)
-    page = store.search(query)
-    end = query.end or context.clock.now()
-    is_truncated = page.has_more or page.total > len(page.lines)
+
+def format_line_count(count: int, *, is_exact: bool) -> str:
+    if is_exact:
+        return format_count(count, "line")
+    return f"at least {format_count(count, 'line')}" if count else "not read in full"
+
+
+def describe_log_counts(
+    page: LogPage, count_by: CountBy, start: datetime | None, end: datetime, exact_start: datetime | None
+) -> list[str]:
+    """Return one count per time bucket, pod or node. Up to `exact_start`, lines may be missing."""
+    statements = []
     if count_by == "time":
-        groups = _group_lines_by_time_bucket(page.lines, None if is_truncated else query.start, end)
+        for name, bucket_start, lines in _iter_time_buckets(page.lines, None if exact_start else start, end):
+            is_exact = not exact_start or (bucket_start is not None and bucket_start > exact_start)
+            count_text = format_line_count(len(lines), is_exact=is_exact)
+            statements.append(f"{name}: {count_text}{_format_duration_statistics(lines)}")
     else:
-        groups = _group_lines_by_origin(page, count_by)
-    counts = [
-        *(
-            f"{name}: {format_count(len(lines), 'line')}{_format_time_range(lines) if count_by != 'time' else ''}{_format_duration_statistics(lines)}"
-            for name, lines in groups.items()
-        ),
-        *_describe_logging_gaps(page.lines, end),
-    ]
-    return build_counts_result(store, query, page, counts, query_description=query_description, end=end)
+        for name, lines in _group_lines_by_origin(page, count_by).items():
+            count_text = format_line_count(len(lines), is_exact=not exact_start)
+            statements.append(
+                f"{name}: {count_text}{_format_time_range(lines)}{_format_duration_statistics(lines)}"
+            )
+    exact_lines = [line for line in page.lines if line.at and line.at >= (exact_start or line.at)]
+    return [*statements, *_describe_logging_gaps(exact_lines, end)]
 
 
-def _group_lines_by_time_bucket(
+def _iter_time_buckets(
     lines: Sequence[LogLine], start: datetime | None, end: datetime
-) -> Mapping[str, list[LogLine]]:
-    """Group lines into time buckets of equal length.
+) -> Iterator[tuple[str, datetime | None, list[LogLine]]]:
+    """Yield the name, start and lines of time buckets of equal length.
 
     Without `start`, the buckets begin at the oldest line, because nothing is known about the time before it.
     """
     times = [line.at for line in lines if line.at]
-    undated = [line for line in lines if not line.at]
-    groups: dict[str, list[LogLine]] = {"without a time": undated} if undated else {}
+    if undated := [line for line in lines if not line.at]:
+        yield "without a time", None, undated
     if not times:
-        return groups
+        return
     oldest_time = min(times)
     span_seconds = (end - oldest_time).total_seconds()
     bucket_seconds = next(
@@ -85,14 +97,12 @@ def _group_lines_by_time_bucket(
             buckets[int(line.at.timestamp()) // bucket_seconds].append(line)
     first_bucket_start = datetime.fromtimestamp(min(buckets) * bucket_seconds, UTC)
     if start and start < first_bucket_start:
-        groups[f"{format_time(start)} to {format_time(first_bucket_start)}"] = []
+        yield f"{format_time(start)} to {format_time(first_bucket_start)}", start, []
     for bucket_index in range(min(buckets), max(int(end.timestamp() - 1) // bucket_seconds, *buckets) + 1):
         bucket_start = datetime.fromtimestamp(bucket_index * bucket_seconds, UTC)
         bucket_end = min(bucket_start + timedelta(seconds=bucket_seconds), end)
-        groups[f"{format_time(max(bucket_start, start or oldest_time))} to {format_time(bucket_end)}"] = (
-            buckets[bucket_index]
-        )
-    return groups
+        name = f"{format_time(max(bucket_start, start or oldest_time))} to {format_time(bucket_end)}"
+        yield name, bucket_start, buckets[bucket_index]
 
 
 def _group_lines_by_origin(page: LogPage, count_by: str) -> Mapping[str, list[LogLine]]:

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from statistics import median
 
 from interlock.core.clock import format_time
 from interlock.core.text.wording import format_count, join_number_series, truncate_words_with_ellipsis
 from interlock.tools.logs.backend import LogLine
-from interlock.tools.logs.counts import BUCKET_SECONDS, parse_duration_ms
+from interlock.tools.logs.counts import BUCKET_SECONDS, format_line_count, parse_duration_ms
 from interlock.tools.logs.patterns.events import merge_multiline_events
 from interlock.tools.logs.patterns.fingerprint import Fingerprints
 from interlock.tools.logs.records import (
@@ -49,6 +49,13 @@ class _Timeline:
     first_bucket: int
     bucket_seconds: int
     bucket_count: int
+    exact_start: datetime | None
+
+    def format_bucket_count(self, index: int, count: int) -> str:
+        start_seconds = (self.first_bucket + index) * self.bucket_seconds
+        if self.exact_start and start_seconds <= self.exact_start.timestamp():
+            return f"{count}+" if count else "?"
+        return str(count)
 
     def split_records_into_buckets(self, records: Sequence[LogRecord]) -> list[list[LogRecord]]:
         buckets: list[list[LogRecord]] = [[] for _ in range(self.bucket_count)]
@@ -69,13 +76,21 @@ class _Timeline:
 
 
 def describe_log_groups(
-    redacted_lines: Sequence[LogLine], keys: Sequence[str], end: datetime, limit: int
+    redacted_lines: Sequence[LogLine],
+    keys: Sequence[str],
+    end: datetime,
+    limit: int,
+    exact_start: datetime | None = None,
 ) -> tuple[list[str], int]:
     """Group lines by `keys`. Return the statements to show, and the number of omitted groups.
 
     There is one statement per shown group, for at most `limit` or `MAX_GROUPS` groups. A statement about the
-    time buckets may precede them, and statements about keys that no line has follow.
+    time buckets may precede them, and statements about keys that no line has follow. Up to `exact_start`,
+    lines may be missing.
     """
+    redacted_lines = [
+        replace(line, message=line.text, fields={}) if line.fields else line for line in redacted_lines
+    ]
     records = list(
         parse_log_records(merge_stack_trace_lines(redacted_lines) if MESSAGE_KEY in keys else redacted_lines)
     )
@@ -87,26 +102,32 @@ def describe_log_groups(
             for key in keys
         )
         groups[tuple(values)].append(record)
-    timeline = None if "minute" in keys else _build_timeline(records, end)
+    timeline = None if "minute" in keys else _build_timeline(records, end, exact_start)
     totals = Counter[str]()
     pods: dict[str, dict[str, None]] = defaultdict(dict)
     for group, members in groups.items():
         totals[group[0]] += len(members)
         for record in members if MESSAGE_KEY in keys else ():
             pods[record.get_field("workload")][record.line.host] = None
+    known_keys = {key for group in groups for key, value in zip(keys, group, strict=True) if value} - {
+        MESSAGE_KEY
+    }
     selected = _select_groups_to_show(groups, min(limit, MAX_GROUPS), keys)
     statements = [timeline.describe_time_buckets()] if timeline else []
     for group in selected:
         members = groups[group]
+        count_text = format_line_count(len(members), is_exact=not exact_start)
         total = totals[group[0]] if len(keys) > 1 else len(records)
-        count_text = str(len(members)) if MESSAGE_KEY in keys else f"{len(members)} of {total}"
+        if MESSAGE_KEY not in keys and not exact_start and len(members) < total:
+            whole = f"lines of this {keys[0]}" if len(keys) > 1 else "matching lines"
+            count_text = f"{len(members)} of {total} {whole}"
         label = " ".join(
             f"{key}={truncate_words_with_ellipsis(value, _MAX_VALUE_LENGTH) or '-'}"
             for key, value in zip(keys, group, strict=True)
-            if key != MESSAGE_KEY
+            if key in known_keys
         )
         details = [
-            count_text + (" line" if count_text == "1" else " lines"),
+            count_text,
             *_describe_time_range_and_trend(members, timeline),
         ]
         if MESSAGE_KEY in keys:
@@ -175,7 +196,9 @@ def _select_groups_to_show(
     return sorted(ordered_groups, key=lambda group: group[0]) if len(keys) > 1 else ordered_groups
 
 
-def _build_timeline(records: Sequence[LogRecord], end: datetime) -> _Timeline | None:
+def _build_timeline(
+    records: Sequence[LogRecord], end: datetime, exact_start: datetime | None
+) -> _Timeline | None:
     times = [int(record.line.at.timestamp()) for record in records if record.line.at]
     if not times:
         return None
@@ -189,7 +212,10 @@ def _build_timeline(records: Sequence[LogRecord], end: datetime) -> _Timeline | 
         (last - first) // _MAX_BUCKETS + 1,
     )
     return _Timeline(
-        first // bucket_seconds, bucket_seconds, last // bucket_seconds - first // bucket_seconds + 1
+        first // bucket_seconds,
+        bucket_seconds,
+        last // bucket_seconds - first // bucket_seconds + 1,
+        exact_start,
     )
 
 
@@ -203,8 +229,9 @@ def _describe_time_range_and_trend(records: Sequence[LogRecord], timeline: _Time
         if timeline and len(records) >= _MIN_LINES_FOR_TREND
         else []
     )
-    if buckets:
-        yield f"trend {join_number_series(str(len(bucket)) for bucket in buckets)}"
+    if timeline and buckets:
+        counts = (timeline.format_bucket_count(index, len(bucket)) for index, bucket in enumerate(buckets))
+        yield f"trend {join_number_series(counts)}"
     if durations := _list_durations(records):
         medians = [
             median(bucket_durations) if (bucket_durations := _list_durations(bucket)) else None

@@ -6,6 +6,7 @@ If no log store is configured, it searches the logs of the pods that still exist
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from datetime import datetime, timedelta
 
 from pydantic import Field, JsonValue
@@ -14,15 +15,23 @@ from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, NotServed, UnknownName
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.text.linear_regex import compile_user_pattern
-from interlock.core.text.wording import parse_time_or_none
+from interlock.core.text.wording import format_count, parse_time_or_none
+from interlock.tools.kubernetes.names import require_namespace
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
-from interlock.tools.logs.counts import CountBy, build_log_count_report
-from interlock.tools.logs.filtering import build_grouped_log_report, search_logs_excluding_pattern
+from interlock.tools.logs.counts import CountBy, describe_log_counts, find_exact_start
+from interlock.tools.logs.filtering import search_logs_excluding_pattern
+from interlock.tools.logs.grouping import describe_log_groups
 from interlock.tools.logs.levels import parse_requested_level
 from interlock.tools.logs.message import escape_line_breaks
-from interlock.tools.logs.patterns.search import render_log_patterns, search_log_patterns
+from interlock.tools.logs.patterns.search import (
+    MAX_ANALYSED_LINES,
+    MAX_MESSAGE_LENGTH,
+    render_log_patterns,
+    search_log_patterns,
+)
 from interlock.tools.logs.pods import PodLogStore
 from interlock.tools.logs.provenance import (
+    build_counts_result,
     build_log_locators,
     build_search_coverage_fields,
     describe_empty_result,
@@ -36,6 +45,7 @@ from interlock.tools.logs.traces import truncate_stack_trace
 from interlock.tools.tool import MAX_LOOKBACK_MINUTES, Args, Context, Result, Tool
 
 _MAX_OLDER_POD_BYTES = 4_000_000
+_MAX_COUNTED_POD_BYTES = 32_000_000
 
 
 class LogSearchArgs(Args):
@@ -110,6 +120,18 @@ class LogSearch(Tool[LogSearchArgs]):
     def run(self, args: LogSearchArgs, context: Context) -> Result:
         """Search the logs and return lines, counts or patterns, as the arguments request."""
         store = _select_log_backend(args, context)
+        result = self._search_logs(store, args, context)
+        result_view = view_json(result.data)
+        has_matches = result_view.get_int("outside") or not result_view.get_text("nothing")
+        if has_matches:
+            return replace(result, echoes=_list_unconfirmed_filters(args))
+        if isinstance(store, PodLogStore) and result_view.get_string_list("incomplete"):
+            require_namespace(store.cluster, args.namespace)
+        return replace(
+            result, echoes=(_describe_filters(args), args.workload, args.namespace, str(args.labels))
+        )
+
+    def _search_logs(self, store: LogBackend, args: LogSearchArgs, context: Context) -> Result:
         start, end = _resolve_time_window(args, context.clock.now())
         query = _build_log_query(args, start, end)
         query_description = _describe_search_arguments(args)
@@ -118,12 +140,8 @@ class LogSearch(Tool[LogSearchArgs]):
         if (args.group_by or args.exclude) and (args.patterns or args.count_by):
             hint = "group_by also counts by pod, minute or message"
             raise BadInput("log_search: group_by and exclude do not go with patterns or count_by", hint=hint)
-        if args.group_by:
-            return build_grouped_log_report(
-                store, query, args.group_by, args.exclude, query_description, context
-            )
-        if args.count_by:
-            return build_log_count_report(store, query, args.count_by, query_description, context)
+        if args.group_by or args.count_by:
+            return _count_log_lines(store, query, args, context)
         if args.patterns:
             return search_log_patterns(store, query, query_description, context)
         page = (
@@ -154,6 +172,41 @@ class LogSearch(Tool[LogSearchArgs]):
             else []
         )
         return "\n".join([*notice_lines, _render_result_body(result_view)])
+
+
+def _count_log_lines(store: LogBackend, query: LogQuery, args: LogSearchArgs, context: Context) -> Result:
+    """Count the newest `MAX_ANALYSED_LINES` matches. A count that may lack lines says "at least"."""
+    query = replace(query, limit=MAX_ANALYSED_LINES, max_message_length=MAX_MESSAGE_LENGTH)
+    page = (
+        search_logs_excluding_pattern(store, query, args.exclude, context)
+        if args.group_by
+        else store.search(query)
+    )
+    end = query.end or context.clock.now()
+    exact_start = find_exact_start(store, page, query.start, end)
+    omissions = []
+    if args.group_by:
+        counts, omitted_count = describe_log_groups(page.lines, args.group_by, end, args.limit, exact_start)
+        if omitted_count:
+            omissions.append(f"{format_count(omitted_count, 'smaller group')} left out")
+    else:
+        counts = describe_log_counts(page, args.count_by, query.start, end, exact_start)
+    description = _describe_search_arguments(args)
+    result = build_counts_result(
+        store, query, page, counts, query_description=description, end=end, omissions=omissions
+    )
+    if not (exact_start and page.lines):
+        return result
+    headline = f"at least {format_count(page.total, 'log line')}, as not all were counted: {description}"
+    return replace(result, data={**view_json(result.data).raw, "counts": [headline, *counts]})
+
+
+def _list_unconfirmed_filters(args: LogSearchArgs) -> tuple[str, ...]:
+    """List the typed text that a matching line need not have."""
+    echoes = [f"the field {key}" for key in args.group_by]
+    if args.exclude:
+        echoes.append(f"exclude={args.exclude}")
+    return tuple(echoes)
 
 
 def _render_result_body(result_view: JsonView) -> str:
@@ -248,7 +301,9 @@ def _create_pod_log_store(args: LogSearchArgs, context: Context) -> PodLogStore:
         hint = "name a workload or a namespace, and the logs that the cluster still holds are searched"
         raise NotServed("no log store is configured", hint=hint)
     store = PodLogStore(context.get_cluster_reader(), now=context.clock.now(), redaction=context.redaction)
-    if args.start or args.end or args.until_minutes or args.text or args.regex:
+    if args.count_by or args.group_by:
+        store.max_older_bytes = _MAX_COUNTED_POD_BYTES
+    elif args.start or args.end or args.until_minutes or args.text or args.regex:
         store.max_older_bytes = _MAX_OLDER_POD_BYTES
     return store
 
@@ -299,7 +354,7 @@ def _render_log_line(line_header: JsonView, message: str) -> str:
     return f"{line_header.get_text('path')}:{line_header.get_text('line')} {origin} {message}"
 
 
-def _describe_search_arguments(args: LogSearchArgs) -> str:
+def _describe_filters(args: LogSearchArgs) -> str:
     filters = {
         key: value
         for key, value in args.model_dump(
@@ -317,14 +372,17 @@ def _describe_search_arguments(args: LogSearchArgs) -> str:
         ).items()
         if value
     } | dict(args.labels)
-    filters_text = " ".join(f"{key}={value}" for key, value in filters.items()) or "any line"
+    return " ".join(f"{key}={value}" for key, value in filters.items()) or "any line"
+
+
+def _describe_search_arguments(args: LogSearchArgs) -> str:
     window = f"in the last {args.since_minutes:g} minutes" if args.since_minutes else "of all time"
     until_suffix = f", older than {args.until_minutes:g} minutes" if args.until_minutes else ""
     if args.start:
         window = f"from {args.start}"
     elif args.end and args.since_minutes:
         window = f"in the {args.since_minutes:g} minutes"
-    return f"{filters_text} {window}{f' until {args.end}' if args.end else until_suffix}"
+    return f"{_describe_filters(args)} {window}{f' until {args.end}' if args.end else until_suffix}"
 
 
 def _format_optional_time(timestamp: datetime | None) -> str | None:

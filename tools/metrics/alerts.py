@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterable
 
 from pydantic import Field, JsonValue
@@ -11,12 +10,13 @@ from interlock.core.clock import reformat_time_as_utc
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
+from interlock.tools.kubernetes.names import describe_unknown_name
 from interlock.tools.kubernetes.tables import Row, TableTool, build_table_data
 from interlock.tools.metrics.access import format_metric_source_label, read_namespace_label
 from interlock.tools.metrics.active_alerts import ActiveAlert, Alertmanagers
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
 from interlock.tools.metrics.redacted_records import search_records
-from interlock.tools.metrics.units import format_metric_value
+from interlock.tools.metrics.units import format_alert_value
 from interlock.tools.tool import Context, Result
 
 COLUMNS = ("alert", "state", "severity", "namespace", "since", "summary", "silenced")
@@ -74,6 +74,9 @@ class AlertsList(TableTool[AlertsArgs]):
             if not systems:
                 raise alertmanager_error or error from None
             limits.append(f"alerts that are pending were not looked at: {error.message}")
+        limits += describe_unknown_name(
+            "alert", "namespace", args.namespace, (str(row["namespace"]) for row in rows)
+        )
         rows = [row for row in rows if args.namespace in ("", row["namespace"])]
         matching_rows, search_limits = search_records(
             rows, _format_row_text, [args.contains], context.redaction
@@ -111,14 +114,6 @@ def _find_alert_value(row: Row, store_rows: Iterable[Row]) -> JsonValue:
     return next(matching_values, "")
 
 
-def _format_alert_value(text: str) -> str:
-    """Format an alert's value for people. Prometheus writes values such as `9.3e-02`."""
-    try:
-        return format_metric_value(float(text)) if math.isfinite(float(text)) else text
-    except ValueError:
-        return text
-
-
 def _build_alertmanager_alert_row(active_alert: ActiveAlert) -> Row:
     state = (
         "silenced"
@@ -148,7 +143,7 @@ def _build_alert_row(alert: JsonView, state: str, since: str, silenced: str) -> 
         "since": reformat_time_as_utc(since),
         "summary": next((text for text in texts if text), ""),
         "silenced": silenced,
-        "value": _format_alert_value(alert.get_text("value")),
+        "value": format_alert_value(alert.get_text("value")),
         "labels": dict(labels),
     }
 

@@ -4,6 +4,8 @@ texts.
 
 from __future__ import annotations
 
+from datetime import datetime
+
 from pydantic import Field, JsonValue
 
 from interlock.core.evidence.model import QueryLocator
@@ -12,10 +14,13 @@ from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.tools.kubernetes.tables import Row, TableTool, build_table_data
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
 from interlock.tools.metrics.redacted_records import search_records
+from interlock.tools.metrics.sources import MetricSource
 from interlock.tools.tool import Context, Result
 
-COLUMNS = ("metric", "type", "unit", "help")
+COLUMNS = ("metric", "type", "unit", "labels", "help")
 MAX_METRICS = 100
+_MAX_METRICS_WITH_LABELS = 12
+"""The labels of each metric cost one request."""
 
 
 class FindArgs(SourceArgs):
@@ -50,6 +55,8 @@ class MetricsFind(TableTool[FindArgs]):
         omitted_count = len(matching_rows) - MAX_METRICS
         if omitted_count > 0:
             limits += (f"{omitted_count} more metrics left out: ask with another word",)
+        for index, row in enumerate(matching_rows[:_MAX_METRICS_WITH_LABELS]):
+            matching_rows[index] = _add_label_names(row, source, context.clock.now())
         return Result(
             kind="table",
             subject="",
@@ -59,6 +66,13 @@ class MetricsFind(TableTool[FindArgs]):
             summary=f"{len(matching_rows)} metrics",
             says_none_found=not matching_rows,
         )
+
+
+def _add_label_names(row: Row, source: MetricSource, now: datetime) -> Row:
+    labels = source.fetch_label_names(str(row["metric"]), now, now)
+    if labels is None:
+        return row
+    return {**row, "labels": [label for label in labels if label != "__name__"]}
 
 
 def _build_metric_row(name: str, metadata_entries: JsonValue) -> Row:
@@ -71,6 +85,7 @@ def _build_metric_row(name: str, metadata_entries: JsonValue) -> Row:
         "metric": name,
         "type": first_entry.get_text("type"),
         "unit": first_entry.get_text("unit"),
+        "labels": ["(not read)"],
         "help": first_entry.get_text("help"),
     }
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 from pydantic import Field, JsonValue
 
 from interlock.core.evidence.model import QueryLocator
+from interlock.tools.kubernetes.names import describe_unknown_name
 from interlock.tools.kubernetes.tables import TableTool, build_table_data
 from interlock.tools.metrics.active_alerts import Alertmanagers
 from interlock.tools.metrics.monitor_listing import collect_monitors
 from interlock.tools.metrics.monitors import Monitor, MonitorBackend
 from interlock.tools.metrics.redacted_records import search_records
+from interlock.tools.metrics.units import format_alert_value
 from interlock.tools.tool import Args, Context, Result
 
 COLUMNS = ("state", "name", "query")
@@ -43,6 +45,8 @@ class MonitorsList(TableTool[MonitorsArgs]):
         monitors, search_limits = search_records(
             monitors, _format_monitor_text, [args.contains], context.redaction
         )
+        states = [monitor.state.casefold() for monitor in all_monitors]
+        search_limits += describe_unknown_name("monitor", "state", state, states)
         monitors.sort(key=lambda monitor: (_is_monitor_ok(monitor), monitor.index))
         filter_text = " ".join(f"{key}={value}" for key, value in args.model_dump().items() if value)
         caption = f"monitors{f' with {filter_text}' if filter_text else ''}, among {len(all_monitors)}"
@@ -83,7 +87,7 @@ def _build_monitor_row(monitor: Monitor) -> dict[str, JsonValue]:
         "query": monitor.query,
         "message": monitor.message,
         "since": monitor.since,
-        "value": monitor.value,
+        "value": format_alert_value(monitor.value),
         "suppression": monitor.suppression,
         "type": monitor.type,
         "tags": list(monitor.tags),

@@ -117,6 +117,12 @@ class PrometheusApi:
         window = {"start": f"{start.timestamp():.3f}", "end": f"{end.timestamp():.3f}"}
         return self._request_label_values(label, {"match[]": selector, **window})
 
+    def fetch_label_names(self, selector: str, start: datetime, end: datetime) -> list[str]:
+        """Fetch the label names of the series that match the selector in a time range."""
+        form = {"match[]": selector, "start": f"{start.timestamp():.3f}", "end": f"{end.timestamp():.3f}"}
+        names, _ = self._send_api_request("GET", "/api/v1/labels", form)
+        return sorted(JsonView({"names": names}).get_string_list("names"))
+
     def fetch_historical_label_values(self, label: str) -> tuple[str, ...]:
         """Fetch every value that a label ever had.
 

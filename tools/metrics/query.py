@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from datetime import datetime, timedelta
 
 from pydantic import Field
 
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.text.wording import parse_time_or_none
+from interlock.core.text.wording import format_name_list, parse_time_or_none
 from interlock.tools.metrics.prometheus import choose_query_step
-from interlock.tools.metrics.promql.query import parse_promql
+from interlock.tools.metrics.promql.constants import iter_query_echoes
+from interlock.tools.metrics.promql.query import PromQuery, parse_promql
 from interlock.tools.metrics.report import MetricReport, Window, build_series_report, render_series_lines
 from interlock.tools.metrics.sources import MetricSource, MetricSources
 from interlock.tools.tool import Args, Context
 from interlock.tools.typed_tool import TypedResult, TypedTool
 
 MAX_RANGE_MINUTES = 60 * 24 * 400
+_MAX_EXPLAINED_SELECTORS = 3
 
 
 class SourceArgs(Args):
@@ -63,9 +66,13 @@ class MetricsQuery(TypedTool[QueryArgs, MetricReport]):
         else:
             answer = source.query_instant(str(query), end)
         is_step_widened = args.minutes and args.step and window.step != args.step
-        limits = (
+        limits: tuple[str, ...] = (
             (f"one value every {window.step} seconds: the server gives no more",) if is_step_widened else ()
         )
+        if not query.selectors:
+            limits += ("the query reads no metric, so its values prove nothing",)
+        if not any(value for series in answer.series for _, value in series.points):
+            limits += tuple(_describe_unknown_names(query, source, window))
         scoped_query = source.add_access_matchers(query)
         return TypedResult(
             kind="report",
@@ -77,11 +84,25 @@ class MetricsQuery(TypedTool[QueryArgs, MetricReport]):
             limits=(*answer.limits, *limits),
             summary=f"{len(answer.series)} series",
             says_none_found=not answer.series,
+            echoes=tuple(iter_query_echoes(query, answer.series)) if answer.series else (scoped_query,),
         )
 
     def render_data(self, report: MetricReport) -> str:
         """Render the series, followed by the time, the source and the query."""
         return "\n".join(render_series_lines(report))
+
+
+def _describe_unknown_names(query: PromQuery, source: MetricSource, window: Window) -> Iterator[str]:
+    """Explain an empty result or a zero by the metrics and labels that the store does not have."""
+    named_selectors = [selector for selector in query.selectors if selector.metric]
+    for selector in named_selectors[:_MAX_EXPLAINED_SELECTORS]:
+        labels = source.fetch_label_names(selector.metric, window.start, window.end)
+        if labels is None:
+            return
+        if not labels:
+            yield f"no series of {selector.metric} was found at that time; metrics_find lists the names"
+        elif unknown_labels := {matcher.name.strip('"') for matcher in selector.matchers} - {*labels}:
+            yield f"{selector.metric} has no label {min(unknown_labels)}, only {format_name_list(labels, 30)}"
 
 
 def resolve_end_time(at: str, context: Context) -> datetime:

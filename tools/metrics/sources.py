@@ -6,11 +6,12 @@ import re
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput, Forbidden, NotServed, PolicyDenied
+from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed, PolicyDenied
+from interlock.core.evidence.gaps import dismiss_failed_read
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.redaction.marker_numbers import remove_marker_numbers
@@ -26,6 +27,7 @@ from interlock.tools.metrics.monitors import Monitor, list_label_tags
 from interlock.tools.metrics.prometheus import PrometheusApi
 from interlock.tools.metrics.promql.query import LabelMatcher, PromQuery, parse_promql
 from interlock.tools.metrics.promql.tested_labels import find_function_labels
+from interlock.tools.metrics.promql.tokens import quote_promql_string
 from interlock.tools.metrics.query_guard import QueryGuard
 from interlock.tools.metrics.redacted_records import (
     redact_document,
@@ -125,6 +127,18 @@ class MetricSource:
             str(parse_promql('{__name__!=""}').render_with_matchers(self.matchers)) if self.matchers else ""
         )
         return self._redact_label_values("__name__", self._api.fetch_label_values("__name__", selector))
+
+    def fetch_label_names(self, metric: str, start: datetime, end: datetime) -> tuple[str, ...] | None:
+        """Fetch the label names of a metric's series that satisfy the matchers, or None if the store fails."""
+        selector = self.add_access_matchers(f"{{__name__={quote_promql_string(metric)}}}")
+        try:
+            names = self._api.fetch_label_names(selector, start - timedelta(hours=1), end)
+        except InterlockError as error:
+            dismiss_failed_read(error)
+            return None
+        if names:
+            report_source_reads([SourceRead(self.system, detail=selector)])
+        return self._redact_label_values("name", names)
 
     def fetch_label_values(
         self, label: str, selector: str, start: datetime, end: datetime

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Literal
 
 Unit = Literal["", "ratio", "seconds", "bytes", "per second", "count", "dollars an hour", "cores"]
@@ -36,6 +37,14 @@ def format_metric_value(value: float, unit: Unit = "") -> str:
     return " ".join(
         part for part in (_format_significant_digits(value / scale_size), scale_name or base_unit) if part
     )
+
+
+def format_alert_value(text: str) -> str:
+    """Format an alert's value for people. Prometheus writes values such as `9.3e-02`."""
+    try:
+        return format_metric_value(float(text)) if math.isfinite(float(text)) else text
+    except ValueError:
+        return text
 
 
 def _format_significant_digits(value: float) -> str:

@@ -16,6 +16,7 @@ from tests.system.two_worlds.invented_secrets import FIRST_SECRETS, draw_planted
 from tests.system.two_worlds.plain_calls import PLAIN_CALLS
 from tests.system.two_worlds.schema_guesses import generate_calls_by_argument
 from tests.system.two_worlds.shaped_guesses import SHAPERS
+from tests.system.two_worlds.typed_names import iter_trusted_echoes
 from tests.tools.terraform.runs import terraform
 
 pytestmark = pytest.mark.system
@@ -100,3 +101,11 @@ def test_no_result_depends_on_a_secret(tool, seed, worlds):
 def test_no_result_from_a_real_api_server_depends_on_a_secret(tool, seed, real_cluster_worlds):
     guessing_calls = list_guessing_calls(tool, seed, is_sampled=seed == 0)
     check_tool(real_cluster_worlds, tool, guessing_calls)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_no_tool_turns_a_typed_name_into_evidence(worlds, seed):
+    """A draft is left out, because the typed edit is what it reports."""
+    tools = [tool for tool in TOOLS if tool not in (("iac_draft",) if seed else SLOW_TOOLS)]
+    echoes = [f"{tool} {echo}" for tool in tools for echo in iter_trusted_echoes(worlds.first, tool, seed)]
+    assert not echoes, "\n".join(echoes)

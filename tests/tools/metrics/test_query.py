@@ -12,6 +12,7 @@ from interlock.core.policy import LocalReadPolicy
 from interlock.tools.metrics.prometheus import MAX_POINTS_PER_SERIES, choose_query_step
 from interlock.tools.metrics.settings import MetricsSettings
 from interlock.tools.metrics.sources import MetricSources
+from tests.support.statement_checks import list_unsupported_values
 from tests.tools.metrics.conftest import ANA, Ask
 
 FAILING = 'sum by (code) (rate(http_requests_total{service="checkout-api"}[5m]))'
@@ -112,3 +113,37 @@ def test_metrics_are_found_by_words(ask: Ask) -> None:
     text = ask().call_tool("metrics_find", {"words": "gpu util"}).text
     assert "DCGM_FI_DEV_GPU_UTIL" in text
     assert "http_requests_total" not in text
+
+
+@pytest.mark.parametrize(
+    "query", ["vector(4711)", "vector(4700 + 11)", "absent_metric or vector(4711)", f"{FAILING} * 0 + 4711"]
+)
+def test_a_constant_of_the_query_is_no_evidence(ask, query):
+    evidence = ask().call_tool("metrics_query", {"query": query})
+    assert "4711" in evidence.text
+    assert list_unsupported_values("It had 4711 errors.", evidence) == ["4711"]
+
+
+def test_a_measured_value_is_evidence_beside_its_threshold(ask):
+    evidence = ask().call_tool("metrics_query", {"query": f"{FAILING} > 40"})
+    assert not list_unsupported_values("checkout-api has 45.5 requests, more than 40.", evidence)
+
+
+def test_a_zero_from_a_misspelt_name_says_so(ask):
+    evidence = ask().call_tool(
+        "metrics_query", {"query": 'sum(http_requests_total{cdoe="500"}) or vector(0)'}
+    )
+    assert "no label cdoe, only __name__, code" in evidence.limits[0]
+    assert (
+        "no series of http_reqests" in ask().call_tool("metrics_query", {"query": "http_reqests"}).limits[0]
+    )
+
+
+def test_a_found_metric_comes_with_its_label_names(ask):
+    evidence = ask().call_tool("metrics_find", {"words": "http_requests_total"})
+    assert {"code", "service"} <= set(evidence.data["rows"][0]["labels"])
+
+
+def test_a_metric_without_values_at_that_time_still_exists(ask):
+    with pytest.raises(NotServed, match="has no values at 2020-01-01"):
+        ask().call_tool("metrics_measure", {"question": "traffic", "at": "2020-01-01T00:00:00Z"})

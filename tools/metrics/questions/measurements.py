@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 from string import Template
 from typing import Protocol
 
+from interlock.core.clock import format_time
 from interlock.core.errors import NotServed
 from interlock.core.text.wording import format_name_list
 from interlock.tools.metrics.prometheus import choose_query_step
@@ -226,6 +227,8 @@ def _build_not_measured_error(
     existing_metrics = [name for name in required_metrics if name not in absent_metrics]
     if absent_metrics and (available_measures or not existing_metrics):
         reason = f"{', '.join(absent_metrics)} {'does' if len(absent_metrics) == 1 else 'do'} not exist there"
+        if known_metrics := sorted({*absent_metrics} & {*source.fetch_metric_names()}):
+            reason = f"it knows {', '.join(known_metrics)}, but has no values at {format_time(end)}"
     elif available_measures:
         reason = f"{available_measures[0].required_metrics[0]} has series of {subject}, but counted nothing within {question.rate_window}"
     else:
