@@ -31,6 +31,7 @@ from interlock.tools.diagnose.report.all_clear import add_change_beside_old_nois
 from interlock.tools.diagnose.report.answer import build_diagnosis_result
 from interlock.tools.diagnose.report.data import DiagnosisReport
 from interlock.tools.diagnose.report.verdict import build_diagnosis_verdict
+from interlock.tools.kubernetes.names import require_namespace
 from interlock.tools.platforms.sources import Platforms
 from interlock.tools.tool import Args, Context, Cost
 from interlock.tools.typed_tool import TypedResult, TypedTool
@@ -125,6 +126,8 @@ def load_diagnosis_context(args: DiagnoseArgs, context: Context) -> DiagnosisCon
         context, diagnosis_context.limits, args.cluster, diagnosis_context.scope.namespaces
     )
     collect_diagnosis_logs(diagnosis_context, context)
+    if diagnosis_context.cluster and not (args.alert or diagnosis_context.pods or diagnosis_context.lines):
+        require_namespace(diagnosis_context.cluster, args.namespace)
     diagnosis_context.read_skipped_history({line.namespace for line in diagnosis_context.lines if line.warns})
     load_log_histories(diagnosis_context)
     diagnosis_context.measures = read_high_workload_metrics(diagnosis_context, context, args.cluster)
@@ -145,9 +148,7 @@ def _open_cluster_reader(cluster_name: str, context: Context, limits: list[str])
 
 def _format_single_target(diagnosis_context: DiagnosisContext) -> str:
     targets = sorted(diagnosis_context.target_workloads)
-    if len(targets) == 1:
-        return str(targets[0])
-    return ""
+    return str(targets[0]) if len(targets) == 1 else ""
 
 
 TOOL = Diagnose()

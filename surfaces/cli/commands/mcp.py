@@ -88,7 +88,7 @@ def mcp(
         replies = derive_replies(
             settings,
             toolsets,
-            is_replay=bool(source.replay or source.demo_role),
+            is_replay=bool(source.replay),
             notice=RECORDING_NOTICE if source.demo_role else "",
         )
     streams = ClientStreams.from_standard_streams()
@@ -148,7 +148,7 @@ def _open_session(settings: Settings, source: RuntimeOptions, toolsets: tuple[st
             settings,
             lambda *_: source.open_runtime(),
             toolsets=toolsets,
-            is_replay=True,
+            is_demo=True,
             notice=RECORDING_NOTICE,
         )
     if not source.replay:

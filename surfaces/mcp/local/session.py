@@ -43,6 +43,7 @@ class LocalSession:
         *,
         toolsets: Sequence[str] = (),
         is_replay: bool = False,
+        is_demo: bool = False,
         config: Path | None = None,
         notice: str = "",
     ) -> None:
@@ -54,6 +55,7 @@ class LocalSession:
         self._open_runtime = open_runtime
         self._config = config
         self._is_replay = is_replay
+        self._is_demo = is_demo
         self._workspace = Workspace()
         self._lock = threading.Lock()
         self._exit_stack = ExitStack()
@@ -110,14 +112,14 @@ class LocalSession:
                 settings.get_raw_value("knowledge") or settings.withheld.list_keys("knowledge")
             )
             searches_workspace = not (settings.sources or has_project_knowledge or self._is_replay)
-        return self._workspace.folders if searches_workspace else ()
+        return self._workspace.folders if searches_workspace and not self._is_demo else ()
 
     @contextmanager
     def _open_call(self, tool_name: str, args: Args) -> Iterator[tuple[Runtime, tuple[object, ...]]]:
         """Open the runtime of a call. The open folders hold the agent's change, so a review needs their base."""
         from interlock.index.git.base_files import ReviewBase
 
-        if tool_name != "iac_review":
+        if tool_name != "iac_review" or self._is_demo:
             yield self._get_runtime(), (ReviewBase.from_target_branch(os.environ),)
             return
         from interlock.tools.drafts.review.base_settings import LocalChange, open_base_settings

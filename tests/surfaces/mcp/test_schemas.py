@@ -19,7 +19,7 @@ class Small(BaseModel):
 
 
 class Large(Small):
-    """More than is spelt out."""
+    """Five fields."""
 
     three: str = ""
     four: str = ""
@@ -40,6 +40,8 @@ class Args(BaseModel):
 
 def test_titles_bounds_empty_defaults_and_references_are_left_out_and_meaning_is_not() -> None:
     made = compact_json_schema(Args.model_json_schema())
+    small_fields = {"one": {"type": "string"}, "two": {"type": "integer", "default": 2}}
+    large_fields = small_fields | {name: {"type": "string"} for name in ("three", "four", "five")}
     assert made == {
         "type": "object",
         "additionalProperties": False,
@@ -49,8 +51,11 @@ def test_titles_bounds_empty_defaults_and_references_are_left_out_and_meaning_is
             "limit": {"type": "integer", "default": 10},
             "since": {"type": "number", "description": "when"},
             "window": {"type": ["number", "null"], "default": 60, "description": "null: all"},
-            "small": {"type": "object"},
-            "large": {"type": "array", "items": {"type": "object", "description": "More than is spelt out."}},
+            "small": {"type": "object", "description": "Two fields.", "properties": small_fields},
+            "large": {
+                "type": "array",
+                "items": {"type": "object", "description": "Five fields.", "properties": large_fields},
+            },
             "value": {"type": ["string", "integer"]},
         },
     }

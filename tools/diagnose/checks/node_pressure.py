@@ -33,7 +33,7 @@ from interlock.tools.diagnose.model import (
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _PRESSURE_CONDITIONS = ("MemoryPressure", "DiskPressure", "PIDPressure")
-_PROBLEM_CONDITIONS = ("MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable")
+PROBLEM_CONDITIONS = ("MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable")
 
 _PROBLEM_AND_STEP_BY_PRESSURE = {
     "MemoryPressure": ("is short of memory", "free memory on the node"),
@@ -54,16 +54,12 @@ def find_nodes_under_pressure(context: DiagnosisContext) -> Iterator[Finding]:
     yield from _find_evicting_nodes(context)
     for node in context.list_objects("nodes"):
         ref = ObjectRef("Node", "", node.name)
-        for condition_type in _PROBLEM_CONDITIONS:
+        for condition_type in PROBLEM_CONDITIONS:
             condition = node.get_condition(condition_type)
             if condition.get_text("status") == "True":
                 text = f"{ref} has condition {condition_type} True"
-                is_node_broken = condition_type == "NetworkUnavailable" or node.get_condition(
-                    "Ready"
-                ).get_text("status") in (
-                    "False",
-                    "Unknown",
-                )
+                is_unready = node.get_condition("Ready").get_text("status") in ("False", "Unknown")
+                is_node_broken = is_unready or condition_type == "NetworkUnavailable"
                 yield Finding(
                     "node_pressure", "infrastructure" if is_node_broken else "resource_exhaustion", ref, ref,
                     Statement(text, (build_get_object_call(ref),)), since=condition.get_time("lastTransitionTime"),
@@ -90,7 +86,7 @@ def _collect_node_eviction_threshold_events(context: DiagnosisContext) -> dict[s
     nodes_under_pressure = {
         node.name
         for node in context.list_objects("nodes")
-        if any(node.has_condition(condition_type) for condition_type in _PROBLEM_CONDITIONS)
+        if any(node.has_condition(condition_type) for condition_type in PROBLEM_CONDITIONS)
     }
     node_names = dict.fromkeys(
         [*(node.name for node in context.list_objects("nodes")), *(pod.node for pod in context.pods)]
@@ -111,15 +107,8 @@ def _find_node_system_oom_kills(context: DiagnosisContext) -> Iterator[Finding]:
     No container status shows such a kill.
     """
     for node in context.list_objects("nodes"):
-        event = next(
-            (
-                candidate
-                for candidate in reversed(context.list_node_events(node.name))
-                if candidate.reason == "SystemOOM" and context.is_event_recent(candidate)
-            ),
-            None,
-        )
-        if event:
+        oom_events = [event for event in context.list_node_events(node.name) if event.reason == "SystemOOM"]
+        if event := next(filter(context.is_event_recent, reversed(oom_events)), None):
             ref = ObjectRef("Node", "", node.name)
             text = f"{ref} reports SystemOOM: {quote_excerpt(event.message)}"
             yield Finding(
@@ -139,11 +128,9 @@ def describe_passed_node_pressure_check(context: DiagnosisContext) -> str:
         and node.get_condition("NetworkUnavailable").get_text("status") in ("", "False")
         for node in nodes
     )
-    return (
-        f"no node pressure: {healthy_count} of {len(nodes)} nodes report no pressure"
-        if nodes and healthy_count == len(nodes)
-        else ""
-    )
+    if not nodes or healthy_count < len(nodes):
+        return ""
+    return f"no node pressure: {healthy_count} of {len(nodes)} nodes report no pressure"
 
 
 def build_node_pressure_brief(finding: Finding) -> Brief:

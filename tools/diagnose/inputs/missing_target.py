@@ -14,12 +14,7 @@ def report_missing_target(context: DiagnosisContext) -> None:
     The message suggests a similar name or the right namespace, if there is one. Nothing is recorded if no
     namespace was given or the lookup fails for another reason.
     """
-    if (
-        not context.scope.requested_name
-        or context.targets
-        or context.cluster is None
-        or not context.scope.namespaces
-    ):
+    if context.targets or not (context.cluster and context.scope.requested_name and context.scope.namespaces):
         return
     (kind,) = context.scope.names_by_kind
     not_found_errors: list[NotFound] = []
@@ -30,9 +25,6 @@ def report_missing_target(context: DiagnosisContext) -> None:
             not_found_errors.append(error)
         except InterlockError:
             return
-    best_error = next(
-        (error for error in not_found_errors if error.hint), not_found_errors[0] if not_found_errors else None
-    )
-    if best_error:
+    if best_error := max(not_found_errors, key=lambda error: bool(error.hint), default=None):
         context.is_target_missing = True
         context.limits.insert(0, f"{best_error.message}{f' ({best_error.hint})' if best_error.hint else ''}")

@@ -9,11 +9,13 @@ from interlock.core.evidence.good_news import Unproven, conclude_good_news
 from interlock.core.text.wording import capitalize_sentence, truncate_words_with_ellipsis
 from interlock.tools.compare.headline import describe_difference
 from interlock.tools.compare.model import Difference
+from interlock.tools.diagnose.checks.node_pressure import PROBLEM_CONDITIONS
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Chain, Moment, Statement
 from interlock.tools.diagnose.report.alert_status import is_heartbeat_alert
 from interlock.tools.diagnose.report.verdict import Diagnosis
 from interlock.tools.diagnose.triage.current_harm import is_background_problem
+from interlock.tools.kubernetes.columns import find_suspect_node_conditions
 
 _MAX_GAP_LENGTH = 200
 
@@ -33,11 +35,26 @@ def qualify_all_clear(context: DiagnosisContext, verdict: Diagnosis) -> Diagnosi
         return _withdraw_all_clear(_add_change(context, verdict, behaviour.harms[0]))
     if isinstance(news, Unproven):
         return _withdraw_all_clear(_add_missing_read(verdict, news))
+    if conditions := list_unjudged_conditions(context, only_failing=True):
+        return _withdraw_all_clear(_add_caveat(verdict, f"{conditions[0]}."))
     if behaviour and behaviour.changes:
         return _add_change(context, verdict, behaviour.changes[0])
     if context.targets and context.replica_coverage:
         return _add_caveat(verdict, f"{capitalize_sentence(context.replica_coverage.describe())}.")
     return verdict
+
+
+def list_unjudged_conditions(context: DiagnosisContext, *, only_failing: bool = False) -> list[str]:
+    """Describe what monitoring agents report about the nodes in question. A true condition may be harmless."""
+    pods = [pod for pod in context.pods if not context.targets or pod.workload in context.target_workloads]
+    names = {pod.node for pod in pods} | {ref.name for ref in context.targets if ref.kind == "Node"}
+    return [
+        f"Node {node.name} has the condition {name}={status}, which no check judges"
+        for node in context.list_objects("nodes")
+        if node.name in names or not (context.targets or context.scope.namespaces)
+        for name, status in find_suspect_node_conditions(node).items()
+        if name not in PROBLEM_CONDITIONS and not (only_failing and status == "True")
+    ]
 
 
 def add_change_beside_old_noise(

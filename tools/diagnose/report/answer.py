@@ -31,6 +31,7 @@ from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Chain, Claim, Finding, Moment
 from interlock.tools.diagnose.problem import Problem
+from interlock.tools.diagnose.report.all_clear import list_unjudged_conditions
 from interlock.tools.diagnose.report.changes import (
     build_timeline_focus,
     format_timeline_lines,
@@ -121,12 +122,19 @@ def build_diagnosis_result(
             (
                 *diagnosis_context.list_limitations(),
                 *_describe_unread_logs(diagnosis_context),
+                *list_unjudged_conditions(diagnosis_context)[:3],
                 *collector.limits,
                 *(change_reader.limits if change_reader else ()),
                 *(diagnosis_context.cloud.limits if diagnosis_context.cloud else ()),
             )
         )
     )
+    passed_lines = [
+        f"checked {check_result.check}: {check_result.healthy_message or 'nothing found'}"
+        for check_result in diagnosed.check_results
+        if not _summarize_findings(check_result.findings)
+    ]
+    timeline_lines = list(format_timeline_lines(changes))
     data = DiagnosisReport(
         verdict=ReportVerdict(
             category=verdict.category,
@@ -165,8 +173,10 @@ def build_diagnosis_result(
                     *(noise_entry.support[0].text for noise_entry in noise),
                 ],
             ),
-            *format_timeline_lines(changes),
+            *passed_lines,
+            *timeline_lines,
         ],
+        passed_offsets=(len(timeline_lines), len(timeline_lines) + len(passed_lines)),
         caveat=verdict.caveat or None,
         harm=behaviour.harm_symptom if behaviour else None,
         stopped_work=behaviour.stopped_work if behaviour else None,
@@ -327,32 +337,16 @@ def _iter_report_lines(
         if build_coincidence_statement(finding).text not in claims:
             yield f"apart from the cause: {finding.headline.text}"
     for check_result in diagnosed.check_results:
-        active_findings = [
-            check_finding
-            for check_finding in check_result.findings
-            if check_finding.state == "active" and not check_finding.is_note
-        ]
-        note = next(
-            (
-                f"a note, no problem: {check_finding.headline.text}"
-                for check_finding in check_result.findings
-                if check_finding.is_note
-            ),
-            "",
-        )
-        recovered_text = next(
-            (
-                f"over now: {check_finding.headline.text}"
-                for check_finding in check_result.findings
-                if check_finding.state == "recovered"
-            ),
-            "",
-        )
-        yield f"checked {check_result.check}: " + (
-            f"{len(active_findings)} active"
-            if active_findings
-            else note or recovered_text or check_result.healthy_message or "nothing found"
-        )
+        if outcome := _summarize_findings(check_result.findings):
+            yield f"checked {check_result.check}: {outcome}"
+
+
+def _summarize_findings(findings: Sequence[Finding]) -> str:
+    if active_count := sum(finding.state == "active" and not finding.is_note for finding in findings):
+        return f"{active_count} active"
+    outcomes = [f"a note, no problem: {finding.headline.text}" for finding in findings if finding.is_note]
+    outcomes += [f"over now: {finding.headline.text}" for finding in findings if finding.state == "recovered"]
+    return outcomes[0] if outcomes else ""
 
 
 def build_code_location_claims(chain: Chain, context: Context) -> list[Claim]:

@@ -62,6 +62,8 @@ class DiagnosisReport(ToolData):
     suggested: SuggestedQueries = Field(default_factory=SuggestedQueries)
     brief: str = ""
     report: list[str] = Field(default_factory=list)
+    passed_offsets: tuple[int, int] = (0, 0)
+    """Where `report` has the checks that found nothing, counted from its end."""
     caveat: Annotated[str | None, OMIT_NONE] = None
     """The missing read or changed behaviour that speaks against an all-clear."""
     harm: Annotated[Symptom | None, OMIT_NONE] = None
