@@ -23,8 +23,8 @@ def test_a_pipe_gets_the_table_and_standard_error_gets_the_cautions(interlock, t
 
 def write_joining_reply(request):
     if results := [message["content"] for message in request["messages"] if message["role"] == "tool"]:
-        return Reply("CSV: " + re.search(r"E\d+", results[-1])[0])
-    query = "FROM file('a.csv') JOIN file('b.csv') USING (team) ORDER BY 2"
+        return Reply(re.sub(r"(?s).*?(E\d+).*", r"CSV: \1", str(results[-1])))
+    query = "FROM file('a.csv') a JOIN file('b.csv') b USING (team) ORDER BY 2"
     return Reply(calls=(ToolCall.of("sql_query", query=query),))
 
 

@@ -111,7 +111,7 @@ def test_the_file_follows_its_answer_once_even_if_slacks_reply_is_lost(service):
 
 def test_without_the_scope_a_link_opens_only_for_the_answers_readers(service):
     service.slack.installed.scopes.remove("files:write")
-    client = TestClient(create_app(service.runtime, ServeSettings()).app, follow_redirects=False)
+    client = TestClient(create_app(service.runtime, ServeSettings()).asgi_app, follow_redirects=False)
     for channel, readers in (("CML", {"ana", "cy"}), ("COPS", {"ana"})):
         (url,) = re.findall(r"http://localhost/[\w/]+", str(ask_for_table(service, channel)))
         for name, token in TOKENS.items():
