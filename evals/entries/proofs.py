@@ -361,6 +361,7 @@ PROOFS = (
             "--tb=short",
             "--no-header",
             "tests/tools/logs/test_store_contract.py",
+            "tests/tools/logs/test_store_counts.py",
         ),
     ),
     Entry(

@@ -9,10 +9,12 @@ a real OpenSearch answers.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime
 from fnmatch import fnmatchcase
+from itertools import product
 from typing import Any
 
 from tests.fakes.http_service import Reply, Request
@@ -200,7 +202,12 @@ class Elastic:
             else {"value": len(hits), "relation": "eq"}
         )
         shards = len(names) or 0
+        aggregations = {
+            name: _count_groups(spec["composite"], [hit[2] for hit in hits])
+            for name, spec in body.get("aggs", {}).items()
+        }
         return {
+            **({"aggregations": aggregations} if aggregations else {}),
             "took": 1,
             "timed_out": self.timed_out,
             "_shards": {
@@ -349,6 +356,29 @@ class Elastic:
             return own in doc and test(_words(held) if analysed and own == name else [held], value)
 
         return found
+
+
+def _count_groups(composite: Doc, docs: list[Doc]) -> Doc:
+    sources = {name: spec for source in composite["sources"] for name, spec in source.items()}
+    counts = Counter(
+        key for doc in docs for key in product(*(_list_group_values(spec, doc) for spec in sources.values()))
+    )
+    keys = sorted(counts, key=repr)
+    start = keys.index(tuple(composite["after"].values())) + 1 if "after" in composite else 0
+    buckets = [
+        {"key": dict(zip(sources, key, strict=True)), "doc_count": counts[key]}
+        for key in keys[start : start + composite["size"]]
+    ]
+    return {"buckets": buckets, **({"after_key": buckets[-1]["key"]} if buckets else {})}
+
+
+def _list_group_values(source: Doc, doc: Doc) -> list[Any]:
+    if terms := source.get("terms"):
+        value = doc.get(terms["field"].removesuffix(".keyword"))
+        return _listed(value) if value is not None or terms.get("missing_bucket") else []
+    step = int(source["date_histogram"]["fixed_interval"].removesuffix("s"))
+    seconds = datetime.fromisoformat(doc[source["date_histogram"]["field"]]).timestamp()
+    return [int(seconds // step) * step * 1000]
 
 
 def _words(text: str) -> list[str]:

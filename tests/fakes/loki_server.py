@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
@@ -20,6 +21,7 @@ _MATCHER = re.compile(rf"\s*([A-Za-z_]\w*)\s*(=~|!~|!=|=)\s*({_STRING}|`[^`]*`)\
 _LINE_FILTER = re.compile(rf"\s*(\|=|\|~|!=|!~)\s*({_STRING}|`[^`]*`)\s*")
 _PARSER = re.compile(r"\s*\|\s*(json|logfmt|decolorize)\b(?!\s*[=!])\s*")
 _LABEL_FILTER = re.compile(rf"\s*\|{_MATCHER.pattern}(?:\s*or\b{_MATCHER.pattern})*")
+_COUNT = re.compile(r"sum by \(([\w, ]+)\) \(count_over_time\((.*) \[(\d+)s\]\)\)")
 _FIELD = re.compile(r'(\w+)="?([^"\s]*)')
 _EMPTY = (
     "parse error : queries require at least one regexp or equality matcher that does not have an empty-compatible value. "
@@ -52,6 +54,8 @@ class Loki:
     multi_tenant: bool = False
     token: str = ""
     most_entries: int = 5_000
+    max_series: int = 500
+    warnings: list[str] = field(default_factory=list)
     stated_bytes: int | None = None
     asked: list[Request] = field(default_factory=list)
 
@@ -90,8 +94,38 @@ class Loki:
                 size = sum(len(e.line) for e in hits) if self.stated_bytes is None else self.stated_bytes
                 return Reply.of({"streams": 1, "chunks": 1, "entries": len(hits), "bytes": size})
             case "GET", "/loki/api/v1/query_range":
+                if count := _COUNT.fullmatch(request.query.get("query", "")):
+                    return Reply.of(self._count_entries(count, request.query, entries))
                 return Reply.of(self._query(request.query, entries))
         return Reply(404, b"404 page not found\n")
+
+    def _count_entries(
+        self, count: re.Match[str], query: dict[str, str], entries: list[Entry]
+    ) -> dict[str, object]:
+        """Each sample covers the range that ends at its time, without the range's start."""
+        matchers, pipeline = selector(count[2])
+        filters = [*stages(pipeline)]
+        times = range(int(query["start"]), int(query["end"]) + 1, int(query["step"]) * 10**9)
+        series: dict[str, Counter[int]] = {}
+        for entry in entries:
+            if selects(matchers, entry.labels) and all(passes(entry) for passes in filters):
+                labels = entry.labels | entry.metadata
+                key = json.dumps({name: labels[name] for name in count[1].split(", ") if name in labels})
+                series.setdefault(key, Counter()).update(
+                    at for at in times if at - int(count[3]) * 10**9 < entry.at <= at
+                )
+        result = [
+            {"metric": json.loads(key), "values": [[at // 10**9, str(samples[at])] for at in sorted(samples)]}
+            for key, samples in series.items()
+            if samples
+        ]
+        if len(result) > self.max_series:
+            raise Refused(f"maximum of series ({self.max_series}) reached for a single query")
+        return {
+            "status": "success",
+            "warnings": self.warnings,
+            "data": {"resultType": "matrix", "result": result},
+        }
 
     def _query(self, query: dict[str, str], entries: list[Entry]) -> dict[str, object]:
         limit = _whole(query.get("limit", "100"), "limit")

@@ -1,4 +1,4 @@
-"""Splunk's search jobs on loopback: one-shot searches of `search` and `head`, as its REST reference describes them.
+"""Splunk's search jobs on loopback: one-shot searches of `search`, `head` and a count with `stats`, as its REST reference describes them.
 
 Any other command is refused, as the role of a reader should be, and noted in `commands`.
 """
@@ -6,10 +6,11 @@ Any other command is refused, as the role of a reader should be, and noted in `c
 from __future__ import annotations
 
 import re
+from collections import Counter
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
-from urllib.parse import parse_qsl
+from urllib.parse import parse_qsl, unquote
 
 from tests.fakes.boolean_search import Test, Unreadable, has_word, like, parsed
 from tests.fakes.http_service import Reply, Request
@@ -42,6 +43,7 @@ class Splunk:
     events: list[Event] = field(default_factory=list)
     asked: list[Request] = field(default_factory=list)
     commands: set[str] = field(default_factory=set)
+    max_rows: int = 50_000
     warning: str = ""
     out_of_time: bool = False
     """`max_time` ends each search before it has found anything."""
@@ -82,13 +84,7 @@ class Splunk:
 
     def _results(self, asked: dict[str, str]) -> list[Event]:
         first, *others = re.split(r'\|(?=(?:[^"]*"[^"]*")*[^"]*$)', asked["search"])
-        most = len(self.events)
-        for other in others:
-            command, _, argument = other.strip().partition(" ")
-            self.commands.add(command)
-            if command != "head":
-                raise Unreadable(f"Unknown search command '{command}'.")
-            most = int(argument)
+        self.commands.update(command.split()[0] for command in others)
         if not first.startswith("search "):
             raise Unreadable("the search has to begin with a command")
         keeps = parsed(first.removeprefix("search "), _term)
@@ -98,9 +94,34 @@ class Splunk:
             for e in self.events
             if start <= datetime.fromisoformat(e["_time"]).timestamp() < end and keeps(e)
         ]
-        hits = sorted(hits, key=lambda event: event["_time"], reverse=True)[:most]
+        hits = sorted(hits, key=lambda event: event["_time"], reverse=True)
+        for command in others:
+            hits = _run_command(command.strip(), hits)
         count = int(asked.get("count", 100))
-        return hits[:count] if count else hits
+        return hits[: count or self.max_rows]
+
+
+def _run_command(command: str, rows: list[Event]) -> list[Event]:
+    if match := re.fullmatch(r"head (\d+)", command):
+        return rows[: int(match[1])]
+    if match := re.fullmatch(r'where match\(_raw, urldecode\("([\w%.~-]+)"\)\)', command):
+        return [row for row in rows if re.search(unquote(match[1]), row["_raw"])]
+    if match := re.fullmatch(
+        r"""eval (\w+)="v"\.coalesce\(mvjoin\(mvdedup\('([\w.]+)'\), ","\), ""\)""", command
+    ):
+        return [row | {match[1]: "v" + row.get(match[2], "")} for row in rows]
+    if match := re.fullmatch(r"eval (\w+)=floor\(_time/(\d+)\)\*\2", command):
+        step = int(match[2])
+        return [
+            row | {match[1]: str(datetime.fromisoformat(row["_time"]).timestamp() // step * step)}
+            for row in rows
+        ]
+    if match := re.fullmatch(r"stats count by ([\w ]+)", command):
+        counts = Counter(tuple((name, row[name]) for name in match[1].split()) for row in rows)
+        return [dict(key, count=str(count)) for key, count in sorted(counts.items())]
+    if match := re.fullmatch(r"eventstats count as (\w+)", command):
+        return [row | {match[1]: str(len(rows))} for row in rows]
+    raise Unreadable(f"Unknown search command '{command.split(maxsplit=1)[0]}'.")
 
 
 def _term(term: str) -> Test[Event]:

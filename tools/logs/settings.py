@@ -58,6 +58,11 @@ class LogSourceSettings(ServiceAccess):
         description=f"Maps a concept ({', '.join(CONCEPTS)}) to the store's field for it. Set it where "
         "Interlock does not find the field itself.",
     )
+    safe_labels: list[str] = Field(
+        default_factory=list,
+        description="Labels or fields that never hold a secret. Every reader may have the store count lines by "
+        "them, and by namespace, pod and container.",
+    )
     storage_tier: Literal["", "indexes", "online-archives", "flex"] = Field(
         "",
         description="For Datadog, the storage tier to search. If it is empty, the standard indexes are "

@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from interlock.tools.logs.match import MaySee
     from interlock.tools.logs.sample import StoreSample
     from interlock.tools.logs.store import LogStore
+    from interlock.tools.logs.store_counts import CountRequest, LineCount
     from interlock.tools.read_redaction import ReadRedaction
 
 MAX_CONCURRENT_SEARCHES = 8
@@ -120,6 +121,25 @@ class LogSources(NamedSources[LogSourceSettings]):
         if self._redaction and needs_redacted_lines(query, self._redaction):
             return redact_log_page(page, query, self._redaction)
         return page
+
+    def count_lines(self, request: CountRequest) -> list[LineCount]:
+        """Have the named store count, under the rules of `search`. The caller must redact the labels."""
+        from interlock.tools.logs.store_counts import CountingStore, count_visible_lines, require_safe_request
+
+        name = request.query.source
+        self.require_readable(name)
+        store, may_see = self._open_store_for_query(name, request.query)
+        if not isinstance(store, CountingStore):
+            raise BadInput(
+                f"{name} cannot count on its side", hint="count the table logs, in shorter windows"
+            )
+        if not (self._redaction and self._redaction.can_search_unredacted(LOG_SOURCE_PREFIX + name)):
+            require_safe_request(request, self.configured[name])
+        request = replace(request, query=replace(request.query, budget=self._budget or ScanBudget()))
+        with track_read("logs", name):
+            return self._outages[name].read_unless_down(
+                partial(count_visible_lines, store, request, self.configured[name].names, may_see)
+            )
 
     def _search_stores(self, query: LogQuery) -> LogPage:
         names = self._resolve_stores_to_search(query)
@@ -221,7 +241,7 @@ class LogSources(NamedSources[LogSourceSettings]):
             report_error_gap("logs", error, name)
             return _StoreResponse(name, error=error)
 
-    def _search_single_store(self, name: str, query: LogQuery) -> LogPage:
+    def _open_store_for_query(self, name: str, query: LogQuery) -> tuple[LogStore, MaySee | None]:
         may_see = cache(partial(self.can_read_namespace, name)) if self.has_namespace_rules else None
         if may_see and query.namespace and not may_see(query.namespace):
             raise PolicyDenied(
@@ -231,6 +251,10 @@ class LogSources(NamedSources[LogSourceSettings]):
         store = self.get_or_open_store(name)
         if query.native_query and not store.capabilities.query_language:
             raise BadInput(f"{name} takes no query of its own", hint="ask by text, regex, level and workload")
+        return store, may_see
+
+    def _search_single_store(self, name: str, query: LogQuery) -> LogPage:
+        store, may_see = self._open_store_for_query(name, query)
         with track_read("logs", name):
             page, namespaces = self._outages[name].read_unless_down(
                 lambda: search_and_collect_namespaces(

@@ -26,6 +26,7 @@ their unfinished pods cpu_request_cores, memory_request_gib, gpus_requested, pod
 events: namespace, type, reason, object_kind, object_name, message, occurrences, first_at, last_at
 logs, logs('STORE' or 'pods'): ts, namespace, workload, pod, container, level, status (HTTP), duration_ms, message (the \
 line), fields (JSON or logfmt: fields->>'user.id'; an access log has method, path). Limit namespace, workload and ts in WHERE
+log_counts('STORE', by := 'namespace,LABEL', minutes := 60, step_seconds := 60, text := ''): ts, each label, lines; if logs has too many
 metrics('PromQL, or a question of metrics_measure', minutes := 60, that tool's other arguments): ts, labels, value
 plan('workspace or attached file'): address, module, type, action (no-op, read, create, update, replace, delete); a \
 file also has before, after

@@ -18,7 +18,7 @@ from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import Scan, TableCall, TableSchema
 from interlock.tools.sql.process import run_engine
 from interlock.tools.sql.result import Cell, ResultColumn, SqlResult, TableRead
-from interlock.tools.sql.tables import cluster, evidence, files, logs
+from interlock.tools.sql.tables import cluster, evidence, files, log_counts, logs
 from interlock.tools.sql.tables.table import Table
 from interlock.tools.tool import Context
 
@@ -29,6 +29,7 @@ TABLES: dict[str, Callable[..., Table]] = {
     "events": cluster.open_events,
     "objects": cluster.open_objects,
     "logs": logs.open_logs,
+    "log_counts": log_counts.open_log_counts,
     "metrics": evidence.open_metrics,
     "plan": evidence.open_plan,
     "file": files.open_file,

@@ -55,9 +55,11 @@ from interlock.tools.logs.store import (
     collect_newest_matches,
     convert_record_to_log_line,
 )
+from interlock.tools.logs.store_counts import CountRequest, LineCount
 
 DEFAULT_INDEXES = "logs-*,filebeat-*,logstash-*"
 _PAGE_SIZE = 1_000
+_STEP_KEY = "step:start"
 _MAX_COUNTED_HITS = 10_000
 _MAX_SEARCHED_FIELDS = 100
 """Maximum number of fields, besides the message, that are searched for a text.
@@ -102,6 +104,62 @@ class ElasticStore:
                 raise
         note = f"{self._name} forbids looking inside words: levels written as in app.ERROR or IOException are missed"
         return add_notes_to_page(self._search_lines(query, may_see, inside_words=False), [note])
+
+    def count_lines(self, request: CountRequest, may_see: MaySee | None) -> Iterator[LineCount]:
+        """Count with a composite aggregation, which returns every group and no estimate."""
+        mapping = self._cached_mapping()
+        query = request.query
+        filters = [mapping.build_field_value_filter(*label) for label in self._settings.labels.items()]
+        if query.namespace:
+            fields = self._require_concept_fields("namespace", mapping)
+            filters.append(
+                mapping.build_first_present_field_filter(fields, query.namespace, allow_prefix=False)
+            )
+        if query.text:
+            filters.append(self._build_text_filter(replace(query, searches_fields=False), mapping))
+        word_labels = {
+            name: value for name, value in self._settings.labels.items() if mapping.is_analysed(name)
+        }
+        names = [name for name in dict.fromkeys([*request.labels, *word_labels]) if name in mapping.types]
+        sources = [_build_terms_source(name, mapping) for name in names]
+        last_time = query.end and query.end - timedelta(microseconds=1)
+        for time_field in self._list_time_fields(mapping):
+            steps: JsonValue = {
+                "date_histogram": {"field": time_field, "fixed_interval": f"{request.step_seconds}s"}
+            }
+            window = _build_time_range_filter(time_field, query.start, last_time)
+            for count in self._iter_counts([*filters, window], [{_STEP_KEY: steps}, *sources]):
+                if word_labels.items() <= count.labels.items():
+                    yield count
+                else:
+                    report_partial_read("logs", f"lines that match the labels of {self._name} only by words")
+            filters.append(build_missing_field_filter(time_field))
+
+    def _iter_counts(self, filters: list[JsonValue], sources: list[JsonValue]) -> Iterator[LineCount]:
+        composite: dict[str, JsonValue] = {"size": _PAGE_SIZE, "sources": sources}
+        body = self._build_search_body(filters, 0)
+        body |= {"track_total_hits": True, "aggs": {"groups": {"composite": composite}}}
+        line_count = 0
+        while True:
+            response = JsonView(self._send_search_request(body))
+            for note in self._iter_partial_result_notes(response):
+                report_partial_read("logs", note)
+            require_response_field(self._name, response, "aggregations", "groups")
+            buckets = response.get_children("aggregations", "groups", "buckets")
+            for bucket in buckets:
+                labels = flatten_record_to_strings(bucket.get_child("key").raw)
+                count = LineCount(
+                    int(labels.pop(_STEP_KEY)) // 1000, labels, bucket.get_int("doc_count") or 0
+                )
+                line_count += count.lines
+                yield count
+            composite["after"] = response.get_value("aggregations", "groups", "after_key")
+            if not (buckets and composite["after"]):
+                break
+        if line_count > (response.get_int("hits", "total", "value") or 0):
+            raise BadInput(
+                f"{self._name} counts some lines twice", hint="count by fields that have one value"
+            )
 
     def map_concepts_to_fields(self) -> dict[str, str]:
         """Return the names of the mapped fields that are used as the message and as the time."""
@@ -465,6 +523,13 @@ def _matches_expected_origin(line: LogLine, expected_origin: Mapping[str, str]) 
         )
         for concept, expected in expected_origin.items()
     )
+
+
+def _build_terms_source(name: str, mapping: IndexFieldTypes) -> JsonValue:
+    if not mapping.can_match_exactly(name):
+        raise BadInput(f"the store cannot count by {name}, which is no keyword", hint="count the table logs")
+    field = f"{name}.keyword" if mapping.is_analysed(name) else name
+    return {name: {"terms": {"field": field, "missing_bucket": True}}}
 
 
 def _build_time_range_filter(field: str, start: datetime | None, end: datetime | str | None) -> JsonValue:

@@ -9,12 +9,12 @@ from __future__ import annotations
 
 import re
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
@@ -51,6 +51,7 @@ from interlock.tools.logs.store import (
     collect_newest_matches,
     convert_record_to_log_line,
 )
+from interlock.tools.logs.store_counts import FEWER_GROUPS_HINT, CountRequest, LineCount
 from interlock.tools.logs.stores.loki_envelopes import (
     has_envelopes,
     list_envelope_field_regexes,
@@ -158,6 +159,47 @@ class LokiStore:
             ),
             notes,
         )
+
+    def count_lines(self, request: CountRequest, may_see: MaySee | None) -> Iterator[LineCount]:
+        """Count with a metric query: https://grafana.com/docs/loki/latest/query/metric_queries/."""
+        query = request.query
+        step = request.step_seconds
+        start, end = resolve_query_window(query, MAX_WINDOW)
+        labels = ", ".join(_validate_label_name(name) for name in request.labels if "." not in name)
+        if self._has_envelopes():
+            report_partial_read("logs", "the namespace and pod of lines that state them only in their text")
+        for matchers in self._build_namespace_matchers(query):
+            selector, filters, user_stages = self._build_query_scope(query, matchers, may_see)
+            if re.search(r"\| (?:pattern|regexp) ", user_stages):  # they can cut a secret from its name
+                raise BadInput("a count takes no pattern or regexp stage", hint="use json or logfmt")
+            size_gb = self._estimate_scan_gigabytes(selector, start, end)
+            query.budget.reserve_for_search(
+                self._name, size_gb, self._settings.most_gb, (start, end), "would read {} for this", []
+            )
+            pipeline = f"{selector}{filters}{_build_text_filters(query)}{user_stages}"
+            params = {
+                "query": f"sum by ({labels}) (count_over_time({pipeline} [{step}s]))",
+                "start": str(to_epoch_nanoseconds(start + timedelta(seconds=step))),
+                "end": str(to_epoch_nanoseconds(end)),
+                "step": str(step),
+            }
+            yield from self._fetch_counts(params, step)
+
+    def _fetch_counts(self, params: dict[str, str], step: int) -> Iterator[LineCount]:
+        """A sample counts the step that ends at its time."""
+        try:
+            response = JsonView(self._api.get_json(f"{_API_PATH}/query_range", params))
+        except ServiceRefused as error:
+            if error.status == 400:
+                raise BadInput(
+                    f"{self._name} refuses the count: {_describe_count_refusal(error)}",
+                    hint=FEWER_GROUPS_HINT,
+                ) from None
+            raise
+        for series in self._read_results(response, []):
+            labels = {name: str(value) for name, value in series.get_child("metric").raw.items()}
+            for seconds, count in cast("list[tuple[float, str]]", series.get_value("values")):
+                yield LineCount(round(seconds) - step, labels, round(float(count)))
 
     def close(self) -> None:
         """Close the HTTP connections."""
@@ -364,16 +406,23 @@ class LokiStore:
             if error.status == 400:
                 raise BadInput(f"{self._name} refuses the question: {error.response_text}") from None
             raise
+        streams = self._read_results(response, notes)
+        return [entry for stream in streams for entry in _parse_stream_entries(stream)], size
+
+    def _read_results(self, response: JsonView, notes: list[str]) -> Sequence[JsonView]:
         require_response_field(self._name, response, "data", "result")
         notes += [
             report_partial_read("logs", f"{self._name} warns: {warning}")
             for warning in response.get_string_list("warnings")
         ]
-        return [
-            entry
-            for stream in response.get_children("data", "result")
-            for entry in _parse_stream_entries(stream)
-        ], size
+        return response.get_children("data", "result")
+
+
+def _describe_count_refusal(error: ServiceRefused) -> str:
+    """Leave out the labels of the line that Loki quotes with a pipeline error."""
+    if "pipeline error" in error.response_text:
+        return 'a line cannot be parsed; add | __error__=""'
+    return error.response_text
 
 
 def _parse_stream_entries(stream: JsonView) -> Iterator[_Entry]:

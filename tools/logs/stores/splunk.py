@@ -2,17 +2,18 @@
 https://help.splunk.com/en/splunk-enterprise/rest-api-reference/search-endpoints
 
 SPL can write, delete and send mail, so SPL from a caller is never passed on. This module builds each search
-from the commands `search` and `head` only, with words and values that contain no character that has a meaning
+from commands that only read and count, with words and values that contain no character that has a meaning
 in SPL. Each returned line is then checked against the query, except for its service, workload and labels. A
 search ends after the configured `seconds`, also on the server.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode
 
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput, Unreachable
@@ -38,10 +39,12 @@ from interlock.tools.logs.store import (
     collect_newest_matches,
     convert_record_to_log_line,
 )
+from interlock.tools.logs.store_counts import FEWER_GROUPS_HINT, CountRequest, LineCount
 from interlock.tools.logs.windows import resolve_query_window
 
 _SEARCH_JOBS_PATH = "/services/search/v2/jobs"
 _MAX_WINDOW = timedelta(days=3650)
+_MAX_COUNT_ROWS = 10_000
 _FIELD_NAME_PATTERN = compile_linear(r"^[A-Za-z_][\w.]{0,127}$")
 _FIELD_VALUE_PATTERN = compile_linear(r"^[\w./:@-]{1,200}$")
 _INDEX_NAME_PATTERN = compile_linear(r"^[a-z0-9_*][a-z0-9_*-]{0,79}$")
@@ -83,6 +86,37 @@ class SplunkStore:
             collect_newest_matches(self._name, [lines], query, may_see, remaining_query=local_query), notes
         )
 
+    def count_lines(self, request: CountRequest, may_see: MaySee | None) -> Iterator[LineCount]:
+        """Count with `stats`. Splunk cuts long results without a word, so each row states the number of rows."""
+        if not all(map(_FIELD_NAME_PATTERN.match, request.labels)):
+            raise BadInput("a field of Splunk has letters, digits, dots and underscores")
+        step = request.step_seconds
+        labels_by_key = {f"group_{index}": label for index, label in enumerate(request.labels)}
+        commands = [self._build_search_command(request.query)]
+        if text := request.query.text:
+            commands.append(f'where match(_raw, urldecode("{quote("(?i)" + re.escape(text), safe="")}"))')
+        # `stats` drops an event that lacks a field, and counts one with several values several times.
+        commands += [
+            f"""eval {key}="v".coalesce(mvjoin(mvdedup('{label}'), ","), "")"""
+            for key, label in labels_by_key.items()
+        ]
+        commands += [
+            f"eval group_time=floor(_time/{step})*{step}",
+            f"stats count by group_time {' '.join(labels_by_key)}",
+            "eventstats count as row_count",
+            f"head {_MAX_COUNT_ROWS}",
+        ]
+        _, end = resolve_query_window(request.query, _MAX_WINDOW)
+        query = replace(request.query, end=end - timedelta(milliseconds=1))
+        rows = self._run_search(" | ".join(commands), query, []).get_children("results")
+        if rows and rows[0].get_text("row_count") != str(len(rows)):
+            raise BadInput(f"{self._name} returns only {len(rows):,} of the groups", hint=FEWER_GROUPS_HINT)
+        for row in rows:
+            labels = {
+                label: value for key, label in labels_by_key.items() if (value := row.get_text(key)[1:])
+            }
+            yield LineCount(round(float(row.get_text("group_time"))), labels, int(row.get_text("count")))
+
     def check(self) -> str:
         """Run a small search to verify that Splunk answers, and return a status text."""
         end = datetime.now(UTC)
@@ -96,6 +130,9 @@ class SplunkStore:
         self._api.close()
 
     def _build_spl_search(self, query: LogQuery, max_lines: int) -> str:
+        return f"{self._build_search_command(query)} | head {max_lines}"
+
+    def _build_search_command(self, query: LogQuery) -> str:
         """Build the SPL search. A line must satisfy both the configured filters and the query."""
         parts = [_build_any_value_filter("index", self._indexes)]
         parts += [
@@ -119,13 +156,16 @@ class SplunkStore:
             )
         if query.level and build_level_prefilter_regex(query.level):
             parts.append(f"({build_level_search_expression(query.level)})")
-        return f"search {' '.join([*parts, *build_wildcard_search_terms(query.text)])} | head {max_lines}"
+        return f"search {' '.join([*parts, *build_wildcard_search_terms(query.text)])}"
 
     def _list_concept_fields(self, concept: str) -> Sequence[str]:
         configured_name = self._settings.names.get(concept)
         return (configured_name,) if configured_name else LABEL_NAMES_BY_CONCEPT[concept]
 
     def _fetch_log_lines(self, search: str, query: LogQuery, notes: list[str]) -> list[LogLine]:
+        return [*self._parse_search_results(self._run_search(search, query, notes))]
+
+    def _run_search(self, search: str, query: LogQuery, notes: list[str]) -> JsonView:
         start, end = resolve_query_window(query, _MAX_WINDOW)
         form = {
             "search": search,
@@ -163,7 +203,7 @@ class SplunkStore:
             if message.get_text("type") in ("WARN", "ERROR", "FATAL")
             or "finalized" in message.get_text("text").lower()
         ]
-        return [*self._parse_search_results(response)]
+        return response
 
     def _parse_search_results(self, response: JsonView) -> Iterator[LogLine]:
         configured_names = self._settings.names
