@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, Unreachable
@@ -23,6 +24,7 @@ from interlock.surfaces.mcp.schemas import compact_json_schema
 from interlock.surfaces.mcp.settings import McpSettings
 from interlock.surfaces.mcp.setup_advice import describe_setup
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
+from interlock.tools.sql.inputs import QueryInputs
 
 if TYPE_CHECKING:
     from mcp_types import CallToolResult
@@ -79,7 +81,8 @@ class RegistryMcpTool(McpTool):
 
         own_tools = {PlanReview.name: PlanReview(caller.folders)}
         runner = runtime.calls(caller.principal, "", watch=report_evidence_progress, more=own_tools)
-        for backend in backends:
+        query_inputs = QueryInputs(find_evidence=partial(runtime.evidence.get, reader=caller.principal))
+        for backend in (*backends, query_inputs):
             runner.add_backend(backend)
         try:
             with listen_to_progress(report_progress):

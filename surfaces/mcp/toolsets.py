@@ -27,6 +27,7 @@ DEFAULT_TOOL_NAMES = (
     "kubernetes_events",
     "pod_logs",
     "log_search",
+    "sql_query",
     "runbook_search",
 )
 CODE_TOOL_NAMES = ("runbook_read", "iac_search", "iac_values", "iac_review")

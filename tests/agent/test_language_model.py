@@ -83,7 +83,7 @@ def test_every_tool_that_something_is_behind_and_nothing_else_is_offered(ask: As
     _, fake = ask(well_behaved)
     offered = [tool["function"]["name"] for tool in fake.requests[0]["tools"]]
     absent = ("metrics_", "alerts_", "monitors_", "terra", "platform_", "object_history", *REDUNDANT_TOOLS)
-    absent += ("trace_", "database_", "queue_", "image_", "fleet_", "cloud_", "grafana_")
+    absent += ("trace_", "database_", "queue_", "image_", "fleet_", "cloud_", "grafana_", "kubernetes_query")
     assert set(offered) == {
         "past_incidents",
         "team_notes",

@@ -19,7 +19,7 @@ class Attachment:
 
 @dataclass(frozen=True)
 class QueryInputs:
-    """A backend. `find_evidence` returns only what the asker may read now."""
+    """A backend. `find_evidence` returns only what the asker may read."""
 
     attachments: Sequence[Attachment] = ()
     find_evidence: Callable[[str], Evidence | None] = lambda _id: None

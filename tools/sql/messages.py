@@ -70,4 +70,4 @@ class EngineAnswer:
     columns: list[EngineColumn]
     rows: list[list[bool | int | float | str | None]]
     row_count: int
-    notes: list[str]
+    notes_by_absent_value: dict[str, str]

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator, Sequence
+
 from pydantic import Field
 
 from interlock.core.errors import InterlockError
@@ -9,11 +12,13 @@ from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.wording import format_count
 from interlock.tools.sql.batches import restore_marker_numbers
-from interlock.tools.sql.result import TOOL_NAME, SqlResult, format_cell
+from interlock.tools.sql.result import TOOL_NAME, Cell, SqlResult, format_cell
 from interlock.tools.tool import Args, Context, Result
 from interlock.tools.typed_tool import TypedResult, TypedTool
 
 MAX_QUERY_CHARS = 8_000
+_MAX_ROWS_WITH_ECHOES = 200
+"""Checking an answer costs time for each echo."""
 TABLE_GUIDE = """\
 objects('KIND'): any kind; namespace, name, labels, created_at, doc (all of it: doc->>'$.spec.replicas')
 pods: those and node, workload_kind, workload, phase, status (kubectl's), finished, ready, restarts, AMOUNTS (as the \
@@ -61,8 +66,9 @@ class SqlQuery(TypedTool[SqlArgs, SqlResult]):
             return super().run(args, context)
         except InterlockError as error:
             error.message = restore_marker_numbers(error.message)
-            data = SqlResult(error=error.format_with_hint()).model_dump(mode="json")
-            return Result(kind="report", subject="", data=data, error=error)
+            error_text = error.format_with_hint()
+            data = SqlResult(error=error_text).model_dump(mode="json")
+            return Result(kind="report", subject="", data=data, error=error, echoes=tuple(error_text.split()))
 
     def read_data(self, args: SqlArgs, context: Context) -> TypedResult[SqlResult]:
         from interlock.tools.sql.session import QuerySession
@@ -75,15 +81,35 @@ class SqlQuery(TypedTool[SqlArgs, SqlResult]):
             locators=(QueryLocator(system="sql", query=args.query),),
             summary=format_count(result.row_count, "row"),
             gaps=tuple(gap for gap in list_current_gaps() if gap.is_needed),
+            echoes=tuple(dict.fromkeys(_iter_echoes(result))),
         )
 
     def render_data(self, report: SqlResult) -> str:
         if report.error:
             return f"The query failed: {report.error}"
         header = " | ".join(format_cell(column.name) for column in report.columns)
-        rows = [" | ".join(map(format_cell, row)) for row in report.rows]
+        rows = [" | ".join(map(format_cell, row)) for row in _list_shown_rows(report)]
+        if len(rows) < len(report.rows):
+            rows.append(
+                f"({len(report.rows) - len(rows)} more rows: read them with evidence(...) and OFFSET)"
+            )
         footer = f"{format_count(report.row_count, 'row')}. {report.describe_reads()}"
         return "\n".join([*report.list_cautions(), header, *rows, footer])
+
+
+def _list_shown_rows(result: SqlResult) -> Sequence[Sequence[Cell]]:
+    has_assumptions = any(column.constants for column in result.columns)
+    return result.rows[:_MAX_ROWS_WITH_ECHOES] if has_assumptions else result.rows
+
+
+def _iter_echoes(result: SqlResult) -> Iterator[str]:
+    """Yield what the text has only from the query: names with numbers, assumed cells, and values that no row has."""
+    for index, column in enumerate(result.columns):
+        if re.search(r"(?<![a-z\d])\d+(?![a-z\d])|-", column.name):
+            yield column.name
+        if column.constants:
+            yield from (format_cell(row[index]) for row in _list_shown_rows(result))
+    yield from result.absent_values
 
 
 TOOL = SqlQuery()

@@ -40,6 +40,7 @@ class SqlResult(ToolData):
     reads: tuple[TableRead, ...] = ()
     missing: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
+    absent_values: tuple[str, ...] = ()
     error: str = ""
 
     def list_cautions(self) -> list[str]:

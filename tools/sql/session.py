@@ -74,7 +74,12 @@ class QuerySession:
             row_count=answer.row_count,
             reads=tuple(self._reads),
             missing=tuple(dict.fromkeys(gap.subject for gap in list_current_gaps() if gap.is_needed)),
-            notes=tuple(dict.fromkeys([*self._notes, *map(restore_marker_numbers, answer.notes)])),
+            notes=tuple(
+                dict.fromkeys(
+                    [*self._notes, *map(restore_marker_numbers, answer.notes_by_absent_value.values())]
+                )
+            ),
+            absent_values=tuple(map(restore_marker_numbers, answer.notes_by_absent_value)),
         )
 
     def open_table(self, name: str, call: TableCall) -> TableSchema:

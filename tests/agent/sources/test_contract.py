@@ -52,6 +52,10 @@ WITHOUT_SERVICE = {
 """These read our own database or settings. They have no address, login or health, and their audience is tested there."""
 
 
+def ask_with_sql(build_case, query):
+    return lambda fixture: replace(build_case(fixture), call=("sql_query", {"query": query}))
+
+
 CASES = {
     "cloud": build_cloud,
     "clusters": build_clusters,
@@ -66,6 +70,9 @@ CASES = {
     "platforms": build_platforms,
     "queues": build_queues,
     "registries": build_registries,
+    "sql/clusters": ask_with_sql(build_clusters, "SELECT name FROM pods WHERE cluster = 'prod'"),
+    "sql/logs": ask_with_sql(build_logs, "SELECT message FROM logs WHERE ts > now() - INTERVAL 1 HOUR"),
+    "sql/terraform": ask_with_sql(build_terraform, "SELECT address FROM plan('pay')"),
     "terraform": build_terraform,
     "traces": build_traces,
 }

@@ -21,7 +21,7 @@ from interlock.tools.registry import load_all_tools
 ERAS = ("legacy", "2026-07-28")
 DEFAULT = [
     "ask", "triage", "diagnose", "kubernetes_list", "kubernetes_get", "kubernetes_events", "pod_logs", "log_search",
-    "runbook_search", "more",
+    "sql_query", "runbook_search", "more",
 ]  # fmt: skip
 MOST_BYTES, MOST_TOOLS = 11_000, 12
 PODS = {"kind": "pods", "namespace": "checkout"}
@@ -158,6 +158,7 @@ def test_every_result_holds_to_the_schema_that_was_listed(serve: Any, wire: Any)
         "kubernetes_list": PODS,
         "kubernetes_get": {"kind": "deployment", "name": "checkout-api"},
         "kubernetes_events": {},
+        "sql_query": {"query": "SELECT count(*) FROM pods"},
         "runbook_search": {"query": "OOMKilled"},
         "request_change": {"action": "rollout-restart", "reason": "test", "args": {
             "cluster": "replay", "namespace": "checkout", "name": "checkout-api", "kind": "Deployment"}},

@@ -133,16 +133,19 @@ def check_query(database, query):
 )
 def test_a_key_that_no_row_has_is_an_error(database, expression):
     query = f"SELECT {expression} FROM lines"
-    assert check_query(database, query) == []
+    assert check_query(database, query) == {}
     with pytest.raises(BadInput, match="no row that was read has"):
         check_query(database, query.replace("size", "sise").replace("name", "nmae"))
 
 
-def test_numbers_are_not_sorted_as_text(database):
+@pytest.mark.parametrize(
+    "select", ["max(fields->>'size') FROM lines", "fields->>'size' AS n FROM lines ORDER BY n"]
+)
+def test_numbers_are_not_sorted_as_text(database, select):
     with pytest.raises(BadInput, match="9 comes after 10"):
-        check_query(database, "SELECT max(fields->>'size') FROM lines")
+        check_query(database, f"SELECT {select}")
 
 
 def test_a_value_that_no_row_has_is_noted_with_the_nearest_ones(database):
-    (note,) = check_query(database, "SELECT count(*) FROM lines WHERE pod IN ('P1', 'p2')")
+    (note,) = check_query(database, "SELECT count(*) FROM lines WHERE pod IN ('P1', 'p2')").values()
     assert note == "No row that was read has pod = 'P1'. They have p1, p0, p2."

@@ -10,6 +10,7 @@ from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.tools.sql.inputs import Attachment
 from interlock.tools.sql.tables.pod_logs import FIRST_PAGE_BYTES
+from tests.support.statement_checks import list_unsupported_values
 from tests.tools.sql.conftest import ANA, CY, PASSWORD, POLICY, call_sql, format_log, select_rows
 
 pytestmark = pytest.mark.system
@@ -119,3 +120,14 @@ def test_attached_files_join_and_hide_sensitive_values(runtime):
     ]
     query = "SELECT action, (after->>'size')::INT * price, contains(after, 'plain') FROM plan('plan.json') JOIN file('p.csv') USING (type)"
     assert select_rows(runtime, query, attachments=attachments) == [("replace", 3601.5, False)]
+
+
+def test_only_what_came_from_rows_supports_a_statement(runtime):
+    query = """SELECT sum(duration_ms), count(*) + 4708, count(*) FILTER (pod = 'pg-replica-9') AS "815 lost" FROM logs WHERE workload = 'web'"""
+    sentence = "It took 60 ms, with 4711 timeouts and 815 losses on pg-replica-9."
+    assert set(list_unsupported_values(sentence, call_sql(runtime, query))) == {"4711", "815", "pg-replica-9"}
+
+
+def test_a_zero_from_an_empty_column_says_so(runtime):
+    evidence = call_sql(runtime, "SELECT count(*) FROM logs WHERE namespace = 'ml' AND status >= 500")
+    assert evidence.text.startswith("No row that was read has a value in status")

@@ -15,6 +15,7 @@ from interlock.tools.sql.engine.syntax import (
     get_literal,
     get_operation,
     iter_nodes,
+    list_column_names,
     list_operands,
     quote_name,
 )
@@ -27,7 +28,9 @@ _PATH_OPERATIONS = (
     *("->>", "lambda", "array_extract", "json_extract", "json_extract_string"),
     *("json_each", "json_array_length", "json_keys", "json_value"),
 )
-_ORDERING_PATTERN = re.compile(r"min|max|median|quantile\w*|compare_(less|greater)\w+")
+_ORDERING_PATTERN = re.compile(
+    r"min|max|median|quantile\w*|compare_(less|greater)\w+|ascending|descending|order_default"
+)
 _PATH_KEY_PATTERN = re.compile(r'\."([^"]+)"|\.([^.\[*]+)')
 _MAX_CHOICES = 30
 _SAMPLED_ROWS = 50_000
@@ -51,6 +54,7 @@ class MissFinder:
         self, connection: DuckDBPyConnection, types_by_table: Mapping[str, Mapping[str, str]]
     ) -> None:
         self._connection = connection
+        self._types_by_table = types_by_table
         self._columns = [
             (table, name.lower(), column_type)
             for table, types in types_by_table.items()
@@ -58,7 +62,7 @@ class MissFinder:
             if column_type in (JSON, TEXT)
         ]
 
-    def check_query(self, tree: Node) -> list[str]:
+    def check_query(self, tree: Node) -> dict[str, str]:
         """Raise BadInput for a slip. Return a note for each compared value that no row has, which may be the answer."""
         nodes = list(iter_nodes(tree))
         aliases = {node["alias"].lower(): node for node in nodes if "class" in node and node["alias"]}
@@ -70,7 +74,7 @@ class MissFinder:
                 self._require_path(access)
             else:
                 self._require_keys_anywhere(access)
-        notes: list[str] = []
+        notes = dict(self._describe_empty_columns(list_column_names(tree)))
         for node in nodes:
             operation, operands = get_operation(node), list_operands(node)
             access = self._parse_access(operands[0]) if operands else None
@@ -79,8 +83,15 @@ class MissFinder:
             if access and _ORDERING_PATTERN.fullmatch(operation):
                 self._reject_numbers_as_text(access)
             if access and operation in ("compare_equal", "compare_notequal", "compare_in", "compare_not_in"):
-                notes += self._describe_absent_values(access, operands[1:])
-        return list(dict.fromkeys(notes))
+                notes |= self._describe_absent_values(access, operands[1:])
+        return notes
+
+    def _describe_empty_columns(self, used_names: set[str]) -> Iterator[tuple[str, str]]:
+        for table, types in self._types_by_table.items():
+            for name in sorted(used_names.intersection(types)):
+                query = f"SELECT 1 FROM {quote_name(table)} WHERE {quote_name(name)} IS NOT NULL LIMIT 1"
+                if not self._connection.execute(query).fetchall():
+                    yield name, f"No row that was read has a value in {name}, so comparing it proves nothing."
 
     def _parse_access(self, node: Node) -> _Access | None:
         if node.get("class") == "COLUMN_REF":
@@ -147,14 +158,15 @@ class MissFinder:
                 )
 
     def _reject_numbers_as_text(self, access: _Access) -> None:
-        values = self._select_values(access, "FROM found WHERE value IS NOT NULL LIMIT 100")
-        if values and all(re.fullmatch(r"-?\d+(\.\d+)?[A-Za-z]{0,2}", value) for value in values):
+        values = self._select_values(access, "FROM found WHERE value IS NOT NULL LIMIT 5000")
+        has_one_width = len({re.sub(r"\d", "0", value) for value in values}) < 2
+        if not has_one_width and all(re.fullmatch(r"-?\d+(\.\d+)?[A-Za-z]{0,2}", value) for value in values):
             raise BadInput(
                 f"{access} is text, in which 9 comes after 10",
                 hint="write (...)::DOUBLE or quantity(...) for a number, or (...)::VARCHAR to keep the text",
             )
 
-    def _describe_absent_values(self, access: _Access, operands: list[Node]) -> Iterator[str]:
+    def _describe_absent_values(self, access: _Access, operands: list[Node]) -> Iterator[tuple[str, str]]:
         for operand in operands:
             text = get_literal(operand)
             if not text or operand["literal"]["kind"] != "STRING":
@@ -163,7 +175,10 @@ class MissFinder:
                 continue
             query = "SELECT DISTINCT left(value, 60) FROM found WHERE value IS NOT NULL ORDER BY 1 LIMIT 1000"
             if values := self._select_values(access, query):
-                yield f"No row that was read has {access} = {text!r}. They have {_format_choices(values, text, 8)}."
+                yield (
+                    text,
+                    f"No row that was read has {access} = {text!r}. They have {_format_choices(values, text, 8)}.",
+                )
 
 
 def _format_choices(choices: list[str], typed_text: str, limit: int = _MAX_CHOICES) -> str:

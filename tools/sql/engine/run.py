@@ -147,7 +147,10 @@ def _fill_tables(
 
 
 def _fetch_answer(
-    connection: duckdb.DuckDBPyConnection, select: str, constants: list[tuple[str, ...]], notes: list[str]
+    connection: duckdb.DuckDBPyConnection,
+    select: str,
+    constants: list[tuple[str, ...]],
+    notes: dict[str, str],
 ) -> EngineAnswer:
     relation = connection.sql(select)
     types = [_classify_type(str(column_type.id)) for column_type in relation.types]

@@ -83,11 +83,14 @@ def _open_series(title: str, evidence: Evidence) -> Table:
         for series in report.series
         for seconds, value in series.points
     ]
+    typed_numbers = tuple(echo for echo in evidence.echoes if echo[:1].isdigit())
+    typed_labels = tuple({*evidence.echoes} & {text for row in report.series for text in row.labels.values()})
+    schema = TableSchema(
+        {TIME_COLUMN: TIME, "labels": JSON, "value": REAL}, {"value": typed_numbers, "labels": typed_labels}
+    )
     window = f"{report.start} to {report.end}, every {report.step} seconds" if report.step else report.end
     scope = f"{len(report.series)} series, {window}{f', unit {report.unit}' if report.unit else ''}"
-    return build_record_table(
-        title, records, TableSchema({TIME_COLUMN: TIME, "labels": JSON, "value": REAL}), scope
-    )
+    return build_record_table(title, records, schema, scope)
 
 
 def _open_reviewed_changes(title: str, evidence: Evidence) -> Table:
