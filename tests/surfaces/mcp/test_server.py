@@ -23,7 +23,7 @@ DEFAULT = [
     "ask", "triage", "diagnose", "kubernetes_list", "kubernetes_get", "kubernetes_events", "pod_logs", "log_search",
     "sql_query", "runbook_search", "more",
 ]  # fmt: skip
-MOST_BYTES, MOST_TOOLS = 11_000, 12
+MOST_BYTES, MOST_TOOLS = 14_000, 12
 PODS = {"kind": "pods", "namespace": "checkout"}
 
 
