@@ -15,6 +15,8 @@ from tests.compat.release import RELEASES, listed
 from tests.compat.surface import Surface, surface
 
 KINDS = [(release, kind) for release in RELEASES for kind in listed(release, "surface") if kind != "python"]
+UNLISTED_NEEDS = {"tool iac_draft": ("edits[].path", "edits[].old", "edits[].new")}
+"""The releases refused a call without these, but their MCP schema did not show them."""
 
 
 @pytest.fixture(scope="module")
@@ -33,7 +35,7 @@ def broken(release: str, kind: str, today: dict[str, Any]) -> Iterator[str]:
         added = [
             each
             for each in today[name]["needs"]
-            if each not in released["needs"]
+            if each not in (*released["needs"], *UNLISTED_NEEDS.get(name, ()))
             and (
                 kind not in ("settings", "actions")
                 or each.rpartition(".")[0].removesuffix("[]").removesuffix(".NAME") in ("", *released["has"])

@@ -24,6 +24,8 @@ from tests.system.live.stage import Stage
 # made, with all of an object or log in sight: what stands for a secret may have another kind and number there.
 MAY_DIFFER = ("id", "handle", "redactions")
 HIDDEN = re.compile(r"<secret:[a-z0-9-]+#\d+")
+SERVER_AGE = re.compile(r"\b(?:\d+[smhd])+\b *")
+"""A live server prints ages by its own clock, which runs on after the recording."""
 EVIDENCE_ID = re.compile(r"\bev_[0-9a-f]{16}\b")
 
 
@@ -69,5 +71,7 @@ def _lines(found: Evidence) -> list[str]:
     fields["locators"] = [locator.model_dump(mode="json") for locator in found.locators]
     text = json.dumps(fields, indent=1, default=str, ensure_ascii=False)
     text = HIDDEN.sub("<secret>", text)
+    if found.tool == "kubernetes_list":
+        text = SERVER_AGE.sub("<age>", text)
     names: dict[str, str] = {}
     return EVIDENCE_ID.sub(lambda m: names.setdefault(m[0], f"evidence-{len(names)}"), text).splitlines()
