@@ -12,6 +12,8 @@ from collections.abc import Mapping
 from typing import Any
 
 Schema = dict[str, Any]
+MAX_NESTED_PROPERTIES = 4
+"""A larger nested object is shown without its properties, unless one of them is required."""
 _OMITTED_KEYWORDS = frozenset(
     {"title", "$defs", "minimum", "maximum", "exclusiveMinimum", "maxLength", "minLength"}
 )
@@ -29,13 +31,16 @@ def compact_json_schema(schema: Mapping[str, Any]) -> Schema:
 
 
 def _compact_schema_node(node: Schema, defs: Mapping[str, Schema], *, nested: bool = False) -> Schema:
-    node = _inline_schema_reference(_simplify_any_of(node), defs)
+    node = _simplify_any_of(_inline_schema_reference(node, defs))
     keywords = {key: value for key, value in node.items() if key not in _OMITTED_KEYWORDS}
     if "default" in keywords and keywords["default"] in _EMPTY_DEFAULTS:
         del keywords["default"]
     properties = keywords.get("properties")
     if nested:
         keywords.pop("additionalProperties", None)
+    is_large = isinstance(properties, dict) and len(properties) > MAX_NESTED_PROPERTIES
+    if nested and is_large and not keywords.get("required"):
+        return {key: keywords[key] for key in ("type", "description") if key in keywords}
     if isinstance(properties, dict):
         compacted_properties = {
             name: _compact_schema_node(property_schema, defs, nested=True)
@@ -61,7 +66,8 @@ def _simplify_any_of(node: Schema) -> Schema:
     """Replace a node's `anyOf` with a plain `type` where possible.
 
     `X or null` becomes X, or a list of both types if passing null differs from omitting the argument. Plain
-    types without null become a list of types. Null with several other options becomes `object`.
+    types without null become a list of types. Null with a reference or with several other options becomes
+    `object`.
     """
     options = node.get("anyOf")
     if not isinstance(options, list):
@@ -75,9 +81,9 @@ def _simplify_any_of(node: Schema) -> Schema:
             if all(set(option) == {"type"} for option in non_null_options)
             else node
         )
-    if len(non_null_options) != 1:
+    if len(non_null_options) != 1 or "$ref" in non_null_options[0]:
         return {**sibling_keywords, "type": "object"}
     only_option = dict(non_null_options[0])
-    if sibling_keywords.get("default") is not None and "type" in only_option:
+    if sibling_keywords.get("default") is not None:
         only_option["type"] = [only_option["type"], "null"]
     return {**only_option, **sibling_keywords}

@@ -19,7 +19,7 @@ class Small(BaseModel):
 
 
 class Large(Small):
-    """Five fields."""
+    """More than is spelt out."""
 
     three: str = ""
     four: str = ""
@@ -40,8 +40,6 @@ class Args(BaseModel):
 
 def test_titles_bounds_empty_defaults_and_references_are_left_out_and_meaning_is_not() -> None:
     made = compact_json_schema(Args.model_json_schema())
-    small_fields = {"one": {"type": "string"}, "two": {"type": "integer", "default": 2}}
-    large_fields = small_fields | {name: {"type": "string"} for name in ("three", "four", "five")}
     assert made == {
         "type": "object",
         "additionalProperties": False,
@@ -51,11 +49,8 @@ def test_titles_bounds_empty_defaults_and_references_are_left_out_and_meaning_is
             "limit": {"type": "integer", "default": 10},
             "since": {"type": "number", "description": "when"},
             "window": {"type": ["number", "null"], "default": 60, "description": "null: all"},
-            "small": {"type": "object", "description": "Two fields.", "properties": small_fields},
-            "large": {
-                "type": "array",
-                "items": {"type": "object", "description": "Five fields.", "properties": large_fields},
-            },
+            "small": {"type": "object"},
+            "large": {"type": "array", "items": {"type": "object", "description": "More than is spelt out."}},
             "value": {"type": ["string", "integer"]},
         },
     }
@@ -69,3 +64,11 @@ def test_every_tools_schema_stands_alone_and_takes_what_the_tool_takes() -> None
         assert set(made["properties"]) == set(tool.args.model_fields), tool.name
         needed: dict[str, Any] = dict.fromkeys(made.get("required", []), "x")
         jsonschema.validate(needed, {**made, "properties": {}, "additionalProperties": True})
+
+
+def test_every_schema_shows_the_required_fields_of_its_nested_objects() -> None:
+    for tool in load_all_tools().values():
+        schema = tool.args.model_json_schema()
+        compact_text = str(compact_json_schema(schema))
+        for definition in schema.get("$defs", {}).values():
+            assert all(f"'{name}': {{" in compact_text for name in definition.get("required", ())), tool.name
