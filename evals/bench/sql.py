@@ -105,7 +105,8 @@ def _record_logs(folder: Path, line_count: int) -> Replay:
         pods.append({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec, "status": status})
         times = (now - timedelta(seconds=age / 15) for age in range(line_count // _POD_COUNT, 0, -1))
         tree.log("shop", name, "api.log", "".join(_format_line(at, generator) for at in times).encode())
-    return tree.objects("shop", "pods", *pods).replay(now)
+    replay: Replay = tree.objects("shop", "pods", *pods).replay(now)
+    return replay
 
 
 def _format_line(at: datetime, generator: random.Random) -> str:

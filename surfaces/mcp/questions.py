@@ -15,6 +15,7 @@ from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
 from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.tables import ResultTable
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished, ToolStarted
@@ -25,6 +26,7 @@ from interlock.surfaces.mcp.result_size import build_sized_result
 from interlock.surfaces.mcp.results import Reply
 from interlock.surfaces.mcp.schemas import compact_json_schema
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
+from interlock.surfaces.result_tables import render_table_lines
 from interlock.tools.registry import validate_tool_arguments
 
 if TYPE_CHECKING:
@@ -202,7 +204,7 @@ def _build_answer_reply(answer: Mapping[str, JsonValue], question: Question, run
         "brief": str(answer.get("brief") or ""),
         "evidence": references,
     }
-    for name in ("verdict", "limits", "mode", "parts", "offers", "draft"):
+    for name in ("verdict", "limits", "mode", "parts", "offers", "draft", "notices"):
         if answer.get(name):
             fields[name] = answer[name]
     if offers := parse_answer_offers(answer):
@@ -210,8 +212,10 @@ def _build_answer_reply(answer: Mapping[str, JsonValue], question: Question, run
             f"{offer.label}: request_change {offer.model_dump_json(include={'action', 'args', 'reason'})}"
             for offer in offers
         ]
+    tables = (ResultTable.model_validate(table.raw) for table in JsonView(answer).get_children("tables"))
+    blocks = [str(answer.get("answer") or ""), *("\n".join(render_table_lines(table)) for table in tables)]
     return Reply(
-        str(answer.get("answer") or "") + format_note_proposal(answer, question.conversation),
+        "\n\n".join(blocks) + format_note_proposal(answer, question.conversation),
         fields,
         text_field="answer",
         detail_fields=("brief", "verdict", "parts"),

@@ -30,9 +30,9 @@ nodes: name, labels, doc, ready, unschedulable, cpu_allocatable_cores, memory_al
 their unfinished pods cpu_request_cores, memory_request_gib, gpus_requested, pod_count
 events: namespace, type, reason, object_kind, object_name, message, occurrences, first_at, last_at
 logs, logs('STORE' or 'pods'): ts, namespace, workload, pod, container, level, status (HTTP), duration_ms, message (the \
-line), fields (JSON or logfmt: fields->>'user.id'; an access log has method, path). Limit namespace, workload and ts in WHERE
+line), fields (JSON or logfmt: fields->>'user.id'; an access log has method, path). Limit namespace, workload, container and ts in WHERE
 log_counts('STORE', by := 'namespace,LABEL', minutes := 60, step_seconds := 60, text := ''): ts, each label, lines; if logs has too many
-metrics('PromQL, or a question of metrics_measure', minutes := 60, that tool's other arguments): ts, labels, value
+metrics('PromQL, or a question of metrics_measure', minutes := 60, and that tool's other arguments, such as namespace := 'x'): ts, labels, value
 plan('workspace or attached file'): address, module, type, action (no-op, read, create, update, replace, delete); a \
 file also has before, after
 file('NAME'): an attached CSV (numbers are parsed), JSON or log. evidence('E3'): an earlier result
@@ -40,9 +40,9 @@ Use the column cluster to read all clusters. Also: labels->>'team', quantity('2G
 
 
 class SqlArgs(Args):
-    """One query."""
+    """The tables are described here, because providers cut a tool's own description."""
 
-    query: str = Field(min_length=1, max_length=MAX_QUERY_CHARS, description="one SELECT")
+    query: str = Field(min_length=1, max_length=MAX_QUERY_CHARS, description=f"One SELECT on:\n{TABLE_GUIDE}")
 
 
 class SqlQuery(TypedTool[SqlArgs, SqlResult]):
@@ -52,7 +52,7 @@ class SqlQuery(TypedTool[SqlArgs, SqlResult]):
     title = "Compute with SQL"
     description = (
         "Counts, adds up, ranks and joins exactly, in DuckDB's SQL. Use it for every calculation over many rows. "
-        f"An unknown column or key is answered with the known ones. Tables:\n{TABLE_GUIDE}"
+        "It reads objects, logs, metrics, plans and attached files. An unknown column or key is answered with the known ones."
     )
     systems = ("sql",)
     argument_uses = (("query", "redacted"),)

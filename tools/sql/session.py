@@ -96,7 +96,10 @@ class QuerySession:
             signature.bind(*arguments, **call.options)
         except TypeError as error:
             usage = f"{call.name}({', '.join(list(signature.parameters)[1:])})"
-            raise BadInput(f"{usage}: {error}", hint="conditions go into WHERE") from None
+            raise BadInput(
+                f"{usage}: {error}",
+                hint="write an option as name := 'value'; a condition on a column goes into WHERE",
+            ) from None
         self._tables[name] = open_rows(*arguments, **call.options)
         return self._tables[name].schema
 

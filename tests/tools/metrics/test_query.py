@@ -147,3 +147,10 @@ def test_a_found_metric_comes_with_its_label_names(ask):
 def test_a_metric_without_values_at_that_time_still_exists(ask):
     with pytest.raises(NotServed, match="has no values at 2020-01-01"):
         ask().call_tool("metrics_measure", {"question": "traffic", "at": "2020-01-01T00:00:00Z"})
+
+
+def test_sql_gets_every_point_and_no_window_that_it_did_not_read(ask):
+    select = f"SELECT count(*) FROM metrics('{FAILING}', minutes := 180) WHERE labels->>'code' = '500'"
+    assert ask().call_tool("sql_query", {"query": select}).data["rows"] == [[181]]
+    with pytest.raises(BadInput, match="metrics start later"):
+        ask().call_tool("sql_query", {"query": f"{select} AND ts > now() - INTERVAL 1 DAY"})

@@ -184,6 +184,6 @@ def _convert_cell(cell: float | str | Decimal | datetime | None) -> bool | int |
         return cell
     if not math.isfinite(cell):
         return str(cell)
-    whole_digits = math.floor(math.log10(abs(cell) or 1)) + 1
+    whole_digits = math.floor(math.log10(math.fabs(cell) or 1)) + 1
     number = round(float(cell), max(_SIGNIFICANT_DIGITS - whole_digits, 2))
     return int(number) if number.is_integer() and abs(number) < 2**53 else number

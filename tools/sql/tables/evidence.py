@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 from pydantic import JsonValue
 
@@ -13,13 +13,14 @@ from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import report_nested_calls
 from interlock.core.formats.json_view import view_json
+from interlock.tools.metrics.measurers import RecordedMetrics
 from interlock.tools.metrics.questions.catalogue import QUESTIONS
 from interlock.tools.metrics.report import MetricReport
 from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import FLAG, JSON, REAL, TEXT, TIME, TIME_COLUMN, TableSchema
 from interlock.tools.sql.result import TOOL_NAME, SqlResult
 from interlock.tools.sql.tables.files import PLAN_TYPES, list_attachments, open_document, open_file
-from interlock.tools.sql.tables.table import Table, build_record_table, number_repeated_names
+from interlock.tools.sql.tables.table import Table, build_record_table, limit_to_window, number_repeated_names
 from interlock.tools.tool import Context
 
 _RESULT_TYPES = {"number": REAL, "time": TIME, "boolean": FLAG, "text": TEXT}
@@ -30,12 +31,18 @@ def open_metrics(context: Context, query: str, **options: str) -> Table:
     args: dict[str, JsonValue] = {**options}
     if query in QUESTIONS:
         return _open_result("metrics", context.call_tool("metrics_measure", args | {"question": query}))
+    if context.get_backend(RecordedMetrics):
+        raise BadInput(
+            "a recording takes no PromQL",
+            hint=f"write metrics('traffic', namespace := 'NAME'), with one of {', '.join(QUESTIONS)}",
+        )
     return _open_result("metrics", context.call_tool("metrics_query", args | {"query": query}))
 
 
 def open_plan(context: Context, workspace: str = "", pull_request: str = "0") -> Table:
-    if any('"resource_changes"' in file.text for file in list_attachments(context, workspace)):
-        return open_file(context, workspace)
+    plans = [file for file in list_attachments(context, workspace) if '"resource_changes"' in file.text]
+    if plans:
+        return open_file(context, plans[0].name if len(plans) == 1 else workspace)
     return _open_result(
         "plan", context.call_tool("terraform_review", {"workspace": workspace, "pull_request": pull_request})
     )
@@ -90,7 +97,8 @@ def _open_series(title: str, evidence: Evidence) -> Table:
     )
     window = f"{report.start} to {report.end}, every {report.step} seconds" if report.step else report.end
     scope = f"{len(report.series)} series, {window}{f', unit {report.unit}' if report.unit else ''}"
-    return build_record_table(title, records, schema, scope)
+    start = datetime.fromisoformat(report.start) - timedelta(seconds=report.step)
+    return limit_to_window(build_record_table(title, records, schema, scope), start)
 
 
 def _open_reviewed_changes(title: str, evidence: Evidence) -> Table:

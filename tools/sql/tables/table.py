@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta
 
+from interlock.core.clock import format_time
 from interlock.core.errors import BadInput
 from interlock.tools.sql.batches import RowWriter
 from interlock.tools.sql.messages import FLAG, JSON, REAL, TEXT, WHOLE, Scan, TableSchema
 
 MAX_COLUMNS = 300
+_CLOCK_MARGIN = timedelta(minutes=1)
 
 
 @dataclass
@@ -44,6 +47,18 @@ def build_record_table(
         return Coverage(scope)
 
     return Table(title, schema, read_rows)
+
+
+def limit_to_window(table: Table, start: datetime) -> Table:
+    """Refuse a query that asks for times before the table's own window, which would count too little."""
+
+    def read_rows(scan: Scan, writer: RowWriter) -> Coverage:
+        if scan.start and scan.start < start - _CLOCK_MARGIN:
+            message = f"the query asks from {format_time(scan.start)}, and {table.title} start later"
+            raise BadInput(message, hint="raise `minutes :=`, or start the condition on ts later")
+        return table.read_rows(scan, writer)
+
+    return replace(table, read_rows=read_rows)
 
 
 def require_few_columns(title: str, count: int) -> None:
