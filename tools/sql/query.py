@@ -105,11 +105,10 @@ def _list_shown_rows(result: SqlResult) -> Sequence[Sequence[Cell]]:
 
 def _iter_echoes(result: SqlResult) -> Iterator[str]:
     """Yield what the text has only from the query: names with numbers, assumed cells, and values that no row has."""
-    for index, column in enumerate(result.columns):
+    for column in result.columns:
         if re.search(r"(?<![a-z\d])\d+(?![a-z\d])|-", column.name):
             yield column.name
-        if column.constants:
-            yield from (format_cell(row[index]) for row in _list_shown_rows(result))
+    yield from (format_cell(cell) for _, cell in result.iter_assumed_cells(_MAX_ROWS_WITH_ECHOES))
     yield from result.absent_values
 
 

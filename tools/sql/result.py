@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
 from typing import Literal, TypeAlias
 
 from interlock.core.text.wording import format_count
@@ -17,6 +19,12 @@ class ResultColumn(ToolData):
     name: str
     type: Literal["number", "time", "boolean", "text"] = "text"
     constants: tuple[str, ...] = ()
+
+    def is_assumed(self, cell: Cell) -> bool:
+        """A typed word, such as the fallback of `coalesce`, reaches only the cells that show it."""
+        if self.type != "text" or any(re.search(r"\d", constant) for constant in self.constants):
+            return bool(self.constants)
+        return any(constant.casefold() in str(cell).casefold() for constant in self.constants)
 
 
 class TableRead(ToolData):
@@ -48,9 +56,15 @@ class SqlResult(ToolData):
         cautions = [f"Partial, not the total. Not read: {'; '.join(self.missing)}"] if self.missing else []
         if self.row_count > len(self.rows):
             cautions.append(f"Only the first {len(self.rows)} of {self.row_count} rows are kept.")
-        if typed_names := [column.name for column in self.columns if column.constants]:
+        if typed_names := list(dict.fromkeys(column.name for column, _ in self.iter_assumed_cells())):
             cautions.append(f"The query's own constants are assumed in: {', '.join(typed_names)}")
         return [*cautions, *self.notes]
+
+    def iter_assumed_cells(self, max_rows: int | None = None) -> Iterator[tuple[ResultColumn, Cell]]:
+        for index, column in enumerate(self.columns):
+            if column.constants:
+                cells = (row[index] for row in self.rows[:max_rows])
+                yield from ((column, cell) for cell in cells if not self.reads or column.is_assumed(cell))
 
     def describe_reads(self) -> str:
         return f"Read {'; '.join(map(str, self.reads)) or 'no table'}."

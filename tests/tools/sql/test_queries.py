@@ -123,8 +123,8 @@ def test_attached_files_join_and_hide_sensitive_values(runtime):
 
 
 def test_only_what_came_from_rows_supports_a_statement(runtime):
-    query = """SELECT sum(duration_ms), count(*) + 4708, count(*) FILTER (pod = 'pg-replica-9') AS "815 lost" FROM logs WHERE workload = 'web'"""
-    sentence = "It took 60 ms, with 4711 timeouts and 815 losses on pg-replica-9."
+    query = """SELECT sum(duration_ms), coalesce(max(fields->>'merchant'), 'none'), count(*) + 4708, count(*) FILTER (pod = 'pg-replica-9') AS "815 lost" FROM logs WHERE workload = 'web'"""
+    sentence = "For m-7 it took 60 ms, with 4711 timeouts and 815 losses on pg-replica-9."
     assert set(list_unsupported_values(sentence, call_sql(runtime, query))) == {"4711", "815", "pg-replica-9"}
 
 
