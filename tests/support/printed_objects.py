@@ -70,10 +70,10 @@ Route: {apiVersion: example.com/v1, spec: {hosts: [a.example.com, b.example.com]
 Widget: {apiVersion: example.com/v1}
 Vault:
   apiVersion: example.com/v1
-  spec: {password: plum7kettle, database: {env: [{name: DB_PASSWORD, value: "fig&9lantern"}]}}
+  spec: {password: q7xk, database: {env: [{name: DB_PASSWORD, value: "fig&9lantern"}]}}
   status: {phase: Sealed}
 """)
-VAULT_SECRETS = ("plum7kettle", "9lantern")
+VAULT_SECRETS = ("q7xk", "9lantern")
 COLUMNS_BY_KIND = yaml.safe_load("""
 Application:
 - {name: Sync Status, jsonPath: .status.sync.status}
