@@ -42,6 +42,7 @@ from interlock.tools.logs.provenance import (
 from interlock.tools.logs.settings import PODS_SOURCE
 from interlock.tools.logs.sources import LogSources
 from interlock.tools.logs.traces import truncate_stack_trace
+from interlock.tools.logs.unknown_origins import describe_unknown_origin
 from interlock.tools.tool import MAX_LOOKBACK_MINUTES, Args, Context, Result, Tool
 
 _MAX_OLDER_POD_BYTES = 4_000_000
@@ -127,6 +128,10 @@ class LogSearch(Tool[LogSearchArgs]):
             return replace(result, echoes=_list_unconfirmed_filters(args))
         if isinstance(store, PodLogStore) and result_view.get_string_list("incomplete"):
             require_namespace(store.cluster, args.namespace)
+        if result.says_none_found and not isinstance(store, PodLogStore):
+            query = _build_log_query(args, *_resolve_time_window(args, context.clock.now()))
+            if note := describe_unknown_origin(store, query):
+                result = replace(result, limits=(note, *result.limits))
         return replace(
             result, echoes=(_describe_filters(args), args.workload, args.namespace, str(args.labels))
         )

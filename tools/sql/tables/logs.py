@@ -84,7 +84,7 @@ def _read_store(
             "cut",
             "any line: the store has none with these names and times; the pods' own are logs('pods')",
         )
-    window = f"{format_time(scan.start) if scan.start else 'all'} to {format_time(scan.end or end)}"
+    window = f"{format_time(scan.start) if scan.start else 'from the first line'} to {format_time(scan.end or end)}"
     return Coverage(f"{source or 'the recorded files'}, {window}", notes)
 
 
