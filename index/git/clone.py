@@ -46,7 +46,7 @@ _MAX_BATCH_BYTES = 32_000_000
 _LOCAL_REF = "refs/interlock/source"
 _INHERITED_VARIABLES = ("SSH_AUTH_SOCK", "https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY")
 _SCP_URL_PATTERN = re.compile(r"[A-Za-z0-9._-]+@[A-Za-z0-9][A-Za-z0-9.-]*:[^/-].*")
-_REF_NAME_PATTERN = re.compile(r"[A-Za-z0-9][A-Za-z0-9._/-]*")
+_REF_NAME_PATTERN = re.compile(r"[A-Za-z0-9][A-Za-z0-9._/@+-]*")
 _REGULAR_FILE_MODES = ("100644", "100755")
 # Harmless defects of old commits, which even well-known repositories have.
 _TOLERATED_FSCK_ERRORS = (

@@ -34,6 +34,7 @@ from interlock.tools.upstream.packages import (
     PackageRequest,
 )
 from interlock.tools.upstream.routes import Route, require_route
+from interlock.tools.upstream.semver import is_exact_version
 from interlock.tools.upstream.settings import UpstreamPrefix, UpstreamSettings
 
 MOVING_SECONDS = 300.0
@@ -232,7 +233,9 @@ def _parse_request(request: PackageRequest, settings: UpstreamSettings) -> _Sour
         chart = repository.join_path(request.name)
         version = request.version.strip().removeprefix("=")
         if request.repository.startswith("oci://"):
-            return _Source("oci-chart", require_route(chart, settings), version, request.digest)
+            is_helm_range = request.resolver == "helm" and not (request.digest or is_exact_version(version))
+            kind = "oci-helm-range" if is_helm_range else "oci-chart"
+            return _Source(kind, require_route(chart, settings), version, request.digest)
         return _Source("chart", require_route(repository, settings), version, name=request.name)
     if isinstance(request, ArtifactRequest):
         route = require_route(Address.from_text(request.url), settings)
@@ -264,8 +267,15 @@ def _resolve_source(lookup: Lookup, source: _Source) -> Resolution:
         return git.resolve_git_revision(lookup, source.route, source.version)
     if source.kind == "module":
         return module_registry.resolve_module(lookup, source.route, source.version)
-    is_chart = source.kind == "oci-chart"
-    return oci.resolve_oci_package(lookup, source.route, source.version, source.digest, is_chart=is_chart)
+    is_chart = source.kind != "artifact"
+    return oci.resolve_oci_package(
+        lookup,
+        source.route,
+        source.version,
+        source.digest,
+        is_chart=is_chart,
+        skips_v_tags=source.kind == "oci-helm-range",
+    )
 
 
 def _build_package(source: _Source, resolution: Resolution, files: Files) -> Package:

@@ -9,9 +9,9 @@ from urllib.parse import parse_qsl
 from interlock.core.formats.git_address import GitAddress, split_module_folder
 from interlock.tools.upstream.addresses import Address
 
-_PATH_SEGMENT_PATTERN = re.compile(r"[\w~][\w.~-]*")
+_PATH_SEGMENT_PATTERN = re.compile(r"[\w~](?:[\w.~-]|%20)*")
 _FETCHED_GIT_SOURCE_PATTERN = re.compile(
-    r"(?:git::(?:https|ssh)://(?:[\w.-]+@)?[\w.-]+(?::[0-9]+)?/|(?:git::)?[\w.-]+@[\w.-]+[:/])[\w~][\w./~-]*"
+    r"(?:git::(?:https|ssh)://(?:[\w.-]+@)?[\w.-]+(?::[0-9]+)?/|(?:git::)?[\w.-]+@[\w.-]+[:/])[\w~][\w./~%-]*"
 )
 _SHORTHAND_PATTERN = re.compile(
     r"(?:git::)?(?P<host>github\.com|bitbucket\.org)/(?P<path>[^/]+/[^/]+)(?:/(?P<folder>.+))?"

@@ -12,6 +12,7 @@ from dataclasses import replace
 from urllib.parse import quote, urljoin, urlsplit
 
 from interlock.core.errors import BadInput, NotFound
+from interlock.core.formats.git_address import split_module_folder
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.upstream.archives import unpack_archive
 from interlock.tools.upstream.cache import Resolution
@@ -20,7 +21,14 @@ from interlock.tools.upstream.git import resolve_git_revision
 from interlock.tools.upstream.lookup import Lookup
 from interlock.tools.upstream.module_addresses import ModuleAddress, parse_module_address
 from interlock.tools.upstream.oci import parse_json_object
-from interlock.tools.upstream.routes import Route, build_missing_error, build_route, find_prefix, route_link
+from interlock.tools.upstream.routes import (
+    Route,
+    UnlistedAddress,
+    build_missing_error,
+    build_route,
+    find_prefix,
+    route_link,
+)
 from interlock.tools.upstream.semver import is_exact_version
 from interlock.tools.upstream.settings import UpstreamPrefix
 
@@ -51,15 +59,20 @@ def resolve_module(lookup: Lookup, route: Route, constraint: str) -> Resolution:
             lookup, _route_repository(lookup, route, repository), repository.ref
         )
         return replace(resolution, version=version, can_move=can_move, folder=repository.folder)
-    link = urlsplit(location)
+    archive_url, folder = split_module_folder(location)
+    link = urlsplit(archive_url)
     if f"{link.scheme}://{link.netloc}" == route.server.origin:
         archive_route = replace(route, path=link.path)  # a private registry wants its token for archives too
     else:
-        archive_route = route_link(location, route, lookup.downloader.settings)
-    query = "&".join(part for part in link.query.split("&") if not part.startswith("archive="))
+        archive_route = route_link(archive_url, route, lookup.downloader.settings)
+    query = "&".join(part for part in urlsplit(location).query.split("&") if not part.startswith("archive="))
     archive = lookup.downloader.download_file(archive_route, query)
-    files_key = lookup.cache.write_files(unpack_archive(archive, f"{route.address} {version}"))
-    return Resolution(version, compute_digest(archive), files_key, can_move=can_move)
+    files = unpack_archive(archive, f"{route.address} {version}")
+    top_folders = {path.partition("/")[0] for path in files}
+    if folder.partition("/")[0] == "*" and len(top_folders) == 1:
+        folder = folder.replace("*", top_folders.pop(), 1)
+    files_key = lookup.cache.write_files(files)
+    return Resolution(version, compute_digest(archive), files_key, can_move=can_move, folder=folder)
 
 
 def _resolve_download(lookup: Lookup, route: Route, constraint: str) -> tuple[str, str]:
@@ -84,7 +97,8 @@ def _resolve_download(lookup: Lookup, route: Route, constraint: str) -> tuple[st
     if not location:
         location = parse_json_object(response.body, route).get_text("location")
     if location.startswith(("/", ".")):
-        return version, urljoin(route.server.origin + download_path, location)
+        path, separator, folder = location[1:].partition("//")  # `urljoin` can drop the second slash
+        return version, urljoin(route.server.origin + download_path, location[0] + path) + separator + folder
     return version, location
 
 
@@ -94,9 +108,10 @@ def _route_repository(lookup: Lookup, route: Route, repository: ModuleAddress) -
     if prefix is None and repository.host == _GITHUB_HOST:
         prefix = UpstreamPrefix.model_validate({"url": _GITHUB_HOST})
     if prefix is None:
-        raise BadInput(
+        raise UnlistedAddress(
             f"{route.address} is hosted at {repository.location}, which is not listed",
             hint="add it to upstream.prefixes, or for plans to terraform.module_sources",
+            prefix=repository.location.suggest_prefix(),
         )
     return build_route(repository.location, prefix, settings)
 

@@ -53,7 +53,7 @@ class _Repository:
             response = self._downloader.send_to_service(self._service, target)
         return self._downloader.follow_redirects(self._route, target, response, _MANIFEST_TYPES)
 
-    def fetch_tagged_manifest(self, version: str) -> tuple[str, bytes]:
+    def fetch_tagged_manifest(self, version: str, *, skips_v_tags: bool) -> tuple[str, bytes]:
         """Return the version that a tag or a range resolves to, and its manifest. A tag has `_` for `+`."""
         tag = version.replace("+", "_")
         if _TAG_PATTERN.fullmatch(tag):
@@ -62,7 +62,9 @@ class _Repository:
             except NotFound:
                 pass  # `1.x` is a range, and `1.2.3` also stands for the tag `v1.2.3`
         tags = {tag.replace("_", "+"): tag for tag in self._fetch_tags() if _TAG_PATTERN.fullmatch(tag)}
-        full_versions = filter(is_exact_version, tags)
+        full_versions = [
+            tag for tag in tags if is_exact_version(tag) and not (skips_v_tags and tag.startswith("v"))
+        ]
         selected_version = select_version(full_versions, version)
         if selected_version is None:
             if version and not (is_version_range(version) or _TAG_PATTERN.fullmatch(tag)):
@@ -84,7 +86,13 @@ class _Repository:
 
 
 def resolve_oci_package(
-    lookup: Lookup, route: Route, version: str, digest: str = "", *, is_chart: bool
+    lookup: Lookup,
+    route: Route,
+    version: str,
+    digest: str = "",
+    *,
+    is_chart: bool,
+    skips_v_tags: bool = False,
 ) -> Resolution:
     """A `digest` decides alone, as it does for Flux. An artifact without a version has the tag `latest`."""
     repository = _Repository(lookup.downloader, route)
@@ -93,7 +101,9 @@ def resolve_oci_package(
         manifest = repository.fetch_response(f"manifests/{_require_digest_syntax(digest, route)}").body
         require_digest(manifest, digest, f"the manifest of {route.address}")
     else:
-        version, manifest = repository.fetch_tagged_manifest(version if is_chart else version or "latest")
+        version, manifest = repository.fetch_tagged_manifest(
+            version if is_chart else version or "latest", skips_v_tags=skips_v_tags
+        )
         digest = compute_digest(manifest)
     subject = f"{route.address} {version}".strip()
 

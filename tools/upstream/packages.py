@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Protocol
+from typing import Literal, Protocol
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 
 _MEDIA_SUFFIXES = (".png", ".gif", ".jpg", ".jpeg", ".svg", ".webp", ".mp4", ".mov", ".pdf", ".psd")
 _MANUAL_FOLDERS = frozenset({"docs", "doc", "site", "website"})
+Resolver = Literal["helm", "gitops"]
+"""Who resolves a range of OCI tags. Helm skips a tag that starts with `v`; Argo CD and Flux take it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +25,7 @@ class ChartRequest:
     name: str
     version: str = ""
     digest: str = ""
+    resolver: Resolver = "helm"
 
 
 @dataclass(frozen=True, slots=True)

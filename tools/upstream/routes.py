@@ -31,7 +31,11 @@ _STORAGE_HOSTS = {
 
 
 class UnlistedAddress(BadInput):
-    """No prefix covers an address."""
+    """No prefix covers an address. `prefix` is one that would."""
+
+    def __init__(self, message: str, *, hint: str | None = None, prefix: str = "") -> None:
+        super().__init__(message, hint=hint)
+        self.prefix = prefix
 
 
 class VersionMissing(NotFound):
@@ -87,7 +91,9 @@ def require_route(address: Address, settings: UpstreamSettings, *, is_git: bool 
     prefix = find_prefix(address, settings, is_git=is_git)
     if prefix is None:
         raise UnlistedAddress(
-            f"{address} is not listed", hint=f"add {address.suggest_prefix()} to upstream.prefixes"
+            f"{address} is not listed",
+            hint=f"add {address.suggest_prefix()} to upstream.prefixes",
+            prefix=address.suggest_prefix(),
         )
     return build_route(address, prefix, settings)
 
@@ -125,9 +131,11 @@ def route_link(url: str, source: Route, settings: UpstreamSettings, *, is_truste
     host_patterns = (*download_hosts, *list_storage_hosts(source.address.host))
     is_download_host = any(fnmatch(link.hostname or "", pattern) for pattern in host_patterns)
     if not (is_trusted or is_same_server or is_download_host or host == source.address.host):
-        raise BadInput(
+        folder = Address(host, address.segments[:-1] if address else ())
+        raise UnlistedAddress(
             f"{source.address} leads to another host, {host}, which was not called",
             hint=f"if you trust it, add {host} to upstream.prefixes, or {link.hostname} to the download_hosts of the prefix",
+            prefix=folder.suggest_prefix() if address else "",
         )
     anonymous_prefix = UpstreamPrefix.model_validate(
         {

@@ -44,6 +44,10 @@ def can_name_packages(path: str) -> bool:
     )
 
 
+def is_local_address(address: Address) -> bool:
+    return bool(_LOCAL_HOST_PATTERN.fullmatch(address.host.partition(":")[0].rstrip(".")))
+
+
 def list_missing_prefixes(
     files: Files, settings: UpstreamSettings, own_urls: Sequence[str] = ()
 ) -> list[str]:
@@ -111,7 +115,6 @@ def _parse_address(url: str) -> Address | None:
         fixed_part = fixed_part.rpartition("/")[0]
     with suppress(BadInput):
         address = Address.from_text(fixed_part)
-        is_local = _LOCAL_HOST_PATTERN.fullmatch(address.host.partition(":")[0])
-        if not is_local and (address.segments or not expressions):
+        if not is_local_address(address) and (address.segments or not expressions):
             return address
     return None

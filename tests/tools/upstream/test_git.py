@@ -88,3 +88,13 @@ def test_a_mirror_of_static_files_serves_a_public_registry_module(machine, git, 
     package = machine.fetch_package(request, "registry.terraform.io/acme", mirror=server.url)
     assert (package.version, package.folder, package.can_move) == ("1.0.0", "app/inner", True)
     assert not package.is_private
+
+
+def test_a_project_with_a_space_and_a_tag_with_an_at_sign_are_fetched(machine, git):
+    git.publish("git.test/ops/ML Platform/base.git", {"main.tf": "# vpc\n"}, "vpc@1.2.0")
+    source = "git::https://git.test/ops/ML%20Platform/base.git?ref=vpc@1.2.0"
+    with served(git) as url:
+        session = open_session(machine, url)
+        assert session.fetch_package(ModuleRequest(source)).files["main.tf"] == b"# vpc\n"
+        with pytest.raises(PackageUnavailable, match="only modules from Git"):
+            session.fetch_package(ModuleRequest(source.replace("%20", "%2f")))

@@ -2,6 +2,7 @@
 
 import shutil
 import subprocess
+from dataclasses import replace
 
 import pytest
 
@@ -24,7 +25,7 @@ def request_chart(server, version="", digest=""):
 
 
 @pytest.mark.parametrize(
-    ("wanted", "version"), [("1.0.0", "1.0.0"), ("1.x", "1.9.0+b7"), ("1.9.0+b7", "1.9.0+b7"), ("", "v2.0.0"), ("2.0.0", "v2.0.0")]
+    ("wanted", "version"), [("1.0.0", "1.0.0"), ("1.x", "1.9.0+b7"), ("1.9.0+b7", "1.9.0+b7"), ("", "1.9.0+b7"), ("2.0.0", "v2.0.0")]
 )  # fmt: skip
 def test_a_version_is_found_on_any_page_of_tags(machine, server, wanted, version):
     for tag in ("1.0.0", "1.1.0", "1.2.0", "1.9.0_b7", "20261230", "latest", "v2.0.0"):
@@ -32,6 +33,14 @@ def test_a_version_is_found_on_any_page_of_tags(machine, server, wanted, version
     package = machine.fetch_package(request_chart(server, wanted), f"{server.url}/acme")
     assert package.version == version
     assert version.replace("+", "_").encode() in package.files["Chart.yaml"]
+
+
+def test_only_helm_skips_a_tag_with_v_in_a_range(machine, server):
+    for tag in ("1.0.0", "v1.1.0"):
+        server.push_layer("acme/web", tag, pack_chart("web", tag))
+    for resolver, version in (("helm", "1.0.0"), ("gitops", "v1.1.0")):
+        request = replace(request_chart(server, "1.x"), resolver=resolver)
+        assert machine.fetch_package(request, server.url).version == version
 
 
 def test_a_missing_version_is_told_from_an_unavailable_one(machine, server):

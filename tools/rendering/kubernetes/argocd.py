@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
@@ -44,6 +45,7 @@ from interlock.tools.rendering.kubernetes.remote_folders import (
 from interlock.tools.upstream.packages import ArtifactRequest, ChartRequest, FileRequest, GitRequest
 
 _DROPPED_NULL_NOTE = "a null in valuesObject was ignored; it removes a default only after a server-side apply"
+_SECRETS_SCHEME_PATTERN = re.compile(r"^secrets(?:://|\+[\w-]+://[^?]*\?)(?=[\w./-]+$)")
 KUSTOMIZE_FIELDS = (
     "namePrefix",
     "nameSuffix",
@@ -79,6 +81,7 @@ def iter_application_targets(files: Files, application: DeployingObject) -> Iter
         for index, source in enumerate(application.spec.get_children("sources"))
     }
     sources = sources or {"spec.source": application.spec.get_child("source")}
+    sources = {key: _unwrap_encrypted_files(source) for key, source in sources.items()}
     deployed_sources = {
         key: source for key, source in sources.items() if source.get_text("path") or source.get_text("chart")
     }
@@ -93,6 +96,14 @@ def iter_application_targets(files: Files, application: DeployingObject) -> Iter
             if revision not in ("", "HEAD", "main", "master")
         )
         yield replace(target, notes=(*target.notes, *notes), local_sources=local_sources)
+
+
+def _unwrap_encrypted_files(source: JsonView) -> JsonView:
+    """Read the files of helm-secrets as plain values files. Their encrypted values are unknown."""
+    names = source.get_string_list("helm", "valueFiles")
+    paths: list[JsonValue] = [_SECRETS_SCHEME_PATTERN.sub("", name) for name in names]
+    helm = {**source.get_child("helm").raw, "valueFiles": paths}
+    return JsonView({**source.raw, "helm": helm}) if names else source
 
 
 def _list_local_sources(
@@ -116,14 +127,14 @@ def _locate_remote_source(files: Files, source: JsonView) -> RemotePath | None:
     folder = join_repository_path("", source.get_text("path"))
     if not url:
         return None
-    if url.startswith("oci://") and (not chart or url.endswith(f"/{chart}")):
+    if url.startswith("oci://"):  # Argo CD then ignores `chart`
         digest = revision if revision.startswith("sha256:") else ""
         version = "" if digest else revision
         if folder:
             return RemotePath(ArtifactRequest(url, version, digest), folder)
-        return RemotePath(build_oci_chart_request(url, version, digest))
+        return RemotePath(build_oci_chart_request(url, version, digest, resolver="gitops"))
     if chart:
-        return RemotePath(build_chart_request(url, chart, revision))
+        return RemotePath(build_chart_request(url, chart, revision, resolver="gitops"))
     if (folder and list_folder_files(files, folder)) or not is_known(url + folder):
         return None
     own_urls = collect_own_urls(files)

@@ -173,7 +173,9 @@ def _locate_chart(
             return template, None
         request = read_source_request(source.manifest)
         if isinstance(request, ArtifactRequest):
-            return template, RemotePath(build_oci_chart_request(request.url, request.version, request.digest))
+            return template, RemotePath(
+                build_oci_chart_request(request.url, request.version, request.digest, resolver="gitops")
+            )
         template = source.spec
         holder = source.manifest
     name = template.get_text("chart")
@@ -186,7 +188,9 @@ def _locate_chart(
         return template, None
     if reference.kind == "HelmRepository":
         version = str(template.get_value("version") or "")
-        return template, RemotePath(build_chart_request(source.spec.get_text("url"), name, version))
+        return template, RemotePath(
+            build_chart_request(source.spec.get_text("url"), name, version, resolver="gitops")
+        )
     request = read_source_request(source.manifest)
     return template, build_remote_path(request, name) if request else None
 

@@ -17,6 +17,8 @@ from interlock.tools.rendering.basis.layers import Layer, build_layer, decode_fi
 Option = Literal["values", "set", "set-string", "set-file"]
 _OPTION_ORDER: tuple[Option, ...] = ("values", "set", "set-string", "set-file")
 """Helm applies its options in this order, wherever they stand."""
+_SOPS_METADATA_PATTERN = re.compile(r"(?m)^sops:\n(?=(?: .*\n|\n)*? +mac: )(?: .*+|\n)*+\Z")
+"""Decryption removes this last block."""
 
 
 @dataclass(frozen=True)
@@ -46,7 +48,7 @@ class HelmInput:
 
     @classmethod
     def from_file(cls, files: Files, path: str) -> HelmInput:
-        return cls.from_text(path, decode_file(files, path))
+        return cls.from_text(path, _SOPS_METADATA_PATTERN.sub("", decode_file(files, path)))
 
     def guess_parameter_values(self) -> dict[str, JsonValue]:
         """Return the values that a parameter probably sets, for finding its line."""

@@ -35,7 +35,9 @@ from interlock.tools.upstream.packages import (
     GitRequest,
     PackageNotFound,
     PackageUnavailable,
+    Resolver,
 )
+from interlock.tools.upstream.semver import is_exact_version
 
 SourceRequest = ChartRequest | ArtifactRequest | GitRequest | FileRequest
 _LOGIN_PATTERN = re.compile(r"(?<=://)[^/@]{1,300}@")
@@ -83,19 +85,25 @@ class RemotePath:
         return decode_file(files, path)
 
 
-def build_chart_request(repository: str, name: str, version: str, digest: str = "") -> ChartRequest:
+def build_chart_request(
+    repository: str, name: str, version: str, digest: str = "", *, resolver: Resolver = "helm"
+) -> ChartRequest:
     """Argo CD and Helmfile write an OCI registry without a scheme. A version may end in a digest."""
     url = repository if "://" in repository else f"oci://{repository}"
     tag, _, pinned_digest = version.partition("@")
-    return ChartRequest(url.rstrip("/"), name, "" if tag == "*" else tag, digest or pinned_digest)
+    request = ChartRequest(url.rstrip("/"), name, "" if tag == "*" else tag, digest or pinned_digest)
+    is_oci_range = url.startswith("oci://") and not (request.digest or is_exact_version(tag))
+    return replace(request, resolver=resolver) if is_oci_range else request
 
 
-def build_oci_chart_request(url: str, version: str, digest: str = "") -> ChartRequest:
+def build_oci_chart_request(
+    url: str, version: str, digest: str = "", *, resolver: Resolver = "helm"
+) -> ChartRequest:
     """Take the address of the chart itself, which may end in a tag and a digest."""
     repository, _, reference = url.rstrip("/").rpartition("/")
     tagged_name, _, own_digest = reference.partition("@")
     name, _, tag = tagged_name.partition(":")
-    return build_chart_request(repository, name, version or tag, digest or own_digest)
+    return build_chart_request(repository, name, version or tag, digest or own_digest, resolver=resolver)
 
 
 def build_remote_path(request: SourceRequest, path: str) -> RemotePath:
