@@ -143,7 +143,7 @@ class ClusterChange:
         unplaced_refs: frozenset[ObjectRef] = frozenset(),
     ) -> None:
         self.deployers = deployers or {}
-        self._unplaced_refs = unplaced_refs
+        self.unplaced_refs = unplaced_refs
         self.live = live
         self.is_pruned = is_pruned
         self.refs = frozenset(ref for ref in {*before, *after} if before.get(ref) != after.get(ref))
@@ -171,7 +171,7 @@ class ClusterChange:
 
     def name_namespace(self, ref: ObjectRef) -> str:
         """Name an object's namespace within a sentence, without stating a guess."""
-        return "the namespace where it is deployed" if ref in self._unplaced_refs else ref.namespace
+        return "the namespace where it is deployed" if ref in self.unplaced_refs else ref.namespace
 
     def list_namespaces(self, *kinds: str) -> list[str]:
         """Return the namespaces in which an object of these kinds changes."""

@@ -181,7 +181,8 @@ def _iter_references(key: str, value: JsonValue) -> Iterator[Right]:
         # Under any other key, a text may be the secret itself.
         is_name = isinstance(value, dict) or lowered_key.endswith(_SECRET_NAME_SUFFIXES)
         is_name |= "ingress.kubernetes.io/" in key
-        yield Right("secret", name, f"the Secret {name}" if is_name else f"a new secret under {key}")
+        noun = "secret store" if "store" in lowered_key.partition("secret")[2] else "Secret"
+        yield Right("secret", name, f"the {noun} {name}" if is_name else f"a new secret under {key}")
 
 
 def _iter_lifted_restrictions(predecessors: list[Container], container: Container) -> Iterator[Right]:

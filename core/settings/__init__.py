@@ -168,7 +168,7 @@ def load_settings(
     `flags` holds the sections from the command line, which have the highest precedence. `environment`
     defaults to the environment of the process. Without `trusts_current_folder`, a file there needs the user's trust.
     A review passes `locate_version` and `map_path` to read the file, and the files that it names, from its base.
-    With `only_section`, the other sections are dropped, and their secrets are not read.
+    With `only_section`, which may be `SECTION.KEY`, all else is dropped, and its secrets are not read.
 
     Raises BadInput for an unknown section, or if a file or a referenced variable cannot be read. The content
     of a section is not validated yet.
@@ -201,7 +201,11 @@ def load_settings(
         file_sections, read_settings_from_environment(environment, SECTIONS, file_sections)
     )
     if only_section:
-        configured_sections = {only_section: configured_sections.get(only_section) or {}}
+        section_name, _, key = only_section.partition(".")
+        section = configured_sections.get(section_name) or {}
+        if key and isinstance(section, dict):
+            section = {key: section.get(key)}
+        configured_sections = {section_name: section}
     if map_path:
         configured_sections = {
             name: map_setting_paths(section, name, map_path) for name, section in configured_sections.items()

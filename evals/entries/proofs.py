@@ -267,6 +267,14 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "prove-reviews",
+        "Properties of a review in any clones: an unrelated root, a new overlay, three routes, and init",
+        "evals.reviews.properties",
+        servers=True,
+        judged_by="a program",
+    ),
+    Entry(
+        "proof",
         "prove-mutation",
         "Mutation testing of the rules that let changes pass",
         "evals.prove.mutation.proof",

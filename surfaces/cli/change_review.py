@@ -23,6 +23,7 @@ from interlock.tools.address_names import AddressNames
 from interlock.tools.drafts.iac_review import IacReview
 from interlock.tools.drafts.review.base_settings import LocalChange, open_base_settings
 from interlock.tools.drafts.review.markdown import render_change_markdown
+from interlock.tools.drafts.review.rendered_manifests import RenderedManifests
 from interlock.tools.drafts.review.report import ChangeReview, IacReviewArgs
 from interlock.tools.terraform.review.conditions import describe_failed_gate, parse_fail_conditions
 
@@ -35,9 +36,10 @@ def print_change_review(
     conditions: Sequence[str],
     markdown: bool,
     as_json: bool,
+    manifests: RenderedManifests | None = None,
 ) -> None:
     fail_conditions = parse_fail_conditions(conditions, get_args(ChangeRule))
-    review, address_names = _call_review(args, source, base_name)
+    review, address_names = _call_review(args, source, base_name, manifests)
     named_review = ChangeReview.model_validate(
         map_json_strings(review.model_dump(mode="json"), address_names.insert_names)
     )
@@ -68,10 +70,10 @@ def open_review_runtime(change: LocalChange, source: RuntimeOptions) -> Iterator
 
 
 def _call_review(
-    args: IacReviewArgs, source: RuntimeOptions, base_name: str
+    args: IacReviewArgs, source: RuntimeOptions, base_name: str, manifests: RenderedManifests | None
 ) -> tuple[ChangeReview, AddressNames]:
     """Review the named repository, or else the `--knowledge` folder or the clone around the current folder."""
-    if not args.repository and not source.knowledge:
+    if not (args.repository or source.knowledge or manifests):
         clone = repository_of(Path.cwd())
         if clone is None:
             raise BadInput(
@@ -79,10 +81,13 @@ def _call_review(
             )
         source = replace(source, knowledge=(clone.root,))
     folder = source.knowledge[0] if source.knowledge else _find_named_clone(args.repository, source.config)
-    with open_review_runtime(LocalChange.from_arguments(args, folder, base_name), source) as (runtime, base):
-        name = args.repository or runtime.knowledge.list_named_sources()[0].name
+    change = LocalChange.from_arguments(args, folder, base_name)
+    if manifests:
+        change = LocalChange(folder, ReviewBase.from_target_branch(os.environ, base_name))
+    with open_review_runtime(change, source) as (runtime, base):
+        name = "" if manifests else args.repository or runtime.knowledge.list_named_sources()[0].name
         runner = runtime.calls(runtime.principal, "")
-        runner.add_backend(base)
+        runner.add_backend(manifests or base)
         address_names = AddressNames(runtime.redactor)
         runner.add_backend(address_names)
         with show_work_progress():
@@ -102,7 +107,10 @@ def _find_named_clone(name: str, config: Path | None) -> Path:
 
 
 def _list_outcomes(review: ChangeReview) -> set[str]:
-    outcomes = {review.verdict, *(finding.rule for finding in review.checks.findings)}
+    outcomes = {
+        review.verdict,
+        *(finding.rule for finding in review.checks.findings if finding.is_harm or finding.rule != "invalid"),
+    }
     outcomes.update(warning.kind for warning in review.preview.warnings)
     if review.verdict != "pass":
         outcomes.add("review")

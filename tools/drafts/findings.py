@@ -6,6 +6,9 @@ from collections.abc import Iterator
 
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.strict_model import StrictModel
+from interlock.core.text.wording import format_count
+
+_MAX_GRANTS = 10
 
 
 class ChangeChecks(StrictModel):
@@ -16,6 +19,24 @@ class ChangeChecks(StrictModel):
     query_runs: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     """The checks that are not set up. They do not affect the verdict."""
+
+    def join_role_grants(self) -> ChangeChecks:
+        """Give each role one finding for all that it gains. An approver signs each grant, so drafts keep them."""
+        groups: dict[object, list[ChangeFinding]] = {}
+        for finding in self.findings:
+            is_grant = finding.rule == "privileged" and finding.subject.startswith(("Role ", "ClusterRole "))
+            groups.setdefault((finding.subject, finding.environment) if is_grant else finding, []).append(
+                finding
+            )
+        findings = []
+        for first, *others in groups.values():
+            text = first.text
+            if others:
+                text += f" It also gains: {'; '.join(other.key for other in others[:_MAX_GRANTS])}."
+            if omitted_grants := others[_MAX_GRANTS:]:
+                text += f" Not listed: {format_count(len(omitted_grants), 'grant')}."
+            findings.append(first.model_copy(update={"text": text}))
+        return self.model_copy(update={"findings": tuple(findings)})
 
     def merge_findings(self) -> list[ChangeFinding]:
         """Return one finding for those that differ only in their environment. It names all of them."""

@@ -39,7 +39,10 @@ class EvaluationSetups:
         session = None
         if self.can_fetch:
             session = UpstreamSession(self._fetcher, redact)
-        return EvaluationSetup(session, settings=self.settings.get_section(RenderingSettings))
+        has_prefixes = self.can_fetch and bool(self._fetcher.settings.prefixes)
+        return EvaluationSetup(
+            session, settings=self.settings.get_section(RenderingSettings), has_prefixes=has_prefixes
+        )
 
     def get_approval_fetcher(self) -> PackageFetcher | None:
         """Return the fetcher for the previews that approvers sign, or None.

@@ -108,6 +108,11 @@ class RenderingSettings(StrictModel):
     roots: tuple[DeclaredRoot, ...] = Field(
         default=(), description="Terraform roots with their variable files; they replace the guessed ones"
     )
+    deployed: tuple[str, ...] = Field(
+        default=(),
+        description="Patterns for the folders of charts, overlays and roots that are deployed as `interlock init` "
+        "lists them. A review then treats them as declared, and not as guessed.",
+    )
 
     @model_validator(mode="after")
     def _check_placeholders(self) -> Self:

@@ -49,12 +49,20 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     "  interlock review origin/main..HEAD --code-only --fail-on review   (in CI, without a cluster)\n"
     "  interlock review main..              (the branch with its uncommitted edits)\n"
     "  interlock review --pull-request 412 --repository infra\n"
+    "  interlock review --rendered old/ new/ --code-only   (from Jsonnet, cdk8s or any deployer)\n"
     "\b\nExit codes: 0 reviewed, 2 the file is no plan, 5 --fail-on found something.",
 )
 @click.argument("plan", metavar="[PLAN.json|DIR|A..B]", default="")
 @click.option("--work-tree", is_flag=True, help="Review the uncommitted edits of a Git clone.")
 @click.option(
     "--pull-request", type=click.IntRange(1, 10**9), metavar="NUMBER", help="Review a pull request."
+)
+@click.option(
+    "--rendered",
+    nargs=2,
+    type=click.Path(path_type=Path, exists=True),
+    metavar="BEFORE AFTER",
+    help="Review the manifests that your own deployer rendered: two files or two folders of YAML or JSON.",
 )
 @click.option(
     "--repository",
@@ -79,7 +87,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     "--rules",
     type=click.Path(path_type=Path, exists=True, file_okay=False),
     metavar="DIR",
-    help="The team's own rules in Rego (`deny` and `warn`), as for conftest.",
+    help="The team's own rules in Rego (`deny` and `warn`), as for conftest (default: terraform.rules).",
 )
 @click.option(
     "--accept",
@@ -126,6 +134,7 @@ def review(
     cluster: str,
     source: RuntimeOptions,
     as_json: bool,
+    rendered: tuple[Path, Path] | None = None,
 ) -> None:
     """Review a change in Git, a Terraform plan or Terraform code.
 
@@ -139,7 +148,7 @@ def review(
     if source.demo_role:
         from interlock.surfaces.demo.folder import DemoFolder
 
-        if any((plan, work_tree, pull_request, workspace, code)) or _has_piped_input():
+        if any((plan, work_tree, pull_request, rendered, workspace, code)) or _has_piped_input():
             raise click.UsageError("--demo reviews the demo's saved plan: name nothing else to review.")
         demo_folder = DemoFolder.from_environment(os.environ)
         click.get_current_context().with_resource(demo_folder.use())
@@ -148,13 +157,14 @@ def review(
         click.get_current_context().with_resource(chdir(demo_folder.repository))
         plan = str(demo_folder.saved_plan.relative_to(demo_folder.repository))
     is_range = bool(_RANGE_PATTERN.fullmatch(plan)) and not Path(plan).exists()
-    if is_range or work_tree or pull_request:
+    if is_range or work_tree or pull_request or rendered:
         from interlock.surfaces.cli.change_review import print_change_review
+        from interlock.tools.drafts.review.rendered_manifests import RenderedManifests
         from interlock.tools.drafts.review.report import IacReviewArgs
 
-        if sum(map(bool, (plan, work_tree, pull_request, workspace, code, rules, accept))) > 1:
+        if sum(map(bool, (plan, work_tree, pull_request, rendered, workspace, code, rules, accept))) > 1:
             raise click.UsageError(
-                "Give one of A..B, --work-tree and --pull-request, and no option of a plan."
+                "Give one of A..B, --work-tree, --pull-request and --rendered, and no option of a plan."
             )
         args = IacReviewArgs(
             pull_request=pull_request or 0,
@@ -164,7 +174,13 @@ def review(
             code_only=code_only,
         )
         print_change_review(
-            args, source, base_name=base_name, conditions=conditions, markdown=markdown, as_json=as_json
+            args,
+            source,
+            base_name=base_name,
+            conditions=conditions,
+            markdown=markdown,
+            as_json=as_json,
+            manifests=RenderedManifests.from_paths(*rendered) if rendered else None,
         )
         return
     from interlock.index.git.base_files import ReviewBase
@@ -184,6 +200,10 @@ def review(
             "--workspace goes by the settings: leave out the file, --code, --rules and --accept."
         )
     base = ReviewBase.from_target_branch(os.environ, base_name)
+    if not (workspace or rules or source.demo_role):
+        from interlock.tools.drafts.review.configured_rules import find_configured_rules
+
+        rules = find_configured_rules(source.config, base)
     plan_review = (
         _plan_and_review_workspace(workspace, source, base, shows_addresses=not as_json)
         if workspace

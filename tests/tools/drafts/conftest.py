@@ -6,6 +6,7 @@ import pytest
 
 from interlock.core.redaction import Redactor
 from interlock.tools.drafts.report import DraftReport
+from interlock.tools.drafts.review.report import ChangeReview
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
 from tests.support.git_files import commit_files
 
@@ -28,3 +29,13 @@ def open_drafts(calls, repository):
 
 def build_edit(path, old, new, **options):
     return {"path": path, "old": old, "new": new, **options}
+
+
+@pytest.fixture
+def review_clone(calls):
+    def review_last_commit(folder, revisions="HEAD^..HEAD"):
+        runner = calls(KnowledgeBase([KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test"))
+        evidence = runner.call_tool("iac_review", {"revisions": revisions, "code_only": True})
+        return evidence.parse_data(ChangeReview)
+
+    return review_last_commit

@@ -256,3 +256,37 @@ def test_a_heading_has_a_wildcard_only_for_several_folders(environments, heading
         for name in environments
     )
     assert [text for text, _ in ChangePreview(effects=effects).group_effects()] == [heading]
+
+
+def test_each_clause_of_the_summary_holds_for_its_places():
+    filled_map = (build_difference("data", "null", None), build_difference("data.a", None, "1"))
+    effects = (
+        build_effect(*filled_map),
+        build_effect(build_difference("", "exists", None), environment="qa"),
+        build_effect(build_difference("count", None, "0"), environment="dev"),
+    )
+    sentence = "In qa, this removes Deployment web; in prod, this sets data.a of Deployment web to 1."
+    assert summarize_change(ChangePreview(effects=effects)) == sentence
+
+
+@given(st.lists(st.sampled_from("abcdefgh"), max_size=30))
+def test_a_comment_opens_with_at_most_five_findings_and_loses_none(rules):
+    findings = tuple(
+        ChangeFinding(rule=rule, level="review", subject=f"Job {number}", text="harms")
+        for number, rule in enumerate(rules)
+    )
+    preview = ChangePreview(warnings=(PreviewWarning(kind="invalid", text="broken"),))
+    comment = render_change_markdown(ChangeReview(checks=ChangeChecks(findings=findings), preview=preview))
+    bullets = comment.partition("<details")[0].split("\n- ")[1:]
+    assert len(bullets) <= 5
+    assert "broken" in bullets[0]
+    assert comment.count("harms") == len(rules)
+
+
+def test_a_role_gets_one_finding_for_its_grants():
+    grants = [
+        ChangeFinding(rule="privileged", level="review", subject="Role a", text=f"Lets {key}.", key=key)
+        for key in ("get secrets", "get pods")
+    ]
+    (finding,) = ChangeChecks(findings=tuple(grants)).join_role_grants().findings
+    assert finding.text == "Lets get secrets. It also gains: get pods."

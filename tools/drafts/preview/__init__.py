@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.drafts.preview import (
@@ -43,7 +44,7 @@ from interlock.tools.drafts.preview.warnings import (
     iter_gaps,
     iter_no_effect_warnings,
 )
-from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.basis.model import Certainty, Evaluation
 from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup, use_setup
 from interlock.tools.rendering.basis.text_results import share_text_results
 from interlock.tools.rendering.evaluator import Evaluator
@@ -51,6 +52,7 @@ from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile_templates import collect_template_reads
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
+from interlock.tools.rendering.terraform.named_files import is_path_spelled
 from interlock.tools.terraform.loaded_workspace import Permit
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
@@ -81,10 +83,12 @@ class TreeComparison:
         seconds: float = MAX_SECONDS,
         new_texts: Mapping[str, bytes | None] | None = None,
         old_submodules: Sequence[MissingPath] | None = None,
+        *,
+        is_review: bool = False,
     ) -> None:
         """`new_texts` are the changed files for an evaluator that redacts them itself.
 
-        `old_submodules` have the pins before the change, if it can move them.
+        `old_submodules` have the pins before the change, if it can move them. Only a review tells guesses apart.
         """
         self._submodules = FetchedSubmodules(base, old_submodules, redact)
         base = self._submodules.base
@@ -92,6 +96,8 @@ class TreeComparison:
         self._deadline = time.monotonic() + seconds
         texts = new_texts or {file.path: file.redacted_after for file in changes}
         self._tree = ChangedTree(base, {**self._submodules.new_texts, **texts}, self._deadline)
+        if is_review:
+            self._tree.rate_pairs()
         read_paths = {path for pair in self._tree.pairs for path in pair.changed_paths} - texts.keys()
         changes = [*changes, *self._submodules.list_changes(read_paths)]
         self.changes: Sequence[ChangedFile] = changes
@@ -123,10 +129,10 @@ class TreeComparison:
             own_paths = pair.changed_paths & pair.target.paths.union(pair.before.paths if pair.before else ())
             code = [difference for path in sorted(own_paths) for difference in code_differences.get(path, ())]
             deployed = finder.follow_pair(pair)
-            pairs += deployed.pairs
             unit = compare_unit(self._tree, pair, code, deployed.subjects)
             self._target_units.append(unit)
-            pairs += list_release_pairs(self._tree, unit)
+            child_pairs = (*deployed.pairs, *list_release_pairs(self._tree, unit))
+            pairs += [replace(child, certainty=pair.certainty) for child in child_pairs]
         self._target_units = drop_self_deployed_twins(self._target_units)
         with use_setup(self._tree.head.setup):
             self._loose_units = list_loose_units(self._tree, changes, self._target_units)
@@ -154,6 +160,8 @@ class TreeComparison:
         missing_paths: Sequence[MissingPath] = (),
         setup: EvaluationSetup = DEFAULT_SETUP,
         old_submodules: Sequence[MissingPath] | None = None,
+        *,
+        is_review: bool = False,
     ) -> TreeComparison:
         """Compare two trees of unredacted files. Only the files that an affected target reads are redacted.
 
@@ -189,6 +197,7 @@ class TreeComparison:
             redact,
             new_texts=new_texts,
             old_submodules=old_submodules,
+            is_review=is_review,
         )
 
     def build_preview(
@@ -223,7 +232,8 @@ class TreeComparison:
         limit = _MAX_REVIEW_DIFFERENCES if accepts_inert_edits else _MAX_DRAFT_DIFFERENCES
         changed_units = [unit for unit in self._target_units if unit.differences or unit.gap]
         effects = [self._build_effect(unit, checker, limit) for unit in changed_units]
-        warnings = [*iter_error_warnings(self.changes, self._target_units), *checker.warnings]
+        known_units = [unit for unit in self._target_units if unit.certainty != "guessed"]
+        warnings = [*iter_error_warnings(self.changes, known_units), *checker.warnings]
         if environments is not None:
             warnings += iter_environment_warnings(self.changes, self._target_units, environments)
         secret_paths = {*iter_secret_source_paths(self.old_files), *iter_secret_source_paths(self.new_files)}
@@ -260,6 +270,26 @@ class TreeComparison:
             ),
             gaps=tuple(map(self._redact, gaps)),
             packages=self._list_used_packages(),
+        )
+
+    def rate_read(self, unit: UnitComparison, path: str) -> Certainty:
+        """Trace a file that Terraform may open by a computed name: evaluate the unit again without its change."""
+        target = unit.pair.after
+        if (
+            target is None
+            or target.deployer not in TERRAFORM_DEPLOYERS
+            or is_path_spelled(self.new_files, target, path)
+        ):
+            return "traced"
+        if unit.pair.before and is_path_spelled(self.old_files, unit.pair.before, path):
+            return "traced"
+        if not self._has_time():
+            return "guessed"
+        trial = self._tree.head.apply_changes({path: self._tree.base.files.unprepared_contents.get(path)})
+        return (
+            "guessed"
+            if trial.evaluate_target(target) == self._tree.head.evaluate_target(target)
+            else "traced"
         )
 
     def _list_used_packages(self) -> tuple[UsedPackage, ...]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
@@ -43,6 +44,10 @@ def list_loose_units(
     loose_units = [unit for unit in loose_units if unit.differences]
     if not loose_units:
         return []
+    known_paths = {path for unit in units if unit.certainty != "guessed" for path in unit.pair.changed_paths}
+    for unit in loose_units:
+        if unit.pair.changed_paths.isdisjoint(known_paths):
+            unit.pair = replace(unit.pair, certainty="guessed")
     patch_paths = {*_iter_patch_paths(tree.base.files), *_iter_patch_paths(tree.head.files)}
     return [unit for unit in loose_units if unit.pair.changed_paths.isdisjoint(patch_paths)]
 

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, fields, is_dataclass, replace
+from itertools import chain
 from pathlib import PurePosixPath
-from posixpath import basename
+from posixpath import basename, join
 
-from interlock.core.formats.deployment_files import CHART_FILE_NAME
+from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files
 from interlock.tools.drafts.preview.used_packages import build_change_setup
 from interlock.tools.rendering.basis.environments import find_environment_word
-from interlock.tools.rendering.basis.model import FailedTarget, Target
+from interlock.tools.rendering.basis.model import Certainty, FailedTarget, Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders
+from interlock.tools.rendering.deployments import Deployments
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.terraform.named_files import (
@@ -22,7 +24,7 @@ from interlock.tools.rendering.terraform.named_files import (
 )
 
 TERRAFORM_DEPLOYERS = ("terraform", "terragrunt")
-_POSITION_FIELDS = ("assignments", "override_lines", "notes", "inline_text")
+_POSITION_FIELDS = ("assignments", "override_lines", "notes", "inline_text", "certainty")
 
 
 @dataclass(frozen=True)
@@ -33,6 +35,8 @@ class TargetPair:
     before: Target | None
     after: Target | None
     changed_paths: frozenset[str]
+    certainty: Certainty = "traced"
+    """Only a review rates it."""
 
 
 class ChangedTree:
@@ -47,19 +51,54 @@ class ChangedTree:
         self.changed_paths = frozenset(changes)
         self._can_affect_terraform = can_terraform_read(base.files, self.changed_paths)
         self._can_affect_others = _can_affect_kubernetes(base, self.changed_paths)
-        old_targets = self._group_targets(base, deadline)
+        self._old_targets = self._group_targets(base, deadline)
         self.head = base.apply_changes(changes)
         self.head.setup = build_change_setup(base, self.changed_paths, deadline)
         self._new_targets = self._group_targets(self.head, deadline)
         pairs = []
         self.unchanged_pairs: list[TargetPair] = []
-        for pair in self._iter_pairs(old_targets, self._new_targets):
+        for pair in self._iter_pairs(self._old_targets, self._new_targets):
             if self._has_new_inputs(pair):
                 pairs.append(pair)
             else:
                 self.unchanged_pairs.append(pair)
         pairs = list(self._drop_stand_ins(self._drop_unlisted_targets(pairs)))
         self.pairs = sorted(self._drop_failed_guesses(pairs), key=_is_only_possible_reader)
+
+    def rate_pairs(self) -> None:
+        """Set the certainty of each pair, and drop the folders that only enter or leave the list."""
+        old_deployments = Deployments(self.base, chain(*self._old_targets.values()))
+        new_deployments = Deployments(self.head, chain(*self._new_targets.values()))
+        relisted_targets: set[Target] = set()
+        for pair in filter(self._is_only_relisted, self.pairs):
+            relisted_targets.add(pair.target)
+            relisted_targets.update(_iter_descendants(self.head if pair.after else self.base, pair.target))
+        rated_pairs = []
+        for pair in self.pairs:
+            # The base decides, so that a change cannot turn its own harm into a guess.
+            certainty = old_deployments.rate_target(pair.before) if pair.before else "guessed"
+            if pair.after and certainty == "guessed":
+                certainty = new_deployments.rate_target(pair.after)
+            if pair.target not in relisted_targets or (pair.before and pair.after):
+                rated_pairs.append(replace(pair, certainty=certainty))
+            elif pair.changed_paths:
+                rated_pairs.append(replace(pair, certainty="guessed"))
+        self.pairs = rated_pairs
+
+    def _is_only_relisted(self, pair: TargetPair) -> bool:
+        """Return whether a folder exists on both sides, and only gains its first user or loses its last one."""
+        target = pair.target
+        if (pair.before and pair.after) or target.deployer not in ("kustomize", "manifests", "terraform"):
+            return False
+        if any(
+            other.target.folder == target.folder and other.target.deployer != target.deployer
+            for other in self.pairs
+        ):
+            return False  # another deployer takes it over, so the two are compared
+        paths = (join(target.folder or "", name) for name in KUSTOMIZATION_FILE_NAMES)
+        return not pair.changed_paths or any(
+            path in self.base.files and path in self.head.files for path in paths
+        )
 
     def iter_failed_parents(self) -> Iterator[tuple[Target, str]]:
         """Yield each target of the new tree that may deploy more than was found, with the reason."""

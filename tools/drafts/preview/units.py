@@ -40,9 +40,10 @@ from interlock.tools.drafts.preview.unrendered_sources import (
     iter_users_of_changed_charts,
 )
 from interlock.tools.rendering.basis.environments import find_environment_word, matches_environment
-from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.basis.model import Certainty, Evaluation, Target
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
+from interlock.tools.rendering.kubernetes.helm_schemas import has_wrong_value, is_schema_error
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.kustomize_plugins import PLUGIN_SUBJECT_PREFIX
@@ -80,6 +81,11 @@ class UnitComparison:
     """The gap if a plan is made, which loads the modules and providers of the unchanged code."""
     tree: ChangedTree | None = field(default=None, repr=False)
     """The tree in which its target was evaluated."""
+
+    @property
+    def certainty(self) -> Certainty:
+        """A plan needs a state, and the settings declare each state."""
+        return "declared" if self.terraform and self.terraform.verdict else self.pair.certainty
 
     @property
     def label(self) -> str:
@@ -215,8 +221,8 @@ def _find_new_error(pair: TargetPair, before: Evaluation, after: Evaluation) -> 
             return f"{pair.before.folder} holds no manifests in this repository"
     if after.fault == "missing_package" and after.error != before.error:
         return after.error
-    if before.error:
-        return ""
+    if before.error:  # Helm checks the schema first, so the old values have passed it
+        return after.error if has_wrong_value(after.error) and not is_schema_error(before.error) else ""
     if after.fault:
         return after.error
     lacks_old_result = not (before.is_complete or before.settings)

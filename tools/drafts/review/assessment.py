@@ -94,8 +94,8 @@ def assess_units(
     """Assess the Terraform code of the units, and the `changes` that their objects make to clusters."""
     findings = [finding for unit in units for finding in list_terraform_findings(unit)]
     findings += iter_value_findings(units)
-    findings += [finding for unit in units for finding in iter_code_findings(unit)]
-    schema_checker = SchemaChecker(units, changes)
+    findings += [finding for unit in units for finding in iter_code_findings(unit, is_review=is_review)]
+    schema_checker = SchemaChecker(units, changes, is_review=is_review)
     findings += schema_checker.iter_findings()
     namespaces: set[str] = set()
     for change in changes:
@@ -113,6 +113,7 @@ def assess_units(
     findings += list_application_set_findings(units, findings)
     if is_review:  # a draft's approvers depend on these findings
         findings = drop_routine_definition_findings(findings, units)
+        findings = _drop_guessed_namespaces(findings, changes)
     findings = list(map(_restore_markers, findings))
     gaps = [*_iter_unknown_harms(findings), *(gap for unit in units for gap in _iter_unknown_fields(unit))]
     gaps += [gap for unit in units if not unit.error for gap in iter_placement_gaps(unit)]
@@ -125,6 +126,21 @@ def assess_units(
         gaps=tuple(dict.fromkeys(map(format_placeholders, gaps))),
         undefined_kinds=frozenset(schema_checker.undefined_kinds),
     )
+
+
+def _drop_guessed_namespaces(
+    findings: Sequence[ChangeFinding], changes: Sequence[ClusterChange]
+) -> list[ChangeFinding]:
+    names = {
+        str(ref): f"{ref.kind} {ref.name}"
+        for change in changes
+        if not change.live.name
+        for ref in change.unplaced_refs
+    }
+    return [
+        finding.model_copy(update={"subject": names.get(finding.subject, finding.subject)})
+        for finding in findings
+    ]
 
 
 def _iter_own_objects(change: ClusterChange) -> Iterator[ChangeFinding]:

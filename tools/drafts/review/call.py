@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 from posixpath import basename
 
 from interlock.core.assessment.model import sort_findings
@@ -21,11 +22,20 @@ from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.assessment import assess_units
 from interlock.tools.drafts.review.checks import LIVE_CHECKS
 from interlock.tools.drafts.review.checks.images import add_image_checks
+from interlock.tools.drafts.review.guesses import limit_guesses
 from interlock.tools.drafts.review.placement import Placement, place_units
 from interlock.tools.drafts.review.ranges import resolve_pull_request, resolve_range
-from interlock.tools.drafts.review.report import ChangeReview, ChangeVerdict, IacReviewArgs, ReviewCoverage
+from interlock.tools.drafts.review.rendered_manifests import RenderedManifests
+from interlock.tools.drafts.review.report import (
+    ChangeReview,
+    ChangeVerdict,
+    IacReviewArgs,
+    ReviewCoverage,
+    ReviewedUnit,
+)
 from interlock.tools.drafts.review.summary import summarize_change
 from interlock.tools.drafts.review.trees import ChangedTrees, read_changed_trees
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
 from interlock.tools.rendering.basis.unknowns import format_placeholders
@@ -42,8 +52,9 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         raise BadInput("give a pull request or revisions, not both")
     if args.code_only and args.cluster:
         raise BadInput("a review of the code alone reads no cluster", hint="leave out one of the two")
-    cluster = args.cluster and context.resolve_cluster_name(args.cluster)
     library = require_knowledge_base(context)
+    if manifests := context.get_backend(RenderedManifests):
+        return _review_manifests(manifests, library, args, context)
     repository = open_draft_repository(library, (), args.repository)
     if repository.git is None:
         raise BadInput(f"{repository.name} is not a Git repository with a commit", hint=repository.git_hint)
@@ -62,6 +73,7 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         missing_paths=trees.missing_paths,
         old_submodules=trees.old_submodules,
         setup=library.open_evaluation_setup(),
+        is_review=True,
     )
     preview = comparison.build_preview(
         workspaces=None if args.code_only else context.get_backend(Workspaces),
@@ -70,33 +82,73 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         is_code_only=args.code_only,
     )
     preview = preview.model_copy(update={"gaps": (*trees.gaps, *preview.gaps)})
-    if address_names := context.get_backend(AddressNames):
-        for file in comparison.changes:
-            if address_change := file.find_address_change():
-                address_names.collect_names(address_change.summary)
-    placement = place_units(comparison.units, context, cluster, reads_clusters=not args.code_only)
-    checks = _check_placed_units(comparison.units, placement, context, is_code_only=args.code_only)
-    checks = _lower_checked_removals(checks)
     review = ChangeReview(
         title=commits.title,
         repository=repository.name,
         base=commits.base,
         head=commits.head,
-        verdict=_decide_verdict(preview, checks, needs_plans=not args.code_only),
-        checks=checks,
         preview=preview,
         edited_settings=_list_edited_settings(trees, context.get_backend(ReviewBase)),
-        summary=summarize_change(preview),
-        coverage=_count_coverage(comparison.units, preview, placement, is_code_only=args.code_only),
     )
+    review = _complete_review(review, comparison, args, context)
     return TypedResult(
         kind="report",
         subject="",
         data=review,
         locators=(*add_source_locators((), [repository.named]), *commits.locators),
         limits=tuple(library.describe_old_copies([repository.named.source])),
-        summary=f"{review.verdict}, {format_count(len(checks.findings), 'finding')}",
+        summary=f"{review.verdict}, {format_count(len(review.checks.findings), 'finding')}",
     )
+
+
+def _review_manifests(
+    manifests: RenderedManifests, library: KnowledgeBase, args: IacReviewArgs, context: Context
+) -> TypedResult[ChangeReview]:
+    setup = library.open_evaluation_setup()
+    setup = replace(setup, settings=setup.settings.model_copy(update={"deployed": ("**",)}))
+    comparison = TreeComparison.from_trees(
+        manifests.before, manifests.after, library.means.clean, setup=setup, is_review=True
+    )
+    preview = comparison.build_preview(accepts_inert_edits=True)
+    review = ChangeReview(title="the rendered manifests", repository=manifests.name, preview=preview)
+    review = _complete_review(review, comparison, args, context)
+    return TypedResult(kind="report", subject="", data=review, summary=review.verdict)
+
+
+def _complete_review(
+    review: ChangeReview, comparison: TreeComparison, args: IacReviewArgs, context: Context
+) -> ChangeReview:
+    """Add the checks and the verdict to a review that has its preview."""
+    if address_names := context.get_backend(AddressNames):
+        for file in comparison.changes:
+            if address_change := file.find_address_change():
+                address_names.collect_names(address_change.summary)
+    cluster = args.cluster and context.resolve_cluster_name(args.cluster)
+
+    def run_checks(units: Sequence[UnitComparison]) -> tuple[ChangeChecks, Placement]:
+        placement = place_units(units, context, cluster, reads_clusters=not args.code_only)
+        checks = _check_placed_units(units, placement, context, is_code_only=args.code_only)
+        return _lower_checked_removals(checks).join_role_grants(), placement
+
+    checks, placement = run_checks(comparison.units)
+    checks, open_gaps = limit_guesses(comparison, checks, lambda units: run_checks(units)[0])
+    preview = review.preview.model_copy(update={"gaps": (*review.preview.gaps, *open_gaps)})
+    units = tuple(map(_describe_unit, comparison.units))
+    return review.model_copy(
+        update={
+            "verdict": _decide_verdict(preview, checks, needs_plans=not args.code_only),
+            "checks": checks,
+            "preview": preview,
+            "summary": summarize_change(preview, units),
+            "coverage": _count_coverage(comparison.units, preview, placement, is_code_only=args.code_only),
+            "units": units,
+        }
+    )
+
+
+def _describe_unit(unit: UnitComparison) -> ReviewedUnit:
+    deployer, name, environment = unit.pair.target.identity
+    return ReviewedUnit(deployer=deployer, unit=name, environment=environment, certainty=unit.certainty)
 
 
 def check_units(units: Sequence[UnitComparison], context: Context, cluster: str = "") -> ChangeChecks:
@@ -113,9 +165,17 @@ def _check_placed_units(
     if is_code_only:
         live_gaps = []
     checks = ChangeChecks(
-        findings=tuple(finding for finding in assessed_units.assessment.findings if finding.is_harm),
+        findings=tuple(
+            finding
+            for finding in assessed_units.assessment.findings
+            if finding.is_harm or finding.rule == "invalid"
+        ),
         gaps=tuple(dict.fromkeys((*live_gaps, *assessed_units.gaps))),
-        notes=(*_describe_undefined_kinds(assessed_units.undefined_kinds), *_describe_assumed_sources(units)),
+        notes=(
+            *_describe_undefined_kinds(assessed_units.undefined_kinds),
+            *_describe_assumed_sources(units),
+            *_describe_skipped_rules(units, context),
+        ),
     )
     checks = add_image_checks(checks, units, context)
     return ChangeChecks.model_validate(context.redact_value(checks.model_dump(mode="json")))
@@ -124,6 +184,14 @@ def _check_placed_units(
 def _describe_undefined_kinds(kinds: Collection[str]) -> tuple[str, ...]:
     names = format_placeholders(format_name_list(sorted(kinds)))
     return (f"the fields of {names} were not checked: no definition was found",) if kinds else ()
+
+
+def _describe_skipped_rules(units: Sequence[UnitComparison], context: Context) -> list[str]:
+    labels = [unit.label for unit in units if unit.terraform and not unit.terraform.verdict]
+    workspaces = context.get_backend(Workspaces) if labels else None
+    if workspaces is None or workspaces.rules_folder is None:
+        return []
+    return [f"terraform.rules need a plan, and were not applied to {format_name_list(labels)}"]
 
 
 def _describe_assumed_sources(units: Sequence[UnitComparison]) -> list[str]:

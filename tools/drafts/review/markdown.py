@@ -8,10 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from html import escape
+from itertools import accumulate, chain
+from typing import get_args
 
+from interlock.core.assessment.model import ChangeFinding, FindingLevel
 from interlock.core.drafts.preview import PreviewWarning
 from interlock.core.settings_files import describe_settings_edits
-from interlock.tools.drafts.review.report import ChangeReview
+from interlock.tools.drafts.review.report import NO_OBJECTION_NOTE, ChangeReview
 from interlock.tools.terraform.report.markdown import (
     LEVEL_ICONS,
     escape_markdown,
@@ -21,6 +24,8 @@ from interlock.tools.terraform.report.markdown import (
 )
 
 _MAX_OPEN_LINES = 20
+_MAX_OPEN_BULLETS = 5
+_MAX_FOLDED_CHARS = 12_000
 
 
 def render_change_markdown(review: ChangeReview) -> str:
@@ -28,8 +33,12 @@ def render_change_markdown(review: ChangeReview) -> str:
     commit = f" Commit {review.head[:12]}." if review.head else ""
     parts = [
         f"### Interlock review: {review.verdict}{scope}",
+        NO_OBJECTION_NOTE if review.verdict == "pass" else "",
         f"**{_escape_line(review.summary)}**",
-        "\n".join(_iter_alarm_bullets(review)),
+        _format_alarms(review),
+        f"- **note** {_escape_line(describe_settings_edits(review.edited_settings))}"
+        if review.edited_settings
+        else "",
         _escape_line(review.coverage.format_line()),
         _format_list("Not previewed", review.preview.gaps),
         _format_list("Not checked", review.checks.gaps),
@@ -40,15 +49,32 @@ def render_change_markdown(review: ChangeReview) -> str:
     return join_comment_parts([part for part in parts if part])
 
 
-def _iter_alarm_bullets(review: ChangeReview) -> Iterator[str]:
+def _format_alarms(review: ChangeReview) -> str:
+    """If there are many, show the first of each rule, worst first, and fold the others."""
+    groups: dict[tuple[str, str], list[str]] = {}
     for finding in review.checks.merge_findings():
-        places = ", ".join(filter(None, (finding.rule, finding.environment)))
-        subject = format_code_span(_join_lines(finding.subject))
-        text = _escape_line(f"{finding.format_text()} ({places})")
-        yield f"- {LEVEL_ICONS[finding.level]} **{finding.level}** {subject}: {text}"
-    yield from dict.fromkeys(map(_format_warning_bullet, review.preview.warnings))
-    if review.edited_settings:
-        yield f"- **note** {_escape_line(describe_settings_edits(review.edited_settings))}"
+        groups.setdefault((finding.level, finding.rule), []).append(_format_finding_bullet(finding))
+    for warning in {warning.text: warning for warning in review.preview.warnings}.values():
+        level = "stop" if warning.kind == "invalid" else "review"
+        groups.setdefault((level, warning.kind), []).append(_format_warning_bullet(warning))
+    ranked_groups = [
+        groups[key] for key in sorted(groups, key=lambda key: get_args(FindingLevel).index(key[0]))
+    ]
+    if sum(map(len, ranked_groups)) <= _MAX_OPEN_BULLETS:
+        return "\n".join(chain(*ranked_groups))
+    open_bullets = []
+    other_bullets = list(chain(*ranked_groups[_MAX_OPEN_BULLETS:]))
+    for first, *others in ranked_groups[:_MAX_OPEN_BULLETS]:
+        open_bullets.append(f"{first} **and {len(others)} more of this rule**" if others else first)
+        other_bullets += others
+    return _fold_bullets(open_bullets, other_bullets)
+
+
+def _format_finding_bullet(finding: ChangeFinding) -> str:
+    places = ", ".join(filter(None, (finding.rule, finding.environment)))
+    subject = format_code_span(_join_lines(finding.subject))
+    text = _escape_line(f"{finding.format_text()} ({places})")
+    return f"- {LEVEL_ICONS[finding.level]} **{finding.level}** {subject}: {text}"
 
 
 def _format_warning_bullet(warning: PreviewWarning) -> str:
@@ -62,7 +88,24 @@ def _format_warning_bullet(warning: PreviewWarning) -> str:
 
 def _format_list(title: str, texts: Sequence[str]) -> str:
     bullets = [f"- ❔ {_escape_line(text)}" for text in texts]
-    return "\n".join([f"**{title}**", "", *bullets]) if bullets else ""
+    text = _fold_bullets(bullets[:_MAX_OPEN_BULLETS], bullets[_MAX_OPEN_BULLETS:])
+    return f"**{title}**\n\n{text}" if bullets else ""
+
+
+def _fold_bullets(open_bullets: Sequence[str], other_bullets: Sequence[str]) -> str:
+    lines = list(open_bullets)
+    if other_bullets:
+        fitting_count = sum(length <= _MAX_FOLDED_CHARS for length in accumulate(map(len, other_bullets)))
+        lines += [
+            "",
+            f"<details><summary>{len(other_bullets)} more</summary>",
+            "",
+            *other_bullets[:fitting_count],
+        ]
+        if fitting_count < len(other_bullets):
+            lines.append(f"- {len(other_bullets) - fitting_count} do not fit here; `--json` has all")
+        lines += ["", "</details>"]
+    return "\n".join(lines)
 
 
 def _iter_effect_sections(review: ChangeReview) -> Iterator[str]:

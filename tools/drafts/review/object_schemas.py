@@ -16,9 +16,10 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.text.wording import format_count
 from interlock.tools.drafts.preview.differences import remove_indexes
 from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.review.common_faults import lower_common_fault
 from interlock.tools.drafts.review.definitions import Definitions
 from interlock.tools.drafts.review.unserved_versions import iter_unserved_version_findings
-from interlock.tools.rendering.basis.manifests import Manifest
+from interlock.tools.rendering.basis.manifests import DEFINITION_KIND, Manifest, parse_manifests
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 
 _MAX_OBJECT_FINDINGS = 5
@@ -41,7 +42,10 @@ def iter_changed_objects(unit: UnitComparison) -> Iterator[tuple[Manifest | None
 class SchemaChecker:
     """`undefined_kinds` collects the custom kinds that it met without a definition."""
 
-    def __init__(self, units: Sequence[UnitComparison], changes: Sequence[ClusterChange]) -> None:
+    def __init__(
+        self, units: Sequence[UnitComparison], changes: Sequence[ClusterChange], *, is_review: bool = False
+    ) -> None:
+        self._is_review = is_review
         self.undefined_kinds: set[str] = set()
         self._units = units
         self._definitions = Definitions(units)
@@ -74,7 +78,7 @@ class SchemaChecker:
         if omitted_faults := faults[_MAX_OBJECT_FINDINGS:]:
             texts[-1] += f"; the object has {format_count(len(omitted_faults), 'more fault')}"
         for fault, text in zip(faults, texts, strict=False):
-            yield ChangeFinding(
+            finding = ChangeFinding(
                 rule="invalid",
                 level=fault.level,
                 subject=format_placeholders(str(ref)),
@@ -82,6 +86,28 @@ class SchemaChecker:
                 environment=environment,
                 key=format_placeholders(fault.field),
             )
+            failures = self._iter_base_failures(unit, manifest, fault, live)
+            yield lower_common_fault(finding, failures) if self._is_review and not omitted_faults else finding
+
+    def _iter_base_failures(
+        self, unit: UnitComparison, manifest: Manifest, fault: ObjectFault, live: LiveObjects
+    ) -> Iterator[bool]:
+        """Check each plain file of the base that has the kind and the field. A patch omits fields rightly."""
+        if unit.tree is None or fault.is_omission:
+            return
+        files = unit.tree.base.files
+        words = (f"\nkind: {manifest.kind}", remove_indexes(fault.field).rpartition(".")[2])
+        definition_words = (DEFINITION_KIND, manifest.kind)
+        if any(
+            _has_words(unit.tree.head.files.get(path, b""), definition_words)
+            for path in unit.tree.changed_paths
+        ):
+            return  # the base was written for another schema
+        for path, content in files.unprepared_contents.items():
+            if path.endswith((".yaml", ".yml")) and _has_words(content, words):
+                objects, _ = parse_manifests(path, files[path].decode(errors="replace"))
+                relatives = (other for other in objects if other.kind == manifest.kind)
+                yield _drop_positions(fault) in self._collect_faults(relatives, live)
 
     def _find_place(self, environment: str, manifest: Manifest) -> tuple[ObjectRef, LiveObjects]:
         for ref, live in self._places.get((environment, manifest.kind, manifest.name), ()):
@@ -123,6 +149,10 @@ class SchemaChecker:
         if not specs:
             return list_object_faults(manifest.document)
         return min((list_object_faults(manifest.document, spec) for spec in specs), key=len)
+
+
+def _has_words(content: bytes, words: Iterable[str]) -> bool:
+    return all(word.encode() in content for word in words)
 
 
 def _drop_positions(fault: ObjectFault) -> ObjectFault:

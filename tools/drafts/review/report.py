@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Literal
 
 from pydantic import Field
 
-from interlock.core.drafts.preview import ChangePreview
+from interlock.core.drafts.preview import ChangePreview, UnitEffect
 from interlock.core.settings_files import describe_settings_edits
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.drafts.findings import ChangeChecks
+from interlock.tools.rendering.basis.model import Certainty
 from interlock.tools.tool import Args
 from interlock.tools.typed_tool import ToolData
 
 ChangeVerdict = Literal["stop", "review", "incomplete", "pass"]
+NO_OBJECTION_NOTE = "A pass means that no rule objects. It does not show that the change works."
 
 
 class IacReviewArgs(Args):
@@ -59,6 +61,23 @@ class ReviewCoverage(StrictModel):
         return " ".join(sentences)
 
 
+class ReviewedUnit(StrictModel):
+    """An affected unit, and how sure it is that it is deployed in that environment."""
+
+    deployer: str
+    unit: str
+    environment: str
+    certainty: Certainty
+
+
+def is_guessed(effect: UnitEffect, units: Sequence[ReviewedUnit]) -> bool:
+    identity = (effect.deployer, effect.unit, effect.environment)
+    return any(
+        unit.certainty == "guessed" and (unit.deployer, unit.unit, unit.environment) == identity
+        for unit in units
+    )
+
+
 class ChangeReview(ToolData):
     """A reviewed change. `head` is '' for a work tree. With gaps, the verdict is never `pass`."""
 
@@ -72,6 +91,7 @@ class ChangeReview(ToolData):
     edited_settings: tuple[str, ...] = ()
     summary: str = ""
     coverage: ReviewCoverage = ReviewCoverage()
+    units: tuple[ReviewedUnit, ...] = ()
 
     @property
     def heading(self) -> str:
@@ -82,21 +102,23 @@ class ChangeReview(ToolData):
     @property
     def shown_preview(self) -> ChangePreview:
         """On the code alone, the coverage says for all roots that none was planned."""
-        if not self.coverage.is_code_only:
-            return self.preview
-        effects = [
-            effect.model_copy(update={"terraform": None})
-            if effect.terraform and effect.terraform.is_valid is None
-            else effect
-            for effect in self.preview.effects
-        ]
+        effects = map(self._reword_effect, self.preview.effects)
         shown_effects = tuple(effect for effect in effects if effect.differences or effect.terraform)
         return self.preview.model_copy(update={"effects": shown_effects})
+
+    def _reword_effect(self, effect: UnitEffect) -> UnitEffect:
+        if self.coverage.is_code_only and effect.terraform and effect.terraform.is_valid is None:
+            effect = effect.model_copy(update={"terraform": None})
+        if is_guessed(effect, self.units):
+            return effect.model_copy(update={"environment": f"{effect.environment} (if this is deployed)"})
+        return effect
 
     def iter_lines(self) -> Iterator[str]:
         yield self.summary
         yield self.heading
         yield self.coverage.format_line()
+        if self.verdict == "pass":
+            yield NO_OBJECTION_NOTE
         if self.edited_settings:
             yield f"note: {describe_settings_edits(self.edited_settings)}"
         yield from self.checks.iter_lines()

@@ -5,43 +5,103 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from interlock.core.drafts.preview import ChangePreview, Difference
+from interlock.core.drafts.preview import ChangePreview, Difference, UnitEffect
 from interlock.core.text.wording import format_count, format_name_list, join_first_names
 from interlock.tools.drafts.preview.differences import is_input
+from interlock.tools.drafts.review.report import ReviewedUnit, is_guessed
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT
 
 _VERSION_KEY_PATTERN = re.compile(r"(?:^|\.)(?:version|tag|targetRevision|image|source)$")
 _CONTAINER_PREFIX_PATTERN = re.compile(r"^spec\.[\w.]{1,60}\.containers\[[^\]]{1,63}\]\.")
 _INPUT_NAMES = {"local": "the locals", "var": "the variables"}
+_NEW_EMPTY_BLOCKS = (("count", None, "0"), ("for_each", None, "[]"))
+_MAX_CLAUSES = 2
 _MAX_ACTION_CHARS = 300
 _MAX_VALUE_CHARS = 80
 
 
-def summarize_change(preview: ChangePreview) -> str:
+def summarize_change(preview: ChangePreview, units: Sequence[ReviewedUnit] = ()) -> str:
+    """Each clause holds for every place that it names. A guessed unit is named only as a condition."""
     effects = [effect for effect in preview.effects if effect.differences]
     if not effects:
         return _describe_missing_effect(preview)
-    differences = [
-        difference.drop_line_number()
-        for effect in effects
-        for difference in [entry for entry in effect.differences if not entry.is_side_effect]
-        or effect.differences
-    ]
-    differences = [entry for entry in differences if not is_input(entry.subject)] or differences
-    is_cut = any(effect.unlisted_count for effect in effects)
-    places = _list_distinct(
-        effect.unit if effect.environment == DEFAULT_ENVIRONMENT else effect.environment for effect in effects
-    )
-    actions = _describe_actions(differences, is_cut=is_cut)
-    if len(actions) > _MAX_ACTION_CHARS:
-        actions = _count_actions(differences, is_cut=is_cut)
-    location = "" if places == ["."] else f"In {format_name_list(places, 5)}, "
+    effects = [effect for effect in effects if _select_main_differences(effect)] or effects
+    known_effects = [effect for effect in effects if not is_guessed(effect, units)]
+    groups = _group_alike_places(known_effects or effects)
+    clauses = [_describe_group(group, is_known=bool(known_effects)) for group in groups[:_MAX_CLAUSES]]
+    if other_effects := [effect for group in groups[_MAX_CLAUSES:] for effect in group]:
+        clauses.append(f"it also changes {format_count(len(other_effects), 'other unit')}")
+    if known_effects and len(known_effects) < len(effects):
+        clauses.append("it also changes code that may not be deployed")
+    sentence = "; ".join(clauses)
     remainder = ""
     if not preview.is_valid:
         remainder = "; another part does not render or is not valid"
     elif preview.gaps:
         remainder = "; it may change more than could be previewed"
-    return f"{location}{'this' if location else 'This'} {actions}{remainder}."
+    return f"{sentence[0].upper()}{sentence[1:]}{remainder}."
+
+
+def _select_main_differences(effect: UnitEffect) -> list[Difference]:
+    """Leave out what deploys nothing by itself, such as a new block without instances or an empty map that is filled."""
+    differences = [entry for entry in effect.differences if not entry.is_side_effect]
+
+    def is_empty(difference: Difference) -> bool:
+        prefixes = (f"{difference.key}.", f"{difference.key}[")
+        siblings = (other for other in differences if other.subject == difference.subject)
+        if difference.after is None and difference.before in ("null", "{}", "[]"):
+            return any(other.key.startswith(prefixes) for other in siblings)
+        return difference.field_change in _NEW_EMPTY_BLOCKS and all(
+            other.before is None for other in siblings
+        )
+
+    return [entry for entry in differences if not is_input(entry.subject) and not is_empty(entry)]
+
+
+def _group_alike_places(effects: Sequence[UnitEffect]) -> list[list[UnitEffect]]:
+    """Join the places in which the same fields change. Those that lose something come first."""
+    effects_by_place: dict[str, list[UnitEffect]] = {}
+    for effect in effects:
+        effects_by_place.setdefault(_name_place(effect), []).append(effect)
+    groups: dict[frozenset[tuple[str, str, bool]], list[UnitEffect]] = {}
+    for own_effects in effects_by_place.values():
+        differences = _collect_differences(own_effects)
+        whole_subjects = {entry.subject for entry in differences if not entry.key}
+        fields = frozenset(
+            (entry.subject, entry.key, not entry.key and not entry.after)
+            for entry in differences
+            if not entry.key or entry.subject not in whole_subjects
+        )
+        groups.setdefault(fields, []).extend(own_effects)
+    return [
+        groups[fields]
+        for fields in sorted(groups, key=lambda fields: not any(is_removed for *_, is_removed in fields))
+    ]
+
+
+def _collect_differences(effects: Sequence[UnitEffect]) -> list[Difference]:
+    return [
+        entry.drop_line_number()
+        for effect in effects
+        for entry in _select_main_differences(effect) or effect.differences
+    ]
+
+
+def _name_place(effect: UnitEffect) -> str:
+    return effect.unit if effect.environment == DEFAULT_ENVIRONMENT else effect.environment
+
+
+def _describe_group(effects: Sequence[UnitEffect], *, is_known: bool) -> str:
+    differences = _collect_differences(effects)
+    is_cut = any(effect.unlisted_count for effect in effects)
+    actions = _describe_actions(differences, is_cut=is_cut)
+    if len(actions) > _MAX_ACTION_CHARS:
+        actions = _count_actions(differences, is_cut=is_cut)
+    if not is_known:
+        folders = _list_distinct(effect.folder or effect.unit for effect in effects)
+        return f"if {format_name_list(folders)} {'are' if folders[1:] else 'is'} deployed, this {actions}"
+    places = _list_distinct(map(_name_place, effects))
+    return f"this {actions}" if places == ["."] else f"in {format_name_list(places, 5)}, this {actions}"
 
 
 def _describe_missing_effect(preview: ChangePreview) -> str:

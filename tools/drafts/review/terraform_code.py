@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from posixpath import dirname
 
 from interlock.core.assessment.model import ChangeFinding
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.review.common_faults import lower_common_fault
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 from interlock.tools.rendering.evaluator import Evaluator
@@ -18,7 +21,7 @@ from interlock.tools.rendering.terraform.module import ModuleEvaluation
 _MAX_UNIT_FINDINGS = 10
 
 
-def iter_code_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
+def iter_code_findings(unit: UnitComparison, *, is_review: bool = False) -> Iterator[ChangeFinding]:
     if unit.pair.target.deployer not in TERRAFORM_DEPLOYERS or unit.error:
         return
     if unit.terraform and unit.terraform.is_valid is False:
@@ -28,7 +31,7 @@ def iter_code_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
         text = f"{fault.text} (line {fault.line})" if fault.line else fault.text
         if number == _MAX_UNIT_FINDINGS < len(faults):
             text += f"; the unit has {len(faults)} such faults"
-        yield ChangeFinding(
+        finding = ChangeFinding(
             rule="invalid",
             level="stop",
             subject=fault.path or unit.pair.target.unit,
@@ -36,6 +39,26 @@ def iter_code_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
             environment=unit.pair.target.environment,
             key=format_placeholders(fault.text),
         )
+        can_be_lowered = is_review and number < _MAX_UNIT_FINDINGS  # the last one stands for the omitted ones
+        yield lower_common_fault(finding, _iter_base_failures(unit, fault)) if can_be_lowered else finding
+
+
+def _iter_base_failures(unit: UnitComparison, fault: CodeFault) -> Iterator[bool]:
+    """Check each folder of the base that uses the missing name. Yield nothing if the fault's own folder did."""
+    if unit.tree is None or not fault.spelling:
+        return
+    base = unit.tree.base
+    contents = base.files.unprepared_contents
+    spelling = fault.spelling.encode()
+    folders = {
+        dirname(path) for path in contents if path.endswith(CODE_FILE_SUFFIXES) and spelling in contents[path]
+    }
+    if fault.folder in folders:
+        return
+    targets = {target.folder: target for target in base.terraform_targets if target.folder in folders}
+    for folder, target in targets.items():
+        old_faults = CodeChecker(base.files, target, {}).list_faults()
+        yield any(old.folder == folder and old.spelling == fault.spelling for old in old_faults)
 
 
 def _list_new_code_faults(unit: UnitComparison) -> list[CodeFault]:

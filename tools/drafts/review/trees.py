@@ -25,6 +25,7 @@ from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules
 from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.review.ranges import CommitRange
+from interlock.tools.rendering.outside_inputs import describe_outside_inputs
 
 MAX_CHANGED_FILES = 1_000
 _MAX_TREE_BYTES = 200_000_000
@@ -71,6 +72,8 @@ def read_changed_trees(repository: DraftRepository, git: Repository, commits: Co
         gaps.append(
             f"{format_count(len(unread_paths), 'changed path')}: not shared, too large or a submodule"
         )
+    if repository.prefix and (unread_paths or not commits.head):  # edits outside the source cannot be seen
+        gaps += describe_outside_inputs(after.files, repository.prefix)
     missing_paths = _list_missing_paths(repository, after)
     return ChangedTrees(
         _follow_links(before),
@@ -114,7 +117,7 @@ def _read_commit(
         and entry.size is not None
         and entry.size <= MAX_FILE_BYTES
     }
-    _require_small_tree(len(shared_entries), sum(entry.size or 0 for entry in shared_entries.values()))
+    require_small_tree(len(shared_entries), sum(entry.size or 0 for entry in shared_entries.values()))
     new_blobs = {entry.blob for entry in shared_entries.values()} - contents.keys()
     contents |= read_blobs(git, sorted(new_blobs), MAX_FILE_BYTES)
     submodules = tuple(
@@ -182,11 +185,11 @@ def _follow_links(tree: _Tree) -> Files:
             paths = [path for path in tree.files if path.startswith(f"{target}/")]
         files |= {link + path.removeprefix(target): tree.files[path] for path in paths}
         byte_count += sum(len(tree.files[path]) for path in paths)
-        _require_small_tree(len(files), byte_count)
+        require_small_tree(len(files), byte_count)
     return files
 
 
-def _require_small_tree(file_count: int, byte_count: int) -> None:
+def require_small_tree(file_count: int, byte_count: int) -> None:
     if file_count > MAX_FILES or byte_count > _MAX_TREE_BYTES:
         raise BadInput(
             f"a review reads at most {MAX_FILES:,} files and {_MAX_TREE_BYTES // 10**6} MB",

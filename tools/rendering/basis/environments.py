@@ -42,8 +42,18 @@ def split_environment(path: str) -> tuple[str, str]:
     # In `envs/billing/weu-prod`, the folder below `envs` is an account or a subscription.
     for index, part in enumerate(parts):
         if _has_environment_word(part, parent=parts[index - 1] if index else ""):
-            return part, _mask_part(parts, index)
+            return _add_inner_environment(part, parts[index + 1 :]), _mask_part(parts, index)
     return environment, unit
+
+
+def _add_inner_environment(name: str, inner_parts: list[str]) -> str:
+    """Name both folders where they disagree, as an account `shop-production` that holds `ledger-dev` does."""
+    for part in inner_parts:
+        if _has_environment_word(part, parent="") and find_environment_word(part) != find_environment_word(
+            name
+        ):
+            return f"{name}/{part}"
+    return name
 
 
 def name_file_environment(path: str) -> str:

@@ -19,6 +19,8 @@ from interlock.tools.upstream.packages import Package
 Deployer = Literal[
     "terraform", "terragrunt", "helm", "helmfile", "kustomize", "argocd", "flux", "manifests", "ansible"
 ]
+Certainty = Literal["declared", "traced", "guessed"]
+"""What a statement rests on: the team's settings, references in the code, or only names and places."""
 
 
 class Unsupported(BadInput):
@@ -137,6 +139,8 @@ class Target(ABC):
     namespace: str = ""
     inline_text: str = ""
     notes: tuple[str, ...] = ()
+    certainty: Certainty = "traced"
+    """That of its files and its environment. `Deployments` also considers the other targets."""
     keeps_definitions: bool = False
     application_set: str = ""
     """The name of the ApplicationSet that generated it, or that it stands for if the set failed."""

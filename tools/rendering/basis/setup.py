@@ -20,6 +20,8 @@ class EvaluationSetup:
 
     upstream: Upstream | None = None
     settings: RenderingSettings = field(default_factory=RenderingSettings)
+    has_prefixes: bool = False
+    """Whether the settings list any place from which `upstream` fetches charts."""
     reveals_sensitive: bool = False
     """Whether Terraform's sensitive values are computed. Only fixed rules may read such a result."""
 

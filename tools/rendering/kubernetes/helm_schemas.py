@@ -17,6 +17,13 @@ def is_schema_error(stderr: str) -> bool:
     return "specifications of the schema" in stderr
 
 
+def has_wrong_value(message: str) -> bool:
+    """Return whether a schema objects, and not to an absent value, which a pipeline may still give."""
+    return is_schema_error(message) and not re.search(
+        "missing propert|is required|got null|given: null", message
+    )
+
+
 def has_forbidden_key(stderr: str) -> bool:
     """Return whether a schema forbids a key outright, and not only in one of its alternatives."""
     reasons = [reason.lower() for _, _, reason in _VIOLATION_PATTERN.findall(stderr)]

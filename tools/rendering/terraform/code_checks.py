@@ -14,13 +14,12 @@ from interlock.core.formats.file_tree import (
     is_in_folder,
     join_repository_path,
     list_folder_files,
-    may_file_exist,
 )
 from interlock.core.formats.placeholders import is_known
 from interlock.core.hcl.module_files import is_override_file, list_module_code_files
 from interlock.tools.rendering.basis.model import Target, Unsupported
 from interlock.tools.rendering.terraform.faults import CodeFault
-from interlock.tools.rendering.terraform.file_reads import iter_read_faults
+from interlock.tools.rendering.terraform.file_reads import iter_read_faults, may_exist_in_pipeline
 from interlock.tools.rendering.terraform.outlines import (
     Declaration,
     Reference,
@@ -103,7 +102,9 @@ class CodeChecker:
                 address = reference.address
                 if address not in module.declarations and not self._may_be_added(folder, address):
                     text = f"refers to {address}, which is not declared"
-                    yield CodeFault(folder, text, path, reference.line, missing_address=address)
+                    yield CodeFault(
+                        folder, text, path, reference.line, missing_address=address, spelling=address
+                    )
                 called_module = called_modules.get(address)
                 if called_module and _lacks_output(module.declarations[address][0], called_module, reference):
                     text = f"refers to the output {reference.attribute}, which {address} does not have"
@@ -125,7 +126,9 @@ class CodeChecker:
             called_folder = _find_called_folder(call)
             if called_folder is not None and self._is_folder_missing(called_folder, "main.tf"):
                 text = f"{call.address} has the source {called_folder}, which does not exist"
-                yield CodeFault(folder, text, call.path, call.line)
+                yield CodeFault(
+                    folder, text, call.path, call.line, spelling=_read_text_argument(call, "source")
+                )
             return
         for name, attribute in call.block.attributes.items():
             if name not in _CALL_ARGUMENTS and f"var.{name}" not in called_module.declarations:
@@ -188,7 +191,7 @@ class CodeChecker:
     def _is_folder_missing(self, folder: str, usual_name: str) -> bool:
         if not is_known(folder) or is_in_folder(folder, "..") or folder in self._files:
             return False
-        if may_file_exist(self._files, join(folder, usual_name)):
+        if may_exist_in_pipeline(self._files, join(folder, usual_name)):
             return False
         return not any(
             path.endswith((".tf", ".tofu", ".hcl", ".json"))

@@ -17,3 +17,5 @@ class CodeFault:
     path: str = field(compare=False)
     line: int = field(compare=False)
     missing_address: str = ""
+    spelling: str = field(default="", compare=False)
+    """How the code names something that is missing, and that a pipeline might supply."""

@@ -44,8 +44,14 @@ def iter_read_faults(files: Files, path: str, run_folders: Sequence[str]) -> Ite
             continue
         candidates = _list_candidates(arguments[0], folder, run_folders)
         line = call.start_point[0] + 1
-        if candidates and not any(_may_exist(files, candidate) for candidate in candidates):
-            yield CodeFault(folder, f"reads {candidates[0]}, which does not exist", path, line)
+        if candidates and not any(may_exist_in_pipeline(files, candidate) for candidate in candidates):
+            yield CodeFault(
+                folder,
+                f"reads {candidates[0]}, which does not exist",
+                path,
+                line,
+                spelling=read_node_text(arguments[0]),
+            )
         template_path = next(filter(files.__contains__, candidates), "")
         variables = evaluate_literal(arguments[1]) if len(arguments) == 2 else None
         if template_path and isinstance(variables, dict) and is_known(list(variables)):
@@ -77,7 +83,7 @@ def _list_candidates(argument: Node, folder: str, run_folders: Sequence[str]) ->
     return paths
 
 
-def _may_exist(files: Files, path: str) -> bool:
+def may_exist_in_pipeline(files: Files, path: str) -> bool:
     """A pipeline may write a file that Git ignores."""
     if may_file_exist(files, path) or find_file_refusal_reason(path):
         return True

@@ -77,6 +77,10 @@ def select_terraform_inputs(files: Files, target: Target, paths: frozenset[str])
     return inputs
 
 
+def is_path_spelled(files: Files, target: Target, path: str) -> bool:
+    return path in target.paths or path in _iter_read_patterns(files, target)
+
+
 def list_named_documents(
     files: Files, target: Target, paths: Collection[str], *, skips_text_reads: bool = False
 ) -> list[str]:

@@ -143,16 +143,26 @@ class OriginTracer:
         relative_path = re.sub(r"^\$\{path\.\w+\}/?", "./", path_text)
         if not relative_path or relative_path.startswith("${"):
             return Origin(patterns=frozenset([ANY_PATH]))
-        pattern = join_repository_path(folder, _INTERPOLATION_PATTERN.sub("*", relative_path))
+        pattern = join_repository_path(
+            folder, _INTERPOLATION_PATTERN.sub(self._fill_interpolation, relative_path)
+        )
         if call["function"] == "fileset":
             pattern = join_repository_path(pattern, ANY_PATH)
         paths = list(self._iter_matching_paths(pattern))
         if call["function"] == "fileset":
             return replace(Origin.from_parts(repr(paths)), patterns=frozenset([pattern]))
+        if "*" in pattern:  # it would be a guess which of the files it reads
+            return Origin(patterns=frozenset([pattern]))
         steps = _split_steps(call["steps"] or "") if call["decoder"] else ()
         reads = [FileRead(path, self._digest_file(path, steps), self.files[path]) for path in paths]
         digest = Origin.from_parts(" ".join(read.digest for read in reads)).digest
         return Origin(digest, files=frozenset(reads), patterns=frozenset([pattern]))
+
+    def _fill_interpolation(self, interpolation: re.Match[str]) -> str:
+        steps = interpolation[0][2:-1].strip().split(".")
+        value = _select_part(self.values.get(".".join(steps[:2])), steps[2:])
+        is_reference = all(step.isidentifier() for step in steps)
+        return value if is_reference and isinstance(value, str) and is_known(value) else "*"
 
     def _iter_matching_paths(self, pattern: str) -> Iterator[str]:
         if "*" not in pattern:

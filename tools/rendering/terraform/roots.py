@@ -35,7 +35,7 @@ from interlock.tools.rendering.basis.environments import (
     find_environment_word,
     split_environment,
 )
-from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.basis.model import Certainty, Evaluation, Target
 from interlock.tools.rendering.basis.setup import get_rendering_settings
 from interlock.tools.rendering.terraform.module import evaluate_root_module
 from interlock.tools.rendering.terraform.module_code import collect_module_files
@@ -111,6 +111,7 @@ def _iter_declared_roots(files: Files) -> Iterator[TerraformRoot]:
                 variable_files=variable_files,
                 provider_variables=_list_provider_variables(files, folder),
                 notes=(_DECLARED_NOTE,),
+                certainty="declared",
             )
 
 
@@ -149,19 +150,28 @@ def _guess_roots(
             variable_files=(*automatic_files[folder], *variable_files),
             provider_variables=_list_provider_variables(files, folder),
             notes=(_PIPELINE_NOTE,),
+            certainty=_rate_pairing(folder, variable_files),
         )
         for folder, paths in named_files.items()
         for environment, variable_files in _iter_environments(folder, _drop_stray_files(folder, paths))
     ]
 
 
+def _rate_pairing(folder: str, paths: list[str]) -> Certainty:
+    """It is a guess if only the names of their variables tie the files of an environment to the root."""
+    naming_paths = [path for path in paths if _name_environment(folder, path) != DEFAULT_ENVIRONMENT]
+    has_own_file = any(
+        _is_own_file(folder, path) or _is_in_common_folder(folder, path) or find_declared_environment(path)
+        for path in naming_paths
+    )
+    return "traced" if has_own_file or not naming_paths else "guessed"
+
+
 def _drop_stray_files(folder: str, paths: list[str]) -> list[str]:
     """Keep other folders from adding environments to a root whose own files or path name its environments."""
     own_paths = [path for path in paths if _is_own_file(folder, path)]
     own_names = {_name_environment(folder, path) for path in own_paths} - {DEFAULT_ENVIRONMENT}
-    own_words = set(filter(None, map(find_environment_word, own_names)))
-    if not own_names:
-        own_words = {find_environment_word(split_environment(folder)[0])} - {""}
+    own_words = set() if own_names else {find_environment_word(split_environment(folder)[0])} - {""}
     if not own_names and not own_words:
         return paths
 

@@ -14,6 +14,7 @@ from interlock.tools.knowledge.repositories import add_source_locators
 from interlock.tools.knowledge.trees import Tree, iter_trees
 from interlock.tools.rendering.basis.environments import matches_environment
 from interlock.tools.rendering.basis.layers import get_leaf_name
+from interlock.tools.rendering.outside_inputs import describe_outside_inputs
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
 from interlock.tools.values.arguments import IacValuesArgs
@@ -48,6 +49,10 @@ def look_up_values(args: IacValuesArgs, context: Context) -> TypedResult[ValuesR
         lookup.compare_settings(LiveReader(context, args.live_cluster))
     else:
         lookup.list_environments()
+    for tree in trees:
+        if not (tree.source.source.path / ".git").exists():
+            gaps = describe_outside_inputs(tree.evaluator.files, tree.source.source.inside)
+            lookup.limits += [f"{tree.name}: {gap}" for gap in gaps]
     if not lookup.report.total:
         lookup.limits += _describe_unsearched_paths(trees)
     return TypedResult(
@@ -103,16 +108,11 @@ class _Lookup:
                 )
 
     def list_environments(self) -> None:
-        all_units = drop_stand_ins(self._units)
-        units = [unit for unit in all_units if unit.is_deployed]
+        units = drop_stand_ins(self._units)
         self.report.unit_count = len(units)
         self.report.presence = group_presence(
-            (f"{unit.tree.name} ({unit.deployer})", unit.targets, unit.name) for unit in units
+            (f"{unit.tree.name} ({unit.deployer_label})", unit.targets, unit.name) for unit in units
         )
-        if len(units) < len(all_units):
-            self.limits.append(
-                f"{len(all_units) - len(units)} folders that no Flux object deploys are not listed"
-            )
         parents = [
             unit
             for unit in units
@@ -130,7 +130,7 @@ class _Lookup:
             self.report.mode = "differences"
             if not self._args.setting:
                 self.report.presence = group_presence(self._iter_one_sided_units(units))
-            units = [unit for unit in units if unit.is_deployed and len(unit.targets) > 1]
+            units = [unit for unit in units if len(unit.targets) > 1]
         evaluate_units(units, self._deadline)
         comparisons = [row for unit in units for row in iter_comparisons(unit, self._setting, self._where)]
         matched_count = len(comparisons)
@@ -189,7 +189,7 @@ class _Lookup:
     def _can_tree_match(self, tree: Tree) -> bool:
         contents = _list_contents(tree)
         has_place = self._where.matches_files(contents) or self._where_parts.matches_files(contents)
-        return has_place and self._setting.matches_files(contents)
+        return has_place and (tree.evaluator.setup.has_prefixes or self._setting.matches_files(contents))
 
     def _rank_comparison(self, comparison: Comparison) -> tuple[bool, ...]:
         """Put exact names first, and what people wrote before what follows from it."""

@@ -95,6 +95,10 @@ def summarize_notes(units: Sequence[Unit], shown_units: set[Unit]) -> list[str]:
     for unit in sorted(units, key=lambda unit: unit not in shown_units):
         environments_by_note: dict[str, list[str]] = {}
         for environment, evaluation in unit.evaluations.items():
+            if evaluation.fetch_failure and unit.tree.evaluator.setup.has_prefixes:
+                environments_by_note.setdefault(
+                    f"the chart was not read: {evaluation.fetch_failure}", []
+                ).append(environment)
             if unit in shown_units or not shown_units or not evaluation.is_complete:
                 for note in evaluation.notes:
                     environments_by_note.setdefault(note, []).append(environment)

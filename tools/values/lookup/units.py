@@ -7,16 +7,19 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import count
+from posixpath import join
 
 from pydantic import JsonValue
 
 from interlock.core.cancellation import map_in_threads
+from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.progress import report_progress
 from interlock.tools.knowledge.trees import Tree
 from interlock.tools.rendering.basis.environments import remove_environment
 from interlock.tools.rendering.basis.layers import get_leaf_name
 from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Setting, Target
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
+from interlock.tools.rendering.deployments import Deployments
 from interlock.tools.values.lookup.words import Words
 
 _Rows = dict[tuple[str, str], dict[str, Setting]]
@@ -31,7 +34,7 @@ _WHOLLY_UNKNOWN = (COMPUTED, build_placeholder("input"))
 class Unit:
     """One unit of a repository with its target in each environment.
 
-    `is_deployed` is false for a folder that Flux does not reach in a repository that Flux deploys.
+    `is_deployed` is false if all its targets are guessed.
     """
 
     tree: Tree
@@ -43,9 +46,12 @@ class Unit:
     subject_environments: dict[str, set[str]] = field(default_factory=dict)
 
     @property
+    def deployer_label(self) -> str:
+        return self.deployer if self.is_deployed else f"{self.deployer}, if this is deployed"
+
+    @property
     def label(self) -> str:
-        remark = "" if self.is_deployed else ", no Flux object deploys it"
-        return f"{self.tree.name} {self.name} ({self.deployer}{remark})"
+        return f"{self.tree.name} {self.name} ({self.deployer_label})"
 
 
 @dataclass(frozen=True)
@@ -69,20 +75,13 @@ class Comparison:
 def list_units(tree: Tree, environments: Sequence[str], deadline: float) -> list[Unit]:
     evaluator = tree.evaluator
     targets = evaluator.list_targets(environments, deadline)
-    parents = [target for target in targets if target.can_have_children(evaluator.files)]
-    is_flux_known = any(target.deployer == "flux" for target in targets) and all(
-        evaluator.is_evaluated(parent) and evaluator.evaluate_target(parent).settings
-        for parent in parents
-        if parent.unit.startswith("clusters/")
-    )
+    deployments = Deployments(evaluator, targets)
     units: dict[tuple[str, str], Unit] = {}
     for target in targets:
-        is_deployed = not (
-            is_flux_known and target.deployer in ("kustomize", "manifests") and target not in parents
-        )
         unit = units.setdefault(
-            (target.deployer, target.unit), Unit(tree, target.deployer, target.unit, is_deployed)
+            (target.deployer, target.unit), Unit(tree, target.deployer, target.unit, is_deployed=False)
         )
+        unit.is_deployed |= deployments.rate_target(target) != "guessed"
         environment = target.environment
         if environment in unit.targets:
             environment += f" ({len(unit.targets) + 1})"
@@ -114,7 +113,14 @@ def can_unit_match(unit: Unit, setting: Words, where: Words) -> bool:
     contents = [evaluator.files.get(path, b"") for path in paths]
     contents += [f"{unit.label} {target.folder} {target.inline_text}".encode() for target in targets]
     has_unread_inputs = any(isinstance(target, FailedTarget) for target in targets)
+    has_unread_inputs |= any(can_fetch_defaults(unit.tree, target) for target in targets)
     return where.matches_files(contents) and (has_unread_inputs or setting.matches_files(contents))
+
+
+def can_fetch_defaults(tree: Tree, target: Target) -> bool:
+    """Return whether a package may give the target settings that no file of the repository names."""
+    chart = tree.evaluator.files.get(join(target.folder or "", CHART_FILE_NAME), b"")
+    return tree.evaluator.setup.has_prefixes and (target.is_remote or b"repository:" in chart)
 
 
 def evaluate_units(units: Sequence[Unit], deadline: float) -> None:

@@ -1,0 +1,62 @@
+"""`review` takes rendered manifests, and finds the team's rules in the settings."""
+
+import json
+import shutil
+
+import pytest
+
+from tests.support.git_files import commit_files, run_git
+from tests.tools.values.conftest import programs  # noqa: F401
+
+pytestmark = pytest.mark.system
+CLAIM = {
+    "apiVersion": "v1",
+    "kind": "PersistentVolumeClaim",
+    "metadata": {"name": "receipts"},
+    "spec": {"accessModes": ["ReadWriteOnce"]},
+}
+SECRET = "apiVersion: v1\nkind: Secret\nmetadata: {name: till}\nstringData: {colour: %s}\n"
+
+
+def test_rendered_folders_are_judged_by_environment_and_hide_secrets(interlock, tmp_path):
+    files = {
+        "old/prod/claim.json": json.dumps(CLAIM),
+        "old/prod/key.yaml": SECRET % "otter-heron",
+        "new/prod/key.yaml": SECRET % "otter-badger",
+    }
+    commit_files(tmp_path / "out", files)
+    result = interlock(
+        "review", "--rendered", "out/old", "out/new", "--code-only", "--json", "--fail-on=stop"
+    )
+    assert result.code == 5, result.err
+    findings = json.loads(result.out)["checks"]["findings"]
+    assert [(finding["rule"], finding["environment"]) for finding in findings] == [("data-lost", "prod")]
+    assert "otter" not in result.out
+
+
+def test_rendered_files_pass_only_if_they_can_be_read(interlock, tmp_path):
+    def review_texts(before, after):
+        (tmp_path / "old.json").write_text(before)
+        (tmp_path / "new.json").write_text(after)
+        return interlock("review", "--rendered", "old.json", "new.json", "--code-only", "--fail-on=review")
+
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [CLAIM]})
+    assert "no rule objects" in review_texts(text, text.replace('"name"', '"labels": {"a": "b"}, "name"')).out
+    assert review_texts(text, text[:-9]).code == 5
+    assert review_texts("", "").code == 2
+    (tmp_path / "link.json").symlink_to("old.json")
+    assert "not a regular file" in interlock("review", "--rendered", "old.json", "link.json").err
+
+
+def test_the_rules_of_the_base_settings_judge_a_plan_file(interlock, tmp_path, monkeypatch, repo_root):
+    clone = tmp_path / "infra"
+    files = {
+        "interlock.yaml": "terraform: {rules: rules, program: {from_env: NOT_SET}}\n",
+        "rules/team.rego": 'package terraform\n\ndeny contains "frozen by the team" if input.format_version\n',
+    }
+    commit_files(clone, files)
+    run_git(clone, "checkout", "-qb", "change")
+    commit_files(clone, {"interlock.yaml": "{}\n"})
+    monkeypatch.chdir(clone)
+    plan = shutil.copy(repo_root / "tests/tools/terraform/plans/shop/plan.json", clone)
+    assert "frozen by the team" in interlock("review", str(plan), "--base=main").out
