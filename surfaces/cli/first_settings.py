@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 from pathlib import Path
 
 import yaml
+from pydantic import JsonValue
 
 from interlock.agent.llm.access import EXAMPLE_MODEL_NAME
 from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
@@ -50,6 +51,8 @@ class InitChoices:
     sources: DiscoveredSources
     upstream_prefixes: tuple[str, ...] = ()
     reads_pictures: bool = False
+    own_sections: Mapping[str, JsonValue] = field(default_factory=dict)
+    """What people wrote or confirmed. They replace the generated sections of the same names."""
 
 
 def render_initial_settings(choices: InitChoices) -> str:
@@ -63,12 +66,16 @@ def render_initial_settings(choices: InitChoices) -> str:
             _render_upstream_section,
         )
     )
-    path_setting = f"{OWN_FOLDER_KEY}: true" if choices.folders else ""
+    path_setting = f"{OWN_FOLDER_KEY}: true" if choices.folders or choices.own_sections else ""
     source_sections = "\n".join(render_source_sections(choices.sources, os.environ))
     blocks = [
         _FILE_HEADER,
         path_setting,
         *sections,
+        *(
+            yaml.safe_dump({name: section}, sort_keys=False).strip()
+            for name, section in choices.own_sections.items()
+        ),
         source_sections,
         _REDACTION_SECTION,
         _TEAM_SETTINGS_EXAMPLE,
@@ -111,6 +118,8 @@ def _render_model_section(choices: InitChoices) -> Iterator[str]:
 
 
 def _render_knowledge_section(choices: InitChoices) -> Iterator[str]:
+    if "knowledge" in choices.own_sections:
+        return
     yield "# Runbooks and infrastructure code to search (docs/connect/runbooks.md). `interlock init --terraform` sets plans up."
     if not choices.folders:
         yield "# knowledge: {folders: [runbooks]}"
@@ -121,7 +130,7 @@ def _render_knowledge_section(choices: InitChoices) -> Iterator[str]:
 
 
 def _render_upstream_section(choices: InitChoices) -> Iterator[str]:
-    if not choices.upstream_prefixes:
+    if not choices.upstream_prefixes or "upstream" in choices.own_sections:
         return
     yield "# Previews fetch charts, modules and Git bases only from here. A private one needs a login (docs/guides/upstream.md)."
     yield "upstream:"

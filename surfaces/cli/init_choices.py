@@ -19,6 +19,7 @@ from interlock.surfaces.cli.local_discovery import (
     find_kubeconfig_clusters,
     find_model_key_variables,
     find_runbook_and_terraform_folders,
+    select_source_folders,
 )
 
 _CLOUD_LOGIN_PLUGINS = frozenset({"aws", "aws-iam-authenticator", "gke-gcloud-auth-plugin", "kubelogin"})
@@ -97,9 +98,11 @@ def _find_and_print_folders(output: Path) -> tuple[Path, ...]:
         )
     if not discovered_folders.is_complete:
         click.echo("there are too many folders here to look into all; run it in your repository")
-    folders = (*discovered_folders.runbooks, *discovered_folders.terraform)
+    folders = select_source_folders(Path.cwd(), discovered_folders)
+    if clones := [str(folder) for folder in folders if (folder / ".git").exists()]:
+        click.echo(f"read as a whole: {', '.join(clones)}")
     if output.resolve().parent == Path.cwd():
-        return tuple(folder.relative_to(Path.cwd()) for folder in folders)
+        return tuple(Path(os.path.relpath(folder)) for folder in folders)
     return folders
 
 

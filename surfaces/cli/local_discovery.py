@@ -16,6 +16,7 @@ from pathlib import Path
 
 from interlock.agent.llm.access import PROVIDERS
 from interlock.core.clusters.auth.kubeconfig import locate_kubeconfig
+from interlock.index.git.base_files import find_clone_root
 
 MAX_FOLDERS, MAX_DEPTH = 5_000, 5
 _RUNBOOK_FOLDER_PATTERN = re.compile(r"(run|play)[-_ ]?books?", re.IGNORECASE)
@@ -97,3 +98,15 @@ def find_runbook_and_terraform_folders(root: Path) -> FoundFolders:
             name for name in folders if can_descend and name[0] != "." and name not in _SKIPPED_FOLDERS
         )
     return FoundFolders(tuple(runbooks), tuple(terraform), is_complete=next(walk, None) is None)
+
+
+def select_source_folders(root: Path, folders: FoundFolders) -> tuple[Path, ...]:
+    """Return whole clones for code, because its parts depend on each other. A home folder is never taken whole."""
+
+    def find_clone(folder: Path) -> Path | None:
+        clone = find_clone_root(folder)
+        return clone if clone and not Path.home().resolve().is_relative_to(clone) else None
+
+    code_folders = [find_clone(folder) or folder for folder in folders.terraform]
+    sources = dict.fromkeys(filter(None, (*folders.runbooks, *code_folders, find_clone(root))))
+    return tuple(source for source in sources if sources.keys().isdisjoint(source.parents))

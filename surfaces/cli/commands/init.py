@@ -7,7 +7,6 @@ import re
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import replace
 from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -62,7 +61,9 @@ _TEAM_OPTIONS = frozenset(
     show_default=True,
     help="The file to write; with --team, values.yaml.",
 )
-@click.option("--force", is_flag=True, help="Replace the file, and save a copy of the old one next to it.")
+@click.option(
+    "--force", is_flag=True, help="Replace the file, and save a copy. Its settings on code and runbooks stay."
+)
 @click.option(
     "--terraform",
     is_flag=True,
@@ -201,14 +202,14 @@ def init(
     """Write a settings file for this machine.
 
     It finds the kubeconfig, model keys, runbooks, Terraform code, and the cluster's stores and repositories.
-    It offers to download the embedding model, and
+    It lists the clone's deployments, and fetches their packages once. It offers to download the embedding model, and
     runs the doctor. It searches the current folder and its subfolders. The file contains no secrets. A hosted model is used
     only if you choose one, at the prompt or with --model.
     """
+    from interlock.surfaces.cli.code_settings import add_code_settings
     from interlock.surfaces.cli.commands.doctor import doctor
     from interlock.surfaces.cli.discovery.search import SourceSearch
     from interlock.surfaces.cli.discovery.team import TeamOptions
-    from interlock.surfaces.cli.discovery.upstream_prefixes import propose_upstream_prefixes
     from interlock.surfaces.cli.first_settings import render_initial_settings
     from interlock.surfaces.cli.init_choices import collect_init_choices
 
@@ -267,8 +268,10 @@ def init(
         )
     search = SourceSearch(namespaces, forge_kind=forge or "", for_chart=bool(team), tenant=tenant)
     choices = collect_init_choices(model, search, output, is_interactive=is_interactive)
-    prefixes = propose_upstream_prefixes([Path.cwd(), *workspaces], is_interactive=is_interactive)
-    choices = replace(choices, upstream_prefixes=prefixes)
+    old_settings_file = None if team else existing_file
+    choices = add_code_settings(
+        choices, [Path.cwd(), *workspaces], old_settings_file, is_interactive=is_interactive
+    )
     if team:
         _write_team_setup(output, existing_file, team, choices, clones)
         return

@@ -55,9 +55,9 @@ def test_init_proposes_only_what_the_main_branch_uses(tmp_path):
         (tmp_path / f"{branch}.yaml").write_text(FLUX_SOURCE % ("HelmRepository", f"https://{branch}.test"))
         run_git("add", ".")
         run_git("commit", "-m", "Add a source")
-    assert propose_upstream_prefixes([tmp_path], is_interactive=False) == ("main.test",)
+    assert propose_upstream_prefixes([tmp_path], UpstreamSettings(), is_interactive=False) == ("main.test",)
 
 
 @pytest.mark.sandbox
 def test_init_proposes_nothing_from_the_examples_in_interlocks_own_checkout(repo_root):
-    assert propose_upstream_prefixes([repo_root], is_interactive=False) == ()
+    assert propose_upstream_prefixes([repo_root], UpstreamSettings(), is_interactive=False) == ()

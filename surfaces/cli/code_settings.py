@@ -1,0 +1,80 @@
+"""Finds the settings on infrastructure code for `interlock init`, and keeps those that people wrote."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import click
+from pydantic import JsonValue
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.text_file import read_text_file
+from interlock.core.settings import load_settings
+from interlock.surfaces.cli.discovery.deployment_list import confirm_deployments
+from interlock.surfaces.cli.discovery.package_hosts import PackageFollower
+from interlock.surfaces.cli.discovery.upstream_prefixes import propose_upstream_prefixes
+from interlock.surfaces.cli.first_settings import InitChoices
+from interlock.surfaces.cli.settings_insertion import Document, parse_settings_text
+from interlock.tools.rendering.settings import RenderingSettings
+from interlock.tools.upstream.settings import UpstreamSettings
+
+_KEPT_SECTIONS = ("knowledge", "upstream", "rendering", "terraform")
+
+
+def add_code_settings(
+    choices: InitChoices, clones: Sequence[Path], old_file: Path | None, *, is_interactive: bool
+) -> InitChoices:
+    sections: Document = {}
+    upstream = UpstreamSettings.model_validate({"offline": True})
+    layout = RenderingSettings()
+    try:
+        if old_file:
+            document = parse_settings_text(read_text_file(old_file, "settings file", may_be_empty=True))
+            sections = {name: document[name] for name in _KEPT_SECTIONS if document.get(name)}
+        upstream = load_settings(old_file, only_section="upstream").get_section(UpstreamSettings)
+        layout = load_settings(old_file, only_section="rendering").get_section(RenderingSettings)
+    except BadInput as error:
+        click.echo(f"the old settings cannot be used, so no package is followed: {error.message}")
+    if sections:
+        click.echo(f"kept from the old file: {', '.join(sections)}")
+    for clone in clones:
+        if folders := confirm_deployments(
+            clone, layout, is_interactive=is_interactive and bool(choices.folders)
+        ):
+            _extend_list(sections, "rendering", "deployed", folders)
+    prefixes = propose_upstream_prefixes(clones, upstream, is_interactive=is_interactive)
+    with TemporaryDirectory() as cache:
+        follower = PackageFollower(upstream, Path(cache), is_interactive=is_interactive)
+        prefixes = follower.follow_packages(clones, prefixes, layout)
+    if "upstream" in sections:
+        _extend_list(sections, "upstream", "prefixes", prefixes)
+    if old_file and "knowledge" in sections:
+        _merge_folders(sections, choices.folders, old_file.parent)
+    return replace(choices, upstream_prefixes=prefixes, own_sections=sections)
+
+
+def _merge_folders(sections: Document, folders: Sequence[Path], start: Path) -> None:
+    """Replace the parts of a clone by the clone. Entries of `sources` can limit files and readers, so they win."""
+    knowledge = JsonView(sections).get_child("knowledge")
+    if knowledge.get_value("sources"):
+        click.echo("     hint: no folder is added beside knowledge.sources; they should name whole clones")
+        return
+
+    def is_covered(name: JsonValue) -> bool:
+        path = (start / Path(str(name)).expanduser()).resolve()
+        return isinstance(name, str) and any(path.is_relative_to(folder.resolve()) for folder in folders)
+
+    old_names = knowledge.get_value("folders")
+    other_names = [name for name in old_names if not is_covered(name)] if isinstance(old_names, list) else []
+    sections["knowledge"] = {**knowledge.raw, "folders": [*map(str, folders), *other_names]}
+
+
+def _extend_list(sections: Document, name: str, key: str, entries: Sequence[str]) -> None:
+    section = JsonView(sections).get_child(name)
+    old_entries = section.get_value(key) or []
+    if entries and isinstance(old_entries, list):
+        sections[name] = {**section.raw, key: [*old_entries, *entries]}

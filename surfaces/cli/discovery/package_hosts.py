@@ -1,0 +1,107 @@
+"""Fetches the packages of a main branch once, to learn the further hosts to which they lead.
+
+Threat: an index or a redirect leads `init` to a host that the user does not want.
+Mechanism: each new prefix is shown before it is asked, gets no login, and is no IP address or local name.
+"""
+
+from __future__ import annotations
+
+import os
+import threading
+import time
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+
+import click
+
+from interlock.core.errors import InterlockError
+from interlock.core.redaction import Redactor
+from interlock.surfaces.cli.discovery.main_branch import open_evaluator, read_main_branch
+from interlock.tools.drafts.preview import TreeComparison
+from interlock.tools.rendering.basis.setup import EvaluationSetup
+from interlock.tools.rendering.settings import RenderingSettings
+from interlock.tools.rendering.terraform.named_files import HCL_SUFFIXES
+from interlock.tools.upstream.addresses import Address
+from interlock.tools.upstream.fetcher import FetchedPackage, PackageFetcher
+from interlock.tools.upstream.packages import PackageRequest
+from interlock.tools.upstream.routes import UnlistedAddress
+from interlock.tools.upstream.session import UpstreamSession
+from interlock.tools.upstream.settings import UpstreamPrefix, UpstreamSettings
+from interlock.tools.upstream.usage import is_local_address
+
+_MAX_SECONDS = 60
+_MAX_NEW_PREFIXES = 50
+
+
+class PackageFollower(PackageFetcher):
+    """A fetcher that proposes each prefix that it lacks."""
+
+    def __init__(self, settings: UpstreamSettings, empty_cache: Path, *, is_interactive: bool) -> None:
+        """A cached package would hide the hosts that it came from."""
+        super().__init__(settings, os.environ, empty_cache)
+        self._is_interactive = is_interactive
+        self._decisions: dict[str, bool] = {}
+        self._lock = threading.Lock()
+
+    def follow_packages(
+        self, folders: Iterable[Path], prefixes: Sequence[str], layout: RenderingSettings
+    ) -> tuple[str, ...]:
+        """Return the `prefixes`, and the further ones that the user accepts."""
+        for prefix in prefixes:
+            self._add_prefix(prefix)
+        for folder in folders if self.settings.prefixes and not self.settings.offline else ():
+            try:
+                self._render_main_branch(folder, layout)
+            except InterlockError as error:
+                click.echo(f"     not followed: {error.message}")
+        return (*prefixes, *filter(self._decisions.get, sorted(self._decisions)))
+
+    def fetch_package(
+        self, request: PackageRequest, *, fresh_since: float | None = None, follows_moves: bool = False
+    ) -> FetchedPackage:
+        with self._lock:
+            while True:
+                try:
+                    return super().fetch_package(request)
+                except InterlockError as error:
+                    if not (isinstance(error, UnlistedAddress) and self._propose_prefix(error.prefix)):
+                        click.echo(f"     not followed: {Redactor().clean_text(error.format_with_hint())}")
+                        raise
+
+    def _render_main_branch(self, folder: Path, layout: RenderingSettings) -> None:
+        """Preview the code as if it were new, which asks for every package. Terraform gets its own time."""
+        files = read_main_branch(folder)
+        hcl_files = {path: files[path] for path in files if path.endswith(HCL_SUFFIXES)}
+        other_files = {path: files[path] for path in files if path not in hcl_files}
+        redact = Redactor().clean_text
+        setup = EvaluationSetup(UpstreamSession(self, redact), layout)
+        for old_files, new_files in (({}, other_files), (other_files, hcl_files)):
+            deadline = time.monotonic() + _MAX_SECONDS
+            TreeComparison(open_evaluator(old_files, setup), (), redact, _MAX_SECONDS, new_files)
+            if time.monotonic() >= deadline:
+                click.echo(
+                    "     not all packages were followed in time; a review names any host that it lacks"
+                )
+
+    def _propose_prefix(self, prefix: str) -> bool:
+        is_new = prefix and prefix not in self._decisions and len(self._decisions) < _MAX_NEW_PREFIXES
+        if not is_new or not _is_public(Address.from_text(prefix)):
+            return False
+        click.echo(f"     the packages also need {prefix}")
+        self._decisions[prefix] = not self._is_interactive or click.confirm("Fetch from there?", default=True)
+        if self._decisions[prefix]:
+            self._add_prefix(prefix)
+        return self._decisions[prefix]
+
+    def _add_prefix(self, url: str) -> None:
+        prefixes = (*self.settings.prefixes, UpstreamPrefix.model_validate({"url": url}))
+        self.settings = self.settings.model_copy(update={"prefixes": prefixes})
+        self.module_settings = self.settings
+
+
+def _is_public(address: Address) -> bool:
+    return (
+        not is_local_address(address)
+        and ":" not in address.host
+        and not address.host.rstrip(".").endswith(".internal")
+    )
