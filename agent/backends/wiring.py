@@ -53,7 +53,13 @@ def open_store_or_placeholder(settings: Settings, state_dir: Path) -> tuple[Stor
 
 def open_terraform_workspaces(settings: Settings, environment: Mapping[str, str], store: Store) -> Workspaces:
     """Return the configured Terraform workspaces. Nothing is read yet."""
-    return Workspaces(settings.get_section(TerraformSettings), environment, store=store)
+    terraform_settings = settings.get_section(TerraformSettings)
+    workspaces = Workspaces(terraform_settings, environment, store=store)
+    if not terraform_settings.module_sources:
+        return workspaces
+    from interlock.tools.upstream.settings import UpstreamSettings
+
+    return replace(workspaces, upstream=settings.get_section(UpstreamSettings))
 
 
 def open_knowledge_base(

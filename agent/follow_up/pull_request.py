@@ -157,7 +157,7 @@ def _record_check_results(
     """Add a milestone for each new result of CI or of a plan's review, and drop the oldest of many."""
     ci_result = read_ci_result(pull.forge, pull.opened.repository, pull.current)
     versions = dict(progress.check_versions)
-    for check in (ci_result, *iter_plan_results(tool_runner, pull.opened.repository, pull.current)):
+    for check in (ci_result, *iter_plan_results(tool_runner, pull.opened.repository, pull.current, versions)):
         if check.version and versions.get(check.name) != check.version:
             versions[check.name] = check.version
             progress = progress.copy_with_milestone("opened", now, str(tool_runner.redact_value(check.text)))

@@ -1,24 +1,26 @@
-"""Reports CI's result and the review of each posted Terraform plan while a pull request is open."""
+"""Reports CI's result and the review of the team's Terraform plans while a pull request is open."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from interlock.core.errors import InterlockError, NotFound, PolicyDenied
+from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.evidence.gaps import Gap, capture_gaps, format_unread
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.policy import AuthzRequest
 from interlock.core.text.wording import format_name_list
 from interlock.tools.platforms.unread_notes import UnreadNote
+from interlock.tools.terraform.pipeline.model import PlannedCommit, select_worst_plan
 from interlock.tools.terraform.workspaces import Workspaces
 
 if TYPE_CHECKING:
     from interlock.tools.platforms.forge import Forge
     from interlock.tools.platforms.shapes import PullRequest, Run
     from interlock.tools.registry import ToolRunner
+    from interlock.tools.terraform.team_plans import PlanSearch
 
 _OUTCOME_BY_STATUS = {
     "manual": "waiting",
@@ -103,29 +105,54 @@ def _format_check_names(runs: Sequence[Run], outcome: str) -> str:
     return format_name_list(sorted(names), 5) if names else ""
 
 
-def iter_plan_results(tool_runner: ToolRunner, repository: str, pull: PullRequest) -> Iterator[CheckResult]:
-    """Yield the verdict of each plan that the requester may read.
+def iter_plan_results(
+    tool_runner: ToolRunner, repository: str, pull: PullRequest, reported_versions: Mapping[str, str]
+) -> Iterator[CheckResult]:
+    """Yield the verdict of each plan of the head commit that the requester may read.
 
     The findings are left out, because the readers of the change may not be allowed to read the workspace.
     """
+    from interlock.tools.terraform.team_plans import TeamPlans
+
     workspaces = tool_runner.get_backend(Workspaces)
-    if workspaces is None:
+    if workspaces is None or not pull.head_commit:
         return
-    for name in workspaces.find_workspaces_with_posted_plan(repository, pull.number):
+    team_plans = TeamPlans(workspaces, PlannedCommit(repository, pull.head_commit, pull.number))
+    posted_names = workspaces.find_workspaces_with_posted_plan(repository, pull.number)
+    for place in workspaces.list_state_places():
+        name = place.name
+        reported_version = reported_versions.get(f"plan:{name}", "")
+        is_expected = workspaces.settings.workspaces[name].has_commit_plans and place.matches_repository(
+            repository
+        )
+        is_downloaded = reported_version.startswith(pull.head_commit)
+        if name not in posted_names and (is_downloaded or not is_expected):
+            continue
         try:
             tool_runner.require_permission(AuthzRequest("terraform_review", name, kind="Workspace"))
-            plan = workspaces.read_posted_plan(name, pull.number)
-        except (PolicyDenied, NotFound):
+        except PolicyDenied:
             continue
-        if plan is None:
-            continue
-        action_counts = Counter(sorted(change.action for change in plan.review.changes))
-        counts_text = (
-            ", ".join(f"{count} {action}" for action, count in action_counts.items()) or "no changes"
+        search = team_plans.search_plans(name)
+        if search.plans or search.errors or reported_version or name in posted_names:
+            yield _describe_plan_search(name, search, pull)
+
+
+def _describe_plan_search(name: str, search: PlanSearch, pull: PullRequest) -> CheckResult:
+    """Only the version of a sufficient plan starts with the commit, so that the search goes on without one."""
+    head = pull.head_commit
+    if search.errors or not search.plans:
+        problem = "could not be read" if search.errors else "has not arrived"
+        return CheckResult(
+            f"plan:{name}", f"{problem}:{head}", f"The plan of {name} at commit {head[:10]} {problem}."
         )
-        text = f"Review of the plan for {name}: {plan.review.verdict} ({counts_text})."
-        if not pull.head_commit.startswith(plan.origin.commit):
-            text += f" The plan is of commit {plan.origin.commit[:10]}, not of the branch's head."
-        yield CheckResult(
-            f"plan:{name}", plan.review.digest, f"{text} Ask me about the plan of PR {pull.number}."
-        )
+    plan = select_worst_plan(search.plans)
+    action_counts = Counter(sorted(change.action for change in plan.review.changes))
+    counts_text = ", ".join(f"{count} {action}" for action, count in action_counts.items()) or "no changes"
+    verdict = (
+        "incomplete" if plan.review.verdict == "pass" and not plan.is_sufficient else plan.review.verdict
+    )
+    text = f"Review of the plan for {name}: {verdict} ({counts_text}). It was {plan.describe_origin(head)}."
+    version = f"{head}:{verdict}:{counts_text}"
+    if not plan.is_sufficient:
+        version = f"insufficient:{version}"
+    return CheckResult(f"plan:{name}", version, f"{text} Ask me about the plan of PR {pull.number}.")

@@ -21,6 +21,7 @@ from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
 from interlock.tools.registry import ToolRunner
 from interlock.tools.terraform.code_limits import READ_PREFIX, CodeLimits
+from interlock.tools.terraform.pipeline.model import Pipelines
 from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings, collect_terraform_secrets
 from interlock.tools.terraform.workspaces import Workspaces
 
@@ -47,7 +48,19 @@ class TerraformSource(Source):
         if runtime.replay:
             return []
         workspaces = open_terraform_workspaces(runtime.settings, runtime.environment, runtime.store)
-        return [replace(workspaces, map_code_limits=self._map_code_limits)]
+        return [
+            replace(workspaces, map_code_limits=self._map_code_limits, find_pipelines=self._find_pipelines)
+        ]
+
+    def _find_pipelines(self, policy: Policy, principal: Principal, repository: str) -> Pipelines | None:
+        from interlock.tools.platforms.plan_artifacts import ForgePipelines
+
+        platforms = self.runtime.platforms
+        return (
+            ForgePipelines.from_repository(platforms.seen_by(policy, principal), repository)
+            if platforms
+            else None
+        )
 
     def _map_code_limits(
         self, policy: Policy, principal: Principal, workspaces: Mapping[str, WorkspaceSettings]

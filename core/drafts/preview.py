@@ -114,11 +114,21 @@ class TerraformCheck(StrictModel):
     notes: tuple[str, ...] = ()
     findings: tuple[ChangeFinding, ...] = Field(default=(), exclude=True)
     """The harms of the plan. They are stored and shown as a part of the assessment."""
+    origins: tuple[str, ...] = Field(default=(), exclude_if=lambda origins: not origins)
+    """Who made each of the team's own plans, and when."""
+    states: dict[str, bool] = Field(default_factory=dict, exclude_if=lambda states: not states)
+    """Whether each workspace was planned. It is empty where `verdict` says that of the only one."""
+
+    @property
+    def is_planned(self) -> bool:
+        return bool(self.verdict) and all(self.states.values())
 
     def iter_lines(self) -> Iterator[str]:
         if self.is_valid is not None:
             yield f"terraform validate: {'valid' if self.is_valid else 'not valid'}"
-        yield f"review of the plan, not refreshed: {self.verdict}" if self.verdict else NOT_A_PLAN
+        remark = "" if self.origins else ", not refreshed"
+        yield f"review of the plan{remark}: {self.verdict}" if self.verdict else NOT_A_PLAN
+        yield from self.origins
         yield from (f"plan: {action} {address}" for address, action in self.actions.items())
         yield from self.notes
 
@@ -216,7 +226,7 @@ class ChangePreview(StrictModel):
     def is_complete(self) -> bool:
         """Whether everything was rendered, and every Terraform change was planned."""
         checks = [effect.terraform for effect in self.effects if effect.terraform]
-        return not self.gaps and all(check.verdict for check in checks)
+        return not self.gaps and all(check.is_planned for check in checks)
 
     def complete_assessment(self) -> ChangeAssessment:
         """Return the assessment, with a harm for each plan whose verdict no finding explains."""

@@ -90,7 +90,10 @@ class PlansApi:
         review = self._build_redacted_review(_decompress_if_gzip(body), workspace)
         # A plan dated in the future would never be replaced.
         plan = PostedPlan(
-            origin=origin, planned_at=min(parse_time_or_none(review.created) or now, now), review=review
+            origin=origin,
+            planned_at=min(parse_time_or_none(review.created) or now, now),
+            review=review,
+            posted_by=caller.principal.id,
         )
         with runtime.store.write() as connection:
             was_stored = store_posted_plan(connection, workspace, plan, now)

@@ -84,7 +84,9 @@ def describe_plan_origin(provenance: JsonView, now: datetime | None = None) -> s
         filter(None, (f"PR {number}" if number else "", provenance.get_text("repository")))
     )
     source = " at ".join(filter(None, (pull_request_text, f"commit {commit[:10]}" if commit else "")))
-    return f"The plan was made {format_time_ago(planned_at, now)}{f', from {source}' if source else ''}."
+    sentence = f"The plan was made {format_time_ago(planned_at, now)}{f', from {source}' if source else ''}."
+    producer = provenance.get_text("producer")
+    return f"{sentence} It comes from {producer}." if producer else sentence
 
 
 def render_review_result(data: JsonValue) -> str:

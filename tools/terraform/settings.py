@@ -17,6 +17,7 @@ from interlock.core.settings_files import resolve_state_dir
 from interlock.core.strict_model import LazyModel
 
 MAX_PULL_REQUEST_NUMBER = 2**31 - 1
+COMMIT_PLACEHOLDER = "{commit}"
 Name = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$")]
 ProviderAddress = Annotated[str, StringConstraints(pattern=r"^[\w.-]+/[\w-]+/[\w-]+/\d[\w.+-]*$")]
 Ref = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9][\w./-]*$")]
@@ -198,6 +199,34 @@ class ModuleSource(LazyModel):
         return ServiceAccess.model_validate(self.model_dump(exclude={"url"}))
 
 
+class PipelineSettings(LazyModel):
+    """Where your pipeline keeps the workspace's plan of each commit."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    repository: str = Field(
+        default="",
+        description="The repository as `OWNER/NAME`. If it is empty, it is the origin of the clone at `path`.",
+    )
+    folder: str = Field(
+        default="",
+        description="The folder of the root module in that repository, or `.`. If it is empty, it follows from `path`.",
+    )
+    artifact: str = Field(
+        default="",
+        description="The name of the artifact in GitHub Actions, or of the job in GitLab CI, that holds the plan.",
+    )
+    file: str = Field(default="plan.json", description="The path of the plan's JSON inside the artifact.")
+    workflow: str = Field(
+        default="",
+        description="For GitHub, the file of the workflow that makes the plan, such as `plan.yml`. The artifact of "
+        "any other workflow adds findings, but closes no gap.",
+    )
+    hcp_runs: bool = Field(
+        default=False, description="Read the plans from the runs of the `cloud` or `remote` backend."
+    )
+
+
 class WorkspaceSettings(LazyModel):
     """One Terraform workspace, which Interlock plans in `path`, or whose plans a pipeline makes.
 
@@ -229,8 +258,9 @@ class WorkspaceSettings(LazyModel):
     plan: str = Field(
         default="",
         description="A file with a plan in JSON that your pipeline wrote. Questions are then answered from a "
-        "review of that plan.",
+        "review of that plan. With `{commit}` in its path, the review of that commit uses it too.",
     )
+    pipeline: PipelineSettings | None = None
     posted_by: list[str] = Field(
         default_factory=list, description="Who may post plans for this workspace, such as `svc:terraform-ci`."
     )
@@ -262,6 +292,21 @@ class WorkspaceSettings(LazyModel):
             raise ValueError("the state is in `backend` or in `state`, not in both")
         return self
 
+    @model_validator(mode="after")
+    def _validate_pipeline(self) -> Self:
+        if self.pipeline is None:
+            return self
+        if not self.path and not (self.pipeline.repository and self.pipeline.folder):
+            raise ValueError("without `path`, `pipeline` needs `repository` and `folder`")
+        if self.pipeline.hcp_runs and not (self.backend and self.backend.type in ("cloud", "remote")):
+            raise ValueError("pipeline.hcp_runs needs a `backend` of the type cloud or remote")
+        return self
+
+    @property
+    def has_commit_plans(self) -> bool:
+        """Whether a review expects the team's plan of its commit."""
+        return self.pipeline is not None or COMMIT_PLACEHOLDER in self.plan
+
     @property
     def selected_workspace(self) -> str:
         """The value of `terraform.workspace`.
@@ -279,7 +324,7 @@ class WorkspaceSettings(LazyModel):
     @property
     def is_planned_by_pipeline(self) -> bool:
         """Whether questions are answered from plans that a pipeline makes."""
-        return bool(self.plan or self.posted_by)
+        return bool(self.plan or self.posted_by or (self.pipeline and not self.path))
 
 
 class PlannerSettings(LazyModel):

@@ -1,5 +1,4 @@
-"""Loads the inputs that a plan needs besides the repository's files: the state, the outputs of other units,
-and modules.
+"""Loads the inputs that a plan needs besides the repository's files: the state and the outputs of other units.
 
 Everything is read before the sandbox starts. A missing input is noted in the workspace, so that the plan
 reports it and never passes.
@@ -7,7 +6,6 @@ reports it and never passes.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from posixpath import join, normpath
@@ -20,7 +18,6 @@ from interlock.tools.terraform.code.file_reads import find_file_reads
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER, FETCHED_SANDBOX_PATH, build_module_tree
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.missing_inputs import list_missing_input_gaps
-from interlock.tools.terraform.modules.fetcher import ModuleFetcher
 from interlock.tools.terraform.run.inputs import is_plan_input_file
 from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
 from interlock.tools.terraform.state.backend_declarations import DeclaredBackend, find_declared_backend
@@ -123,19 +120,6 @@ def load_dependency_outputs(
             return workspace  # the runner rejects the unit and lists everything that is missing
     rewritten_files = rewrite_unit_without_backends(job.inputs.files, unit, expressions)
     return replace(workspace, job=add_input_files(job, rewritten_files), gaps=tuple(gaps))
-
-
-def fetch_workspace_modules(
-    workspace: Workspace, settings: TerraformSettings, environment: Mapping[str, str]
-) -> Workspace:
-    """Return the workspace with the modules fetched from the configured module sources."""
-    inputs, sources = workspace.job.inputs, settings.module_sources
-    if not sources:
-        return workspace
-    fetcher = ModuleFetcher({**inputs.files}, inputs.links, sources, environment)
-    fetcher.fetch_all_modules(workspace.job.folder)
-    workspace = replace(workspace, gaps=(*workspace.gaps, *fetcher.gaps), modules=tuple(fetcher.fetched))
-    return replace(workspace, job=add_input_files(workspace.job, fetcher.files))
 
 
 def add_gaps_for_unseen_files(workspace: Workspace) -> Workspace:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from posixpath import join, normpath, relpath
 from typing import TYPE_CHECKING
@@ -21,9 +22,12 @@ if TYPE_CHECKING:
     from interlock.core.identity import Principal
     from interlock.core.policy import Policy
     from interlock.core.store import Store
+    from interlock.tools.terraform.pipeline.model import Pipelines
     from interlock.tools.terraform.review.posted_plans import PostedPlan
     from interlock.tools.terraform.run.model import Runner
     from interlock.tools.terraform.state.backends import State
+    from interlock.tools.terraform.state_places import StatePlace
+    from interlock.tools.upstream.settings import UpstreamSettings
 
     MapCodeLimits = Callable[[Policy, Principal, Mapping[str, WorkspaceSettings]], Mapping[str, CodeLimits]]
 
@@ -45,6 +49,14 @@ class Workspaces:
     store: Store | None = None
     map_code_limits: MapCodeLimits = lambda _policy, _principal, _workspaces: {}
     code_limits: Mapping[str, CodeLimits] = field(default_factory=dict)
+    find_pipelines: Callable[[Policy, Principal, str], Pipelines | None] = lambda _policy, _principal, _name: (
+        None
+    )
+    open_pipelines: Callable[[str], Pipelines | None] = lambda _repository: None
+    """`find_pipelines` for the person of this view."""
+    upstream: UpstreamSettings | None = None
+    allowed_modules: frozenset[str] | None = None
+    """If it is set, no module with another address is fetched."""
 
     def seen_by(self, policy: Policy, principal: Principal) -> Workspaces:
         """Return a view without the workspaces whose repository the principal may not read."""
@@ -55,7 +67,15 @@ class Workspaces:
         closed_names = {name for name, limits in code_limits.items() if not limits.can_read}
         readable_workspaces = {name: workspaces[name] for name in workspaces if name not in closed_names}
         settings = self.settings.model_copy(update={"workspaces": readable_workspaces})
-        return replace(self, settings=settings, code_limits=code_limits)
+        open_pipelines = partial(self.find_pipelines, policy, principal)
+        return replace(self, settings=settings, code_limits=code_limits, open_pipelines=open_pipelines)
+
+    def list_state_places(self) -> list[StatePlace]:
+        from interlock.tools.terraform.state_places import StatePlace
+
+        return [
+            StatePlace.from_settings(name, settings) for name, settings in self.settings.workspaces.items()
+        ]
 
     def get_code_limits(self, name: str) -> CodeLimits:
         return self.code_limits.get(name, CodeLimits())
@@ -268,7 +288,6 @@ class Workspaces:
     ) -> Workspace:
         from interlock.tools.terraform.workspace_inputs import (
             add_gaps_for_unseen_files,
-            fetch_workspace_modules,
             load_dependency_outputs,
             load_workspace_state,
         )
@@ -279,8 +298,30 @@ class Workspaces:
         workspace = load_dependency_outputs(
             workspace, workspace_settings, self.settings, self._read_state, permit
         )
-        workspace = fetch_workspace_modules(workspace, self.settings, self.environment)
-        return add_gaps_for_unseen_files(workspace)
+        return add_gaps_for_unseen_files(self.fetch_modules(workspace))
+
+    def fetch_modules(self, workspace: Workspace) -> Workspace:
+        """Return the workspace with the modules that it still lacks, from the configured sources."""
+        if not self.settings.module_sources:
+            return workspace
+        from interlock.tools.terraform.modules.fetcher import ModuleFetcher
+        from interlock.tools.terraform.state.state_files import add_input_files
+
+        job = workspace.job
+        fetcher = ModuleFetcher(
+            {**job.inputs.files},
+            job.inputs.links,
+            self.settings.module_sources,
+            self.environment,
+            upstream=self.upstream,
+            allowed_addresses=self.allowed_modules,
+            fetched=list(workspace.modules),
+        )
+        fetcher.fetch_all_modules(job.folder)
+        job = add_input_files(job, fetcher.files)
+        return replace(
+            workspace, job=job, gaps=(*workspace.gaps, *fetcher.gaps), modules=tuple(fetcher.fetched)
+        )
 
     def _read_state(self, name: str, *, needs_outputs: bool) -> State | None:
         from interlock.tools.terraform.state.backends import read_workspace_state

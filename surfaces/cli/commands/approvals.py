@@ -103,7 +103,11 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
             searches_code=False,
             find_sources=refuse_source_lookup,
             editor=PreviewingEditor(
-                Workspaces(settings.get_section(TerraformSettings), os.environ),
+                Workspaces(
+                    settings.get_section(TerraformSettings),
+                    os.environ,
+                    upstream=settings.get_section(UpstreamSettings),
+                ),
                 setups=EvaluationSetups(settings, os.environ, resolve_cache_dir(os.environ), audit, redactor),
             ),
         )

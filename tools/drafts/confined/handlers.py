@@ -19,6 +19,7 @@ from interlock.tools.terraform.planner.messages import FilePath, FolderPath
 from interlock.tools.terraform.review.rule_files import RulesHandler
 from interlock.tools.terraform.run.inputs import Inputs
 from interlock.tools.terraform.run.model import PlanResult, TerraformRun, ValidationResult
+from interlock.tools.terraform.state_places import StatePlace
 from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.upstream.fetcher import PackageFetcher
 from interlock.tools.upstream.packages import Package, PackageRequest
@@ -144,7 +145,14 @@ class TerraformHandlers:
 
     def list_handlers(self) -> list[Handler]:
         read_rules = RulesHandler(self.workspaces.rules_folder).read_team_rules
-        return [self.describe_workspaces, self.load_workspace, self.validate_code, self.plan_code, read_rules]
+        return [
+            self.describe_workspaces,
+            self.list_state_places,
+            self.load_workspace,
+            self.validate_code,
+            self.plan_code,
+            read_rules,
+        ]
 
     def describe_workspaces(self) -> dict[str, object]:
         """Return the section `terraform` with only the settings that select a workspace and the team's rules."""
@@ -154,6 +162,9 @@ class TerraformHandlers:
             if settings.path
         }
         return {"workspaces": workspaces, "rules": self.workspaces.settings.rules}
+
+    def list_state_places(self) -> list[StatePlace]:
+        return self.workspaces.list_state_places()
 
     def load_workspace(self, name: str, is_for_run: bool) -> tuple[TerraformCode, str, tuple[str, ...]]:
         """Return the code, the reason why the state is missing, and the gaps. The state stays here."""

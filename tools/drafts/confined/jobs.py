@@ -21,6 +21,7 @@ from interlock.tools.rendering.settings import RenderingSettings
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.run.model import PlanResult, Runner, TerraformRun, ValidationResult
 from interlock.tools.terraform.settings import TerraformSettings
+from interlock.tools.terraform.state_places import StatePlace
 from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.upstream.fetcher import FetchedPackage
 from interlock.tools.upstream.packages import Package, PackageRequest
@@ -126,6 +127,10 @@ class _ParentWorkspaces(Workspaces):
     @override
     def create_runner(self, *, is_draft: bool = False) -> Runner:
         return _ParentRunner()
+
+    @override
+    def list_state_places(self) -> list[StatePlace]:
+        return ask_parent("list_state_places", list[StatePlace])
 
     @override
     def load_local_files(self, name: str, *, with_modules: bool = True) -> Workspace:

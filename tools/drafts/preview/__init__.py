@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING
 
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.cancellation import map_in_threads
 from interlock.core.drafts.preview import (
     ChangePreview,
     FileDiff,
     LabelChange,
-    TerraformCheck,
     UnitEffect,
     UsedPackage,
 )
@@ -55,6 +56,9 @@ from interlock.tools.terraform.loaded_workspace import Permit
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
 
+if TYPE_CHECKING:
+    from interlock.tools.terraform.team_plans import TeamPlans
+
 MAX_SECONDS = 120
 _MAX_DRAFT_DIFFERENCES = 40
 _MAX_REVIEW_DIFFERENCES = 200
@@ -89,6 +93,7 @@ class TreeComparison:
         self._submodules = FetchedSubmodules(base, old_submodules, redact)
         base = self._submodules.base
         self._redact = redact
+        self.other_state_findings: Sequence[ChangeFinding] = ()
         self._deadline = time.monotonic() + seconds
         texts = new_texts or {file.path: file.redacted_after for file in changes}
         self._tree = ChangedTree(base, {**self._submodules.new_texts, **texts}, self._deadline)
@@ -199,6 +204,7 @@ class TreeComparison:
         *,
         accepts_inert_edits: bool = False,
         is_code_only: bool = False,
+        team_plans: TeamPlans | None = None,
     ) -> ChangePreview:
         """Check Terraform's roots and return the preview.
 
@@ -206,7 +212,7 @@ class TreeComparison:
         is asked before the state of a workspace is read. With `accepts_inert_edits`, an edit that deploys
         nothing is no gap, and new code that cannot be evaluated here is a gap instead of an error. Drafts keep
         both, because the first raises their number of approvers and the second refuses them. With `is_code_only`,
-        code that needs providers or modules is not validated.
+        code that needs providers or modules is not validated. Only a review passes `team_plans`.
         """
         for unit in self._target_units if accepts_inert_edits else ():
             if unit.error and unit.after.is_unsupported:
@@ -219,10 +225,14 @@ class TreeComparison:
             permit,
             self._redact,
             is_code_only=is_code_only,
+            team_plans=team_plans,
+            has_time=self._has_time,
         )
         limit = _MAX_REVIEW_DIFFERENCES if accepts_inert_edits else _MAX_DRAFT_DIFFERENCES
         changed_units = [unit for unit in self._target_units if unit.differences or unit.gap]
         effects = [self._build_effect(unit, checker, limit) for unit in changed_units]
+        effects += checker.check_other_states(self._target_units)
+        self.other_state_findings = checker.other_findings
         warnings = [*iter_error_warnings(self.changes, self._target_units), *checker.warnings]
         if environments is not None:
             warnings += iter_environment_warnings(self.changes, self._target_units, environments)
@@ -296,15 +306,8 @@ class TreeComparison:
 
     def _build_effect(self, unit: UnitComparison, checker: TerraformChecker, limit: int) -> UnitEffect:
         pair = unit.pair
-        check = None
-        if pair.target.deployer in TERRAFORM_DEPLOYERS:
-            check = TerraformCheck()
-            if pair.after and self._has_time():
-                check = checker.check_root(pair.before, pair.after, unit.after)
-                check = check.model_copy(update={"notes": tuple(map(self._redact, check.notes))})
+        check = checker.check_unit(unit) if pair.target.deployer in TERRAFORM_DEPLOYERS else None
         unit.terraform = check
-        if check and check.verdict and unit.gap_with_plan is not None:
-            unit.gap = unit.gap_with_plan
         differences = list(map(find_secret_fields(unit).hide_values, unit.differences))
         differences.sort(key=lambda difference: difference.is_side_effect)
         return UnitEffect(

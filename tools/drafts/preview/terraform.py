@@ -1,61 +1,42 @@
-"""Validates changed Terraform code, and plans it where a configured workspace holds the same code.
+"""Finds the states of each changed root module, and gets their plans from the team and from our own runs.
 
-Threat: code that nobody has approved uses credentials, or prints a secret of the files or the state.
-Mechanism: state and modules are loaded for the unchanged code, and the changed code runs without network and
-credentials. `validate` gets redacted files. Of a plan, only actions, rules, addresses and the verdict are passed on.
+Guarantee: a root counts as planned only if every configured state of it is.
 """
 
 from __future__ import annotations
 
-import io
-import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
-from posixpath import dirname, join, normpath, relpath
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from posixpath import dirname
+from typing import TYPE_CHECKING
 
-from interlock.core.assessment.terraform import mask_instance_keys
-from interlock.core.drafts.model import apply_hunks
-from interlock.core.drafts.preview import PreviewWarning, TerraformCheck
-from interlock.core.errors import BadInput, InterlockError
-from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
-from interlock.core.formats.text_file import decode_text
-from interlock.core.hcl.blocks import parse_hcl_file
-from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_module_code_files, list_variable_files
-from interlock.core.hcl.parser import read_node_text
-from interlock.core.text.wording import truncate_words_with_ellipsis
+from interlock.core.assessment.model import ChangeFinding
+from interlock.core.drafts.preview import PreviewWarning, TerraformCheck, UnitEffect
+from interlock.core.errors import InterlockError
+from interlock.core.formats.file_tree import join_repository_path
+from interlock.core.hcl.module_files import list_variable_files
 from interlock.index.chunks import RedactText
-from interlock.tools.drafts.editing.files import ChangedFile, redact_file
-from interlock.tools.drafts.editing.lines import transfer_change
+from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.preview.differences import get_block_address
-from interlock.tools.drafts.preview.targets import ChangedTree
+from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
+from interlock.tools.drafts.preview.terraform_runs import ChangedWorkspace, ChangeRunner, get_run_folder
+from interlock.tools.drafts.preview.terraform_states import StateOutcome, merge_state_outcomes
+from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.rendering.basis.model import Evaluation, Target
-from interlock.tools.rendering.basis.unknowns import format_placeholders, prepare_redacted_file
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.rendering.terraform.roots import TerraformRoot
-from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
-from interlock.tools.terraform.code.tree import FETCHED_FOLDER
-from interlock.tools.terraform.loaded_workspace import Permit, Workspace
-from interlock.tools.terraform.planner.errors import PlannerUnavailable
-from interlock.tools.terraform.review.effects import list_plan_harms
-from interlock.tools.terraform.run.inputs import Inputs
-from interlock.tools.terraform.run.model import Runner, TerraformRun
+from interlock.tools.terraform.loaded_workspace import Permit
+from interlock.tools.terraform.state_places import StatePlace
 from interlock.tools.terraform.workspaces import Workspaces
 
-_MAX_REASON_CHARS = 200
-_OFFLINE_AWS_ARGUMENTS = """
-  access_key = "none"
-  secret_key = "none"
-  profile = null
-  max_retries = 1
-  skip_credentials_validation = true
-  skip_requesting_account_id = true
-  skip_metadata_api_check = true
-"""
+if TYPE_CHECKING:
+    from interlock.tools.terraform.team_plans import TeamPlans
 
 
 @dataclass
 class TerraformChecker:
-    """Checks the roots of one change, and collects their `warnings`."""
+    """Checks the roots of one change. `other_findings` are those of `check_other_states`."""
 
     tree: ChangedTree
     changes: Sequence[ChangedFile]
@@ -63,164 +44,193 @@ class TerraformChecker:
     permit: Permit
     redact: RedactText
     is_code_only: bool = False
-    warnings: list[PreviewWarning] = field(default_factory=list)
-    _errors_by_folder: dict[str, list[str]] = field(default_factory=dict)
+    team_plans: TeamPlans | None = None
+    has_time: Callable[[], bool] = lambda: True
+    other_findings: list[ChangeFinding] = field(default_factory=list)
+    _outcomes: dict[str, StateOutcome] = field(default_factory=dict)
+    _code_problems: dict[tuple[str, Target], str] = field(default_factory=dict)
 
-    def check_root(self, before: Target | None, after: Target, evaluation: Evaluation) -> TerraformCheck:
-        if self.is_code_only and _needs_downloads(evaluation):
+    @property
+    def warnings(self) -> list[PreviewWarning]:
+        replacements = (warning for outcome in self._outcomes.values() for warning in outcome.iter_warnings())
+        return [*self._runner.iter_warnings(), *replacements]
+
+    def check_unit(self, unit: UnitComparison) -> TerraformCheck:
+        """Check the states that have the unit's variable files, and close the gaps that their plans answer."""
+        if self.is_code_only and unit.pair.after and _needs_downloads(unit.after):
             return TerraformCheck(notes=("not validated: it needs providers or modules",))
-        folder = _get_run_folder(after)
-        notes = []
-        workspace = None
-        try:
-            workspace = self._open_workspace(before) if before else None
-        except InterlockError as error:
-            notes.append(f"no plan: {error.message}")
-        try:
-            if folder not in self._errors_by_folder:
-                self._errors_by_folder[folder] = self._list_new_errors(after, workspace)
-        except InterlockError as error:
-            reason = truncate_words_with_ellipsis(self.redact(error.message), _MAX_REASON_CHARS)
-            return TerraformCheck(notes=(*notes, f"not validated: {reason}"))
-        if errors := self._errors_by_folder[folder]:
-            self.warnings += [
-                PreviewWarning(kind="invalid", text=f"terraform validate: {error}") for error in errors
-            ]
-            return TerraformCheck(is_valid=False)
-        if workspace:
-            try:
-                return self._plan_workspace(workspace, after)
-            except PlannerUnavailable as error:
-                notes.append(f"no plan: {error.message}")
-            except InterlockError:  # the message can quote the state
-                notes.append(f"no plan: {workspace.name} cannot be planned without network and credentials")
-        return TerraformCheck(is_valid=True, notes=tuple(notes))
+        target = unit.pair.before or unit.pair.target
+        places = self._list_root_states(unit)
+        names = [place.name for place in places if self._matches_target(place, target)]
+        outcomes = [
+            StateOutcome(name, name if len(names) > 1 else unit.pair.target.environment) for name in names
+        ]
+        check = self._check_states(unit, outcomes)
+        if places and not names:
+            notes = ("no plan: no workspace has the `var_files` of this environment", *check.notes)
+            return check.model_copy(update={"notes": notes})
+        if check.is_planned and all(outcome.has_team_plan for outcome in outcomes):
+            unit.gap = ""
+        elif check.is_planned and unit.gap_with_plan is not None:
+            unit.gap = unit.gap_with_plan
+        return check
 
-    def _create_runner(self) -> Runner:
-        return self.workspaces.create_runner(is_draft=True)
-
-    def _open_workspace(self, target: Target) -> Workspace | None:
-        folder = _get_run_folder(target)
-        for name, settings in self.workspaces.settings.workspaces.items():
-            code_folder = self.workspaces.get_code_folder(name)
-            if code_folder is None or not str(code_folder.resolve()).endswith(f"/{folder}".rstrip("/")):
-                continue
-            if isinstance(target, TerraformRoot):
-                variable_files = {join_repository_path(folder, path) for path in settings.var_files}
-                variable_files.update(list_variable_files(self.tree.base.files, folder))
-                if variable_files != set(target.variable_files):
+    def check_other_states(self, all_units: Sequence[UnitComparison]) -> Iterator[UnitEffect]:
+        """Check the states that no changed unit stands for. Call it after `check_unit`."""
+        units = [unit for unit in all_units if unit.pair.target.deployer in TERRAFORM_DEPLOYERS]
+        for unit in sorted(units, key=lambda unit: unit.terraform is None):
+            for place in self._list_root_states(unit):
+                if place.name in self._outcomes or not self._can_read_change(place, unit):
                     continue
-            if self._has_same_code(self.workspaces.load_local_files(name).job, target):
-                self.permit(name)
-                return self.workspaces.open_workspace(name, permit=self.permit)
-        return None
+                pairs = (*self.tree.pairs, *self.tree.unchanged_pairs)
+                roots = (pair.target for pair in pairs if pair.target.deployer in TERRAFORM_DEPLOYERS)
+                is_rendered = any(self._matches_target(place, root) for root in roots)
+                if unit.terraform and not is_rendered:
+                    check = self._check_states(unit, [StateOutcome(place.name, place.name)])
+                    yield self._build_state_effect(place, unit.pair.target.unit, check)
+                else:
+                    yield from self._iter_unexpected_harms(place, unit.pair.target.unit)
+        for place in self._places if units else ():
+            if place.folder is None and self.team_plans and self.team_plans.has_posted_plan(place.name):
+                yield from self._iter_unexpected_harms(place, "a root that no `pipeline.folder` names")
 
-    def _has_same_code(self, job: TerraformRun, target: Target) -> bool:
-        for path in target.paths:
-            name = _to_job_path(job, _get_run_folder(target), path)
-            content = prepare_redacted_file(
-                path, redact_file(path, job.inputs.files.get(name), self.redact) or b""
+    def _iter_unexpected_harms(self, place: StatePlace, unit_name: str) -> Iterator[UnitEffect]:
+        """Use the team's plan of a state that needs none, if it has findings or cannot be read."""
+        settings = self.workspaces.settings.workspaces[place.name] if self.team_plans else None
+        if not settings or not (settings.has_commit_plans or settings.posted_by):
+            return
+        outcome = StateOutcome(place.name, place.name)
+        self._read_team_plans(outcome)
+        if outcome.findings or outcome.has_failed_route:
+            yield self._build_state_effect(
+                place, unit_name, self._merge_outcomes(TerraformCheck(), [outcome])
             )
-            if format_placeholders(content.decode()) != format_placeholders(
-                self.tree.base.files[path].decode()
-            ):
-                return False
+
+    def _build_state_effect(self, place: StatePlace, unit_name: str, check: TerraformCheck) -> UnitEffect:
+        self.other_findings += check.findings
+        return UnitEffect(environment=place.name, unit=unit_name, deployer="terraform", terraform=check)
+
+    def _check_states(self, unit: UnitComparison, outcomes: Sequence[StateOutcome]) -> TerraformCheck:
+        """Plan beside the team too, because the author of a change can shape the team's plan."""
+        validation = None
+        target = unit.pair.after
+        for outcome in outcomes:
+            is_permitted = self._read_team_plans(outcome)
+            if is_permitted and target and (changed := self._open_workspace(unit, outcome)):
+                validation = validation or self._runner.validate_root(target, changed)
+                if validation.is_valid:
+                    self._runner.plan_state(changed.workspace, unit, outcome)
+        if validation is None and target and self.has_time():
+            validation = self._runner.validate_root(target, None)
+        return self._merge_outcomes(validation or TerraformCheck(), outcomes)
+
+    def _merge_outcomes(self, validation: TerraformCheck, outcomes: Sequence[StateOutcome]) -> TerraformCheck:
+        check = merge_state_outcomes(validation, outcomes)
+        return check.model_copy(update={"notes": tuple(map(self.redact, check.notes))})
+
+    def _read_team_plans(self, outcome: StateOutcome) -> bool:
+        """Return whether the asker may read the workspace."""
+        self._outcomes[outcome.name] = outcome
+        try:
+            self.permit(outcome.name)
+        except InterlockError as error:
+            outcome.own_problem = error.message
+            return False
+        if self.team_plans and self.team_plans.wanted.commit:
+            outcome.add_team_plans(self.team_plans)
         return True
 
-    def _list_new_errors(self, target: Target, workspace: Workspace | None) -> list[str]:
-        """Validate the code. Errors of the old code do not count, because redaction can cause them."""
-        folder = _get_run_folder(target)
-        if not workspace and not self._validate_own_files(target):
-            return []
-        old_job = TerraformRun(Inputs(self.tree.base.files, {}), folder)
-        new_job = TerraformRun(Inputs(self.tree.head.files, {}), folder)
-        if workspace:
-            new_job = self._redact_job(self._apply_changes(workspace.job, folder), folder)
-        errors = self._create_runner().validate_configuration(new_job).errors
-        if not errors or not any(path.startswith(join(folder, "")) for path in old_job.inputs.files):
-            return list(errors)
-        if workspace:
-            old_job = self._redact_job(workspace.job, folder)
-        old_errors = self._create_runner().validate_configuration(old_job).errors
-        old_messages = {re.sub(r"\d+", "", error) for error in old_errors}
-        if new_errors := [error for error in errors if re.sub(r"\d+", "", error) not in old_messages]:
-            return new_errors
-        raise BadInput(f"the redacted code fails without the change too: {errors[0]}")
+    def _open_workspace(self, unit: UnitComparison, outcome: StateOutcome) -> ChangedWorkspace | None:
+        outcome.own_problem = self._find_code_problem(outcome.name, unit)
+        if not self.has_time():
+            outcome.own_problem = f"the time limit was reached before {outcome.name}"
+        if outcome.own_problem:
+            return None
+        try:
+            changed = self._runner.open_workspace(outcome.name, unit)
+        except InterlockError as error:
+            outcome.own_problem = error.message
+            return None
+        is_stateless = not changed.workspace.job.state_digest
+        return None if outcome.has_team_plan and is_stateless else changed
 
-    def _validate_own_files(self, target: Target) -> Sequence[str]:
-        """Return the errors without the rest of the repository, which spares copying it for valid code."""
-        files = self.tree.head.files
-        folders = {dirname(path) for path in target.paths if path.endswith(CODE_FILE_SUFFIXES)}
-        paths = target.paths.union(*(list_folder_files(files, folder) for folder in folders))
-        job = TerraformRun(Inputs({path: files[path] for path in sorted(paths)}, {}), _get_run_folder(target))
-        return self._create_runner().validate_configuration(job).errors
+    def _list_root_states(self, unit: UnitComparison) -> list[StatePlace]:
+        """A clone is one of this repository if it has its address or its code."""
+        folder = get_run_folder(unit.pair.target)
+        places = [place for place in self._places if place.matches_folder(folder)]
+        repositories = [self.team_plans.wanted.repository] if self.team_plans else []
+        for place in places:
+            is_known = any(map(place.matches_repository, repositories))
+            if not is_known and not self._find_code_problem(place.name, unit):
+                repositories.append(place.repository)
+        return [
+            place
+            for place in places
+            if any(map(place.matches_repository, repositories)) or self._may_be_copy(place, folder)
+        ]
 
-    def _redact_job(self, job: TerraformRun, folder: str) -> TerraformRun:
-        """Keep only the modules and the files that the person may read, redacted."""
-        readable_names = {
-            _to_job_path(job, folder, path) for path in {*self.tree.head.files, *self.tree.base.files}
-        }
-        files = {
-            name: prepare_redacted_file(name, redact_file(name, content, self.redact) or b"")
-            for name, content in job.inputs.files.items()
-            if name in readable_names or {FETCHED_FOLDER, ".terraform"} & set(name.split("/"))
-        }
-        inputs = replace(job.inputs, files=files)
-        return replace(job, inputs=inputs, state=b"", state_digest="", dependency_states=(), environment=None)
+    def _may_be_copy(self, place: StatePlace, folder: str) -> bool:
+        """Without an address, other code may only be older code. Then the longest matching folder decides."""
+        if not place.repository.startswith("/"):
+            return False
+        if place.folder == folder:
+            return True
+        folders = filter(place.matches_folder, set(map(dirname, self.tree.base.files)))
+        return bool(folder) and folder == max(folders, key=len, default="")
 
-    def _apply_changes(self, job: TerraformRun, folder: str) -> TerraformRun:
-        files = dict(job.inputs.files)
-        for change in self.changes:
-            name = _to_job_path(job, folder, change.path)
-            if name.startswith("../"):
-                continue
-            content = files.pop(name, None)
-            if change.after is None:
-                continue
-            files[name] = change.after
-            if content and change.before and content != change.before:  # loading rewrites module sources
-                old_text, new_text, loaded_text = (
-                    decode_text(version, name) for version in (change.before, change.after, content)
+    def _find_code_problem(self, name: str, unit: UnitComparison) -> str:
+        settings = self.workspaces.settings.workspaces.get(name)
+        if not settings or not settings.path:
+            return f"only your pipeline plans {name}"
+        key = (name, unit.pair.target)
+        if key not in self._code_problems:
+            try:
+                is_same = self._runner.has_same_code(name, unit)
+                self._code_problems[key] = (
+                    "" if is_same else f"the clone of {name} has other code: update it or the branch"
                 )
-                files[name] = apply_hunks(
-                    loaded_text.encode(), transfer_change(name, old_text, new_text, loaded_text)
-                )
-        job = job.drop_secret_environment(self.redact)
-        return replace(job, inputs=replace(job.inputs, files=files), refresh=False, network=None)
+            except InterlockError as error:
+                self._code_problems[key] = error.message
+        return self._code_problems[key]
 
-    def _plan_workspace(self, workspace: Workspace, target: Target) -> TerraformCheck:
-        if workspace.missing_state_reason or workspace.gaps:
-            return TerraformCheck(
-                is_valid=True, notes=(f"no plan: {workspace.name} lacks its state or other inputs",)
-            )
-        job = self._apply_changes(workspace.job, _get_run_folder(target))
-        if overrides := "".join(_iter_offline_providers(job.inputs.files, job.code)):
-            name = join(job.folder, job.inputs.choose_last_override_filename(job.folder, job.code))
-            job = replace(
-                job, inputs=replace(job.inputs, files={**job.inputs.files, name: overrides.encode()})
-            )
-        from interlock.tools.terraform.plan.document import read_plan
-        from interlock.tools.terraform.review.assemble import review_plan
-
-        plan = read_plan(io.BytesIO(self._create_runner().make_plan(job).document), "the plan")
-        review = review_plan(plan, rules_folder=self.workspaces.rules_folder)
-        actions: dict[str, set[str]] = {}
-        for change in review.changes:
-            address = mask_instance_keys(change.address)
-            actions.setdefault(address, set()).add(change.action)
-            if change.action == "replace":
-                text = f"{address} would be replaced in {workspace.name}: destroyed and created again"
-                self.warnings.append(
-                    PreviewWarning(kind="replacement", text=text, environment=target.environment)
-                )
-        rules = sorted({finding.rule for finding in review.findings if finding.level != "note"})
-        return TerraformCheck(
-            is_valid=True,
-            verdict=review.verdict,
-            actions={address: ", ".join(sorted(verbs)) for address, verbs in actions.items()},
-            notes=tuple(f"finding: {rule}" for rule in rules),
-            findings=list_plan_harms(review, target.environment),
+    def _matches_target(self, place: StatePlace, target: Target) -> bool:
+        if not place.matches_folder(get_run_folder(target)):
+            return False
+        if not isinstance(target, TerraformRoot) or target.environment in place.environment_names:
+            return True
+        automatic_paths = self._list_automatic_files(target)
+        return (
+            _resolve_variable_files(place, target) - automatic_paths
+            == set(target.variable_files) - automatic_paths
         )
+
+    def _can_read_change(self, place: StatePlace, unit: UnitComparison) -> bool:
+        """Return False if only the variable files of another state change."""
+        target = unit.pair.target
+        if not isinstance(target, TerraformRoot) or place.environment_names:
+            return True
+        own_paths = _resolve_variable_files(place, target) | self._list_automatic_files(target)
+        foreign_paths = set(target.variable_files) - own_paths
+        return bool(unit.pair.changed_paths - foreign_paths)
+
+    def _list_automatic_files(self, target: Target) -> set[str]:
+        sides = (self.tree.base, self.tree.head)
+        return {path for side in sides for path in list_variable_files(side.files, get_run_folder(target))}
+
+    @cached_property
+    def _places(self) -> list[StatePlace]:
+        return self.workspaces.list_state_places()
+
+    @cached_property
+    def _runner(self) -> ChangeRunner:
+        is_review = self.team_plans is not None
+        return ChangeRunner(
+            self.tree, self.changes, self.workspaces, self.permit, self.redact, is_review=is_review
+        )
+
+
+def _resolve_variable_files(place: StatePlace, target: Target) -> set[str]:
+    return {join_repository_path(get_run_folder(target), path) for path in place.var_files}
 
 
 def _needs_downloads(evaluation: Evaluation) -> bool:
@@ -230,22 +240,3 @@ def _needs_downloads(evaluation: Evaluation) -> bool:
     addresses = map(get_block_address, {setting.subject for setting in evaluation.settings})
     kinds = {address.removeprefix("data.").partition(".")[0] for address in addresses}
     return not kinds <= {"var", "local", "module", "output", "terraform_data", "terraform_remote_state"}
-
-
-def _get_run_folder(target: Target) -> str:
-    return target.unit_folder if isinstance(target, TerragruntUnit) else target.folder or ""
-
-
-def _to_job_path(job: TerraformRun, folder: str, path: str) -> str:
-    return normpath(join(job.folder, relpath(f"/{path}", f"/{folder}")))
-
-
-def _iter_offline_providers(files: Files, folder: str) -> Iterator[str]:
-    """Yield overrides with which the AWS provider plans without signing in."""
-    for path in list_module_code_files(files, folder):
-        file = parse_hcl_file(files[path], path)
-        for block in file.find_nested_blocks("provider") if file else ():
-            if block.name == "aws":
-                alias = block.attributes.get("alias")
-                alias_line = f"  alias = {read_node_text(alias.expression)}\n" if alias else ""
-                yield f'provider "aws" {{{_OFFLINE_AWS_ARGUMENTS}{alias_line}}}\n'

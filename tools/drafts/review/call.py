@@ -25,6 +25,7 @@ from interlock.tools.drafts.review.placement import Placement, place_units
 from interlock.tools.drafts.review.ranges import resolve_pull_request, resolve_range
 from interlock.tools.drafts.review.report import ChangeReview, ChangeVerdict, IacReviewArgs, ReviewCoverage
 from interlock.tools.drafts.review.summary import summarize_change
+from interlock.tools.drafts.review.team_plans import open_team_plans
 from interlock.tools.drafts.review.trees import ChangedTrees, read_changed_trees
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
@@ -68,6 +69,9 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         permit=build_workspace_permission_check(TerraformPlan.name, context),
         accepts_inert_edits=True,
         is_code_only=args.code_only,
+        team_plans=None
+        if args.code_only
+        else open_team_plans(repository, commits.head, args.pull_request, context),
     )
     preview = preview.model_copy(update={"gaps": (*trees.gaps, *preview.gaps)})
     if address_names := context.get_backend(AddressNames):
@@ -76,6 +80,7 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
                 address_names.collect_names(address_change.summary)
     placement = place_units(comparison.units, context, cluster, reads_clusters=not args.code_only)
     checks = _check_placed_units(comparison.units, placement, context, is_code_only=args.code_only)
+    checks = checks.model_copy(update={"findings": (*checks.findings, *comparison.other_state_findings)})
     checks = _lower_checked_removals(checks)
     review = ChangeReview(
         title=commits.title,
@@ -135,15 +140,18 @@ def _describe_assumed_sources(units: Sequence[UnitComparison]) -> list[str]:
 def _count_coverage(
     units: Sequence[UnitComparison], preview: ChangePreview, placement: Placement, *, is_code_only: bool
 ) -> ReviewCoverage:
-    terraform_checks = [unit.terraform for unit in units if unit.terraform]
+    terraform_checks = [effect.terraform for effect in preview.effects if effect.terraform]
+    states = [
+        is_planned for check in terraform_checks for is_planned in check.states.values() or [check.is_planned]
+    ]
     cluster_names = [name for name in placement.clusters if name]
     return ReviewCoverage(
         is_code_only=is_code_only,
         unit_count=len(units),
         rendered_count=sum(not (unit.gap or unit.error) for unit in units),
         gap_count=len(preview.gaps),
-        terraform_count=len(terraform_checks),
-        planned_count=sum(bool(check.verdict) for check in terraform_checks),
+        terraform_count=len(states),
+        planned_count=sum(states),
         kubernetes_count=len(placement.clusters),
         checked_count=len(cluster_names),
         clusters=tuple(dict.fromkeys(cluster_names)),

@@ -38,7 +38,7 @@ class ReviewCoverage(StrictModel):
     rendered_count: int = 0
     gap_count: int = 0
     terraform_count: int = 0
-    """The units whose Terraform code changes."""
+    """The states whose Terraform code changes. A unit without a workspace counts as one."""
     planned_count: int = 0
     kubernetes_count: int = 0
     """The units whose Kubernetes objects change."""

@@ -58,8 +58,11 @@ def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
     findings += _list_masked_findings(unit, findings)
     if not unit.terraform or not unit.terraform.verdict:
         return findings
-    # The plan knows whether a data store is replaced, which the arguments only suggest.
-    findings = [finding for finding in findings if (finding.rule, finding.level) != ("immutable", "review")]
+    if unit.terraform.is_planned:
+        # The plan knows whether a data store is replaced, which the arguments only suggest.
+        findings = [
+            finding for finding in findings if (finding.rule, finding.level) != ("immutable", "review")
+        ]
     effects = set(map(_identify_effect, findings))
     return findings + [harm for harm in unit.terraform.findings if _identify_effect(harm) not in effects]
 

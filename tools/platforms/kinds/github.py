@@ -49,7 +49,7 @@ _API_STATUSES = {"failed": ("failure", "timed_out", "startup_failure"), "running
 MAX_CHECKS = 1_000
 _JOB_SUFFIX_PATTERN = re.compile(r" [(/].*")
 """What a matrix or a called workflow adds to the name of a job, unless the job is skipped."""
-_LOG_HOSTS = ("*.actions.githubusercontent.com", "*.blob.core.windows.net")
+STORAGE_HOSTS = ("*.actions.githubusercontent.com", "*.blob.core.windows.net")
 
 
 @dataclass(frozen=True)
@@ -78,7 +78,7 @@ class GitHub(Forge):
     default_url = "https://api.github.com"
     allowed_get_paths = tuple(
         f"/repos/*/*/{path}"
-        for path in ("actions/workflows", "actions/workflows/*/runs", "actions/runs", "actions/runs/*/jobs", "actions/jobs/*/logs", "commits", "commits/*", "commits/*/pulls", "commits/*/status", "commits/*/check-runs", "contents/*", "pulls/*")
+        for path in ("actions/workflows", "actions/workflows/*/runs", "actions/runs", "actions/runs/*/jobs", "actions/runs/*/artifacts", "actions/artifacts/*/zip", "actions/jobs/*/logs", "commits", "commits/*", "commits/*/pulls", "commits/*/status", "commits/*/check-runs", "contents/*", "pulls/*")
     )  # fmt: skip
     page_size_param: ClassVar[str] = "per_page"
 
@@ -198,7 +198,7 @@ class GitHub(Forge):
         ]
         run = run.model_copy(update={"step": " / ".join((job.get_text("name"), *failed_steps[:1]))})
         return self.attach_run_log(
-            run, f"{actions_path}/jobs/{quote_path_segment(job.get_text('id'))}/logs", _LOG_HOSTS
+            run, f"{actions_path}/jobs/{quote_path_segment(job.get_text('id'))}/logs", STORAGE_HOSTS
         )
 
     def fetch_commits(

@@ -42,7 +42,7 @@ class GitLab(Forge):
     allowed_get_paths = tuple(
         f"/api/v4/projects/*/{path}"
         for path in (
-            "pipelines", "pipelines/*", "pipelines/*/jobs", "pipelines/*/bridges", "jobs/*/trace", "repository/commits", "repository/commits/*",
+            "pipelines", "pipelines/*", "pipelines/*/jobs", "pipelines/*/bridges", "jobs/*/trace", "jobs/*/artifacts(/*)+", "repository/commits", "repository/commits/*",
             "repository/commits/*/merge_requests", "repository/commits/*/diff", "repository/files/*", "merge_requests/*",
         )
     )  # fmt: skip

@@ -54,6 +54,8 @@ class ModuleFetcher:
     links: Mapping[str, str]
     sources: Sequence[ModuleSource]
     environment: Mapping[str, str]
+    upstream: UpstreamSettings | None = None
+    allowed_addresses: frozenset[str] | None = None
     fetched: list[str] = field(default_factory=list)
     gaps: list[str] = field(default_factory=list)
     _packages: dict[tuple[str, str, str], tuple[str, str]] = field(default_factory=dict)
@@ -138,6 +140,13 @@ class ModuleFetcher:
         """Fetch a package and add its files. Return the package's name and the folder of its root module."""
         if len(self._packages) >= _MAX_PACKAGES or sum(map(len, self.files.values())) > MAX_INPUT_BYTES:
             raise BadInput(f"the modules are more than {_MAX_PACKAGES} packages or {MAX_INPUT_BYTES:,} bytes")
+        allowed_addresses = self.allowed_addresses
+        if (
+            allowed_addresses is not None
+            and self._fetcher.locate_package(request)[0] not in allowed_addresses
+        ):
+            raise BadInput("changed code gets only the modules that its preview has read")
+        package_name = f"{len(self.fetched)}-{address.path.rpartition('/')[2].removesuffix('.git')}"
         # A plan shows what Terraform would get now, even from a tag that has moved.
         fetched = self._fetcher.fetch_package(request, fresh_since=time.time(), follows_moves=True)
         package = fetched.package
@@ -158,7 +167,6 @@ class ModuleFetcher:
             self.gaps.append(
                 f"{format_name_list(omitted_code_files)} of {package.address} was not fetched: links and large files are left out"
             )
-        package_name = f"{len(self._packages)}-{address.path.rpartition('/')[2].removesuffix('.git')}"
         self.files |= {
             f"{FETCHED_FOLDER}/{package_name}/{name}": content
             for name, content in package.files.items()
@@ -169,8 +177,11 @@ class ModuleFetcher:
     @cached_property
     def _fetcher(self) -> PackageFetcher:
         prefixes = list_module_prefixes(self.sources)
-        settings = UpstreamSettings.model_validate({"prefixes": prefixes, "seconds": _MAX_FETCH_SECONDS})
-        return PackageFetcher(settings, self.environment, resolve_cache_dir(self.environment))
+        settings = self.upstream or UpstreamSettings.model_validate({})
+        settings = settings.model_copy(update={"seconds": _MAX_FETCH_SECONDS})
+        return PackageFetcher(
+            settings, self.environment, resolve_cache_dir(self.environment), module_prefixes=prefixes
+        )
 
 
 def _is_file_used_in_plan(name: str, folder: str) -> bool:

@@ -29,7 +29,7 @@ _ACTIONS_BY_PHRASE: dict[str, list[JsonValue]] = {
 _HEADING_PATTERN = re.compile(
     rf"(?:^|\s)# ((?:[\w.-]|\[[^\]]{{1,300}}\]){{3,1000}})(?: \(deposed object (\w+)\))? ({'|'.join(_ACTIONS_BY_PHRASE)})"
 )
-_DIFF_LINE_PATTERN = re.compile(r"\s*(?:([+~-]|-/\+|\+/-) +)?(.*)")
+_DIFF_LINE_PATTERN = re.compile(r"\s*(?:([+~!-]|-/\+|\+/-) +)?(.*)")
 _ASSIGNMENT_PATTERN = re.compile(r'"?([^\s"]{1,200})"? += (.*)')
 _STREAM_ACTIONS: dict[str, list[JsonValue]] = {"replace": ["delete", "create"], "remove": ["forget"]}
 _MAX_DEPTH = 40

@@ -46,6 +46,8 @@ class PostedPlan(StrictModel):
     origin: PlanOrigin
     planned_at: datetime
     review: Review
+    posted_by: str = ""
+    """Empty in the plans that older releases stored."""
 
 
 def store_posted_plan(connection: Connection, workspace: str, plan: PostedPlan, now: datetime) -> bool:
@@ -86,6 +88,16 @@ def read_posted_plan(store: Store, workspace: str, pull_request: int) -> PostedP
         if other_pull_requests
         else "a pipeline posts it: docs/guides/terraform.md",
     )
+
+
+def list_posted_plans(store: Store, workspace: str, commit: str, pull_request: int) -> list[PostedPlan]:
+    """Return the plans whose commit starts like this one, and the plan of the pull request."""
+    condition = posted_plan.c.body["origin"]["commit"].as_string().startswith(commit[:7])
+    if pull_request:
+        condition |= posted_plan.c.pull_request == pull_request
+    query = select(posted_plan.c.body).where(posted_plan.c.workspace == workspace, condition)
+    with store.read() as connection:
+        return [PostedPlan.model_validate(body) for body in connection.scalars(query)]
 
 
 def list_workspaces_with_posted_plan(

@@ -20,6 +20,13 @@ _INIT_ERROR_PREAMBLE = "encountered problems during initialisation"
 _TERRAGRUNT_ERROR_PATTERN = re.compile(r"errors? occurred:\s+\* (?!Failed to execute)(.+)")
 _PROGRESS_MESSAGE_TYPES = ("refresh_start", "planned_change", "change_summary", "version")
 _REJECTED_VALUE_PATTERN = re.compile(r"\b(got)\b.+", re.DOTALL | re.IGNORECASE)
+CLOUD_ERROR_PATTERN = re.compile(
+    r"provider configuration:|credential|auth|token|connect|network|dial |lookup |request|remote state|https?://",
+    re.IGNORECASE,
+)
+PREVENTED_DESTRUCTION_PATTERN = re.compile(
+    r"cannot be destroyed: Resource (?:instance )?(.+?) has \S*prevent_destroy"
+)
 _MAX_MESSAGE_LENGTH = 400
 
 

@@ -37,6 +37,7 @@ from interlock.tools.terraform.review.rule_files import RulesHandler
 from interlock.tools.terraform.run.adapter import PLAN_ONLY_RULE, PlanOnlyTerraform, Verb
 from interlock.tools.terraform.run.inputs import Inputs, build_tar_archive
 from interlock.tools.terraform.run.messages import (
+    CLOUD_ERROR_PATTERN,
     PlanProgress,
     extract_first_error,
     format_diagnostics,
@@ -92,10 +93,6 @@ _UNENCRYPTED_WARNING = "Unencrypted method configured"
 _WRONG_PROGRAM_PATTERN = re.compile(r"Unsupported \w+ Core version|does not support (?:Terraform|OpenTofu) v")
 _VARIABLE_ERROR_PATTERN = re.compile(
     r"No value for required variable|Invalid value for (?:input )?variable|Required variable not set"
-)
-_CLOUD_ERROR_PATTERN = re.compile(
-    r"provider configuration:|credential|auth|token|connect|network|dial |lookup |request|remote state|https?://",
-    re.IGNORECASE,
 )
 _NEEDS_STATE_PATTERN = re.compile(r"(?:depends on|derived from) resource attributes|Cannot import")
 _ABSENT_RESOURCE = "terraform_data.interlock_trial"
@@ -508,7 +505,7 @@ def _suggest_step_remedy(command_name: str, error_text: str) -> str | None:
         )
     if command_name != Verb.PLAN:
         return None
-    if _CLOUD_ERROR_PATTERN.search(error_text):
+    if CLOUD_ERROR_PATTERN.search(error_text):
         return "a provider that needs its cloud needs a `network` in the workspace, or your pipeline's plan"
     return "correct the code or the values that the error names"
 

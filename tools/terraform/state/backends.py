@@ -35,7 +35,7 @@ from interlock.core.text.wording import parse_time_or_none
 from interlock.tools.terraform.settings import BackendSettings, WorkspaceSettings
 
 _MAX_STATE_BYTES = 256_000_000
-_HCP_HOST, _HCP_STORAGE_HOST = "app.terraform.io", "archivist.terraform.io"
+_HCP_HOST, HCP_STORAGE_HOST = "app.terraform.io", "archivist.terraform.io"
 
 
 @dataclass(frozen=True)
@@ -228,22 +228,36 @@ def _fetch_state_object(service: Service, source: str, path: str, params: Mappin
     return State(source, response.body, modified_at.replace(tzinfo=modified_at.tzinfo or UTC))
 
 
+@contextmanager
+def open_hcp_workspace(
+    backend: BackendSettings, workspace: str, environment: Mapping[str, str]
+) -> Iterator[tuple[ServiceReader, str]]:
+    """Yield a reader, and the path of the workspace in the API."""
+    name = backend.name or f"{backend.prefix}{workspace}"
+    with _open_state_reader(_build_hcp_service(backend, environment)) as reader:
+        document = _fetch_json_or_empty(
+            reader, f"/api/v2/organizations/{quote(backend.organization)}/workspaces/{quote(name)}"
+        )
+        if not document:
+            source = f"{backend.hostname}/{backend.organization}/{name}"
+            raise NotFound(f"there is no workspace {source}, or our token may not read it")
+        yield reader, f"/api/v2/workspaces/{quote(document.get_text('data', 'id'), safe='')}"
+
+
+def _build_hcp_service(backend: BackendSettings, environment: Mapping[str, str]) -> Service:
+    accept_header = {"accept": "application/vnd.api+json"}
+    return backend.build_service(
+        backend.hostname, environment, extra_headers=accept_header, default_url=f"https://{backend.hostname}"
+    )
+
+
 def _read_hcp_terraform_state(
     backend: BackendSettings, workspace: str, environment: Mapping[str, str]
 ) -> State:
     name = backend.name or f"{backend.prefix}{workspace}"
     source = f"{backend.hostname}/{backend.organization}/{name}"
-    accept_header = {"accept": "application/vnd.api+json"}
-    service = backend.build_service(
-        backend.hostname, environment, extra_headers=accept_header, default_url=f"https://{backend.hostname}"
-    )
-    with _open_state_reader(service) as reader:
-        workspace_document = _fetch_json_or_empty(
-            reader, f"/api/v2/organizations/{quote(backend.organization)}/workspaces/{quote(name)}"
-        )
-        if not workspace_document:
-            raise NotFound(f"there is no workspace {source}, or our token may not read it")
-        path = f"/api/v2/workspaces/{quote(workspace_document.get_text('data', 'id'), safe='')}"
+    service = _build_hcp_service(backend, environment)
+    with open_hcp_workspace(backend, workspace, environment) as (reader, path):
         variables = _fetch_hcp_workspace_variables(reader, path)
         state_version = _fetch_json_or_empty(reader, f"{path}/current-state-version").get_child(
             "data", "attributes"
@@ -276,7 +290,7 @@ def _download_hosted_state(service: Service, url: str) -> bytes:
     The token is sent only to the service's own host or, for HCP Terraform, to its storage host.
     """
     service_url, download_url = urlsplit(service.url), urlsplit(url)
-    storage_hosts = (_HCP_STORAGE_HOST,) if service_url.netloc == _HCP_HOST else ()
+    storage_hosts = (HCP_STORAGE_HOST,) if service_url.netloc == _HCP_HOST else ()
     if download_url.netloc not in (service_url.netloc, *storage_hosts):
         raise BadInput(
             f"{service.name} keeps the state at another host, {download_url.hostname}; it was not asked"

@@ -1,0 +1,217 @@
+"""A review uses the team's plan of exactly its commit, by whichever route the plan arrives."""
+
+from __future__ import annotations
+
+import io
+import json
+import random
+from contextlib import contextmanager
+from datetime import datetime
+
+import pytest
+
+from evals.runner import opened
+from interlock.agent.follow_up.pull_request_checks import iter_plan_results
+from interlock.core.errors import InterlockError, NotFound
+from interlock.core.settings import Settings
+from interlock.index.git import repository_of
+from interlock.tools.drafts.report import DraftReport
+from interlock.tools.drafts.review.report import ChangeReview
+from interlock.tools.platforms.shapes import PullRequest
+from interlock.tools.terraform.plan.document import read_plan
+from interlock.tools.terraform.review.assemble import review_plan
+from interlock.tools.terraform.review.posted_plans import PlanOrigin, PostedPlan, store_posted_plan
+from tests.fakes.plan_pipelines import CREATED_AT, REPOSITORY, TRIAL_MERGE, WORKFLOW, PlanPipelines, PlanRun
+from tests.support.database.migrated import migrated
+from tests.support.git_files import commit_files, run_git
+from tests.tools.drafts.conftest import build_edit
+from tests.tools.terraform.planned import change
+from tests.tools.terraform.runs import terraform
+
+pytestmark = pytest.mark.system
+ROUTES = ("posted", "github", "gitlab", "hcp", "saved")
+CODE = 'resource "aws_db_instance" "orders" {\n  tags = { team = "%s" }\n}\n'
+STATE_VALUE = "value-of-the-state"
+
+
+def build_plan(action, **fields):
+    entry = change("aws_db_instance.orders", action, {"note": STATE_VALUE}, {"note": "new"})
+    plan = {"format_version": "1.2", "timestamp": CREATED_AT, "resource_changes": [entry], **fields}
+    return json.dumps(plan).encode()
+
+
+HARMLESS_PLAN = build_plan("update")
+HARMFUL_PLAN = build_plan("replace")
+
+
+@pytest.fixture(scope="module")
+def clone(tmp_path_factory):
+    terraform()
+    folder = tmp_path_factory.mktemp("team") / "infra"
+    commit_files(folder, {"app/main.tf": CODE % "a", "other/app/main.tf": CODE % "c"})
+    run_git(folder, "remote", "add", "origin", f"https://git.example.invalid/{REPOSITORY}.git")
+    base = repository_of(folder).commit
+    commit_files(folder, {"app/main.tf": CODE % "b"})
+    return folder, base, repository_of(folder).commit
+
+
+@pytest.fixture
+def server(clone):
+    with PlanPipelines(*clone[1:]) as server:
+        yield server
+
+
+@pytest.fixture
+def open_team(clone, server, tmp_path_factory):
+    def describe_workspace(route, name, scratch):
+        pipeline = {"repository": REPOSITORY, "folder": "other/app" if name == "unrelated" else "app"}
+        backend = {"type": "cloud", "url": server.url, "organization": "acme", "name": name}
+        return {
+            "posted": {"pipeline": pipeline, "posted_by": ["svc:ben"]},
+            "saved": {"pipeline": pipeline, "plan": f"{scratch}/ben-{name}-{{commit}}.json"},
+            "hcp": {
+                "pipeline": pipeline | {"hcp_runs": True},
+                "backend": backend | {"secret_variable": "TOKEN"},
+            },
+        }.get(route, {"pipeline": pipeline | {"artifact": f"plan-{name}", "workflow": WORKFLOW}})
+
+    @contextmanager
+    def open_runtime(route, runs, names=("prod",), **forge_settings):
+        scratch = tmp_path_factory.mktemp("route")
+        migrated(scratch / "state")
+        server.runs = runs
+        forge = {"kind": "gitlab" if route == "gitlab" else "github", "url": server.url, **forge_settings}
+        forge |= {"repositories": [REPOSITORY], "secret_variable": "TOKEN"}
+        workspaces = {name: describe_workspace(route, name, scratch) for name in names}
+        settings = Settings(
+            {"terraform": {"workspaces": workspaces}, "platforms": {"sources": {"git": forge}}}
+        )
+        options = {"knowledge": [clone[0]], "cache": clone[0].parent / "cache", "settings": settings}
+        with opened(scratch, environment={"TOKEN": "not-a-real-token"}, **options) as runtime:
+            for run in runs:
+                (scratch / f"ben-{run.workspace}-{run.commit}.json").write_bytes(run.plan)
+                if route == "posted":
+                    post_plan(runtime, run)
+            yield runtime
+
+    return open_runtime
+
+
+def post_plan(runtime, run):
+    plan = PostedPlan(
+        origin=PlanOrigin(repository=REPOSITORY, commit=run.commit, pull_request=7),
+        planned_at=datetime.fromisoformat(CREATED_AT),
+        review=review_plan(read_plan(io.BytesIO(run.plan), "the plan")),
+        posted_by="svc:ben",
+    )
+    with runtime.store.write() as connection:
+        store_posted_plan(connection, run.workspace, plan, plan.planned_at)
+
+
+def review_pull_request(runtime):
+    return runtime.call_tool("iac_review", {"pull_request": 7}).parse_data(ChangeReview)
+
+
+def ask_for_plan(runtime):
+    return runtime.call_tool("terraform_review", {"workspace": "prod", "pull_request": 7})
+
+
+def list_thread_texts(runtime, head):
+    pull = PullRequest(state="open", url="", number=7, head_commit=head)
+    return [
+        result.text
+        for result in iter_plan_results(runtime.calls(runtime.principal, ""), REPOSITORY, pull, {})
+    ]
+
+
+@pytest.mark.parametrize("route", ROUTES)
+def test_each_route_gives_the_same_verdict_in_a_review_the_chat_and_the_thread(open_team, server, route):
+    runs = [PlanRun("dev", server.head, HARMLESS_PLAN), PlanRun("prod", server.head, HARMFUL_PLAN)]
+    with open_team(route, runs, ("dev", "prod")) as runtime:
+        review = review_pull_request(runtime)
+        texts = [
+            "\n".join(review.iter_lines()),
+            ask_for_plan(runtime).text,
+            list_thread_texts(runtime, server.head)[1],
+        ]
+    assert (review.verdict, review.coverage.planned_count, review.coverage.terraform_count) == ("stop", 2, 2)
+    assert [(finding.rule, finding.environment) for finding in review.checks.findings] == [
+        ("data-lost", "prod")
+    ]
+    assert STATE_VALUE not in review.model_dump_json()
+    for text in texts:
+        assert "stop" in text.lower() and "ben" in text and server.head[:10] in text
+
+
+@pytest.mark.parametrize("route", ROUTES)
+def test_a_plan_of_an_older_commit_is_not_used(open_team, server, route):
+    with open_team(route, [PlanRun("prod", server.base, HARMLESS_PLAN)]) as runtime:
+        assert review_pull_request(runtime).verdict == "incomplete"
+        assert "pass" not in " ".join(list_thread_texts(runtime, server.head))
+        with pytest.raises(NotFound, match=server.head[:10]):
+            ask_for_plan(runtime)
+
+
+def test_a_posted_plan_of_the_trial_merge_counts_for_the_head(open_team):
+    with open_team("posted", [PlanRun("prod", TRIAL_MERGE, HARMLESS_PLAN)]) as runtime:
+        assert review_pull_request(runtime).verdict == "pass"
+
+
+@pytest.mark.parametrize("route", ["github", "gitlab", "hcp"])
+def test_a_failing_request_never_brings_back_an_earlier_harmless_plan(open_team, server, route):
+    runs = [PlanRun("prod", server.head, HARMLESS_PLAN), PlanRun("prod", server.head, HARMFUL_PLAN)]
+    with open_team(route, runs) as runtime:
+        assert ask_for_plan(runtime).data["review"]["verdict"] == "stop"
+        for path in dict.fromkeys(request.path for request in server.requests):
+            server.failing_path = path
+            with pytest.raises(InterlockError):
+                ask_for_plan(runtime)
+        assert review_pull_request(runtime).verdict == "incomplete"
+
+
+@pytest.mark.parametrize(
+    "producer",
+    [{"workflow": "other.yml"}, {"head_repository": "fork/infra"}, {"event": "pull_request_target"}],
+)
+def test_an_unnamed_producer_adds_findings_and_closes_no_gap(open_team, server, producer):
+    with open_team("github", [PlanRun("prod", server.head, HARMLESS_PLAN, **producer)]) as runtime:
+        assert review_pull_request(runtime).verdict == "incomplete"
+        assert ask_for_plan(runtime).data["review"]["verdict"] == "review"
+        server.runs[0].plan = HARMFUL_PLAN
+        server.runs.append(PlanRun("prod", server.head, HARMLESS_PLAN))
+        assert review_pull_request(runtime).verdict == "stop"
+
+
+def test_a_further_workspace_never_improves_a_verdict_and_an_unrelated_one_changes_none(open_team, server):
+    plans = {
+        "dev": HARMLESS_PLAN,
+        "unrelated": HARMFUL_PLAN,
+        "broken": b"{",
+        "prod": HARMFUL_PLAN,
+        "qa": HARMLESS_PLAN,
+    }
+    runs = [PlanRun(name, server.head, plan) for name, plan in plans.items()]
+    verdicts = []
+    for count in range(2, len(plans) + 1):
+        names = random.Random(count).sample(list(plans)[:count], count)
+        with open_team("saved", runs, names) as runtime:
+            verdicts.append(review_pull_request(runtime).verdict)
+    assert verdicts == ["pass", "incomplete", "stop", "stop"]
+
+
+def test_a_partial_plan_closes_no_gap(open_team, server):
+    with open_team("saved", [PlanRun("prod", server.head, build_plan("update", complete=False))]) as runtime:
+        assert not review_pull_request(runtime).preview.is_complete
+
+
+def test_a_draft_uses_no_plan_of_the_team(open_team, server):
+    with open_team("github", [PlanRun("prod", server.head, HARMLESS_PLAN)]) as runtime:
+        arguments = {"title": "Edit", "edits": [build_edit("app/main.tf", '"b"', '"d"')]}
+        assert not runtime.call_tool("iac_draft", arguments).parse_data(DraftReport).preview.is_complete
+    assert not server.requests
+
+
+def test_an_artifact_is_read_only_for_readers_of_the_forge(open_team, server):
+    with open_team("github", [PlanRun("prod", server.head, HARMLESS_PLAN)], readers=["others"]) as runtime:
+        assert runtime.call_tool("iac_review", {"revisions": "HEAD"}).data["verdict"] == "incomplete"
+    assert not server.requests

@@ -1,0 +1,121 @@
+"""Finds and reviews the plans that a team made of exactly one commit.
+
+Threat: the author of a change shapes its plan, or an older harmless plan stands in for it.
+Mechanism: each route ties a plan to its commit and its producer. A route that fails is reported, never skipped.
+Guarantee: drafts and the approvals side do not call this module, so such a plan never lowers a quorum.
+"""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from pathlib import Path
+
+from interlock.core.errors import InterlockError, NotServed
+from interlock.core.text.wording import parse_time_or_none
+from interlock.index.git.base_files import ReviewBase
+from interlock.tools.terraform.pipeline.hcp_runs import fetch_hcp_plan_files
+from interlock.tools.terraform.pipeline.model import PlanFile, PlannedCommit, PlanProducer, TeamPlan
+from interlock.tools.terraform.plan.document import PlanDocument, read_plan, read_plan_file
+from interlock.tools.terraform.review.assemble import review_with_team_files
+from interlock.tools.terraform.review.model import Review
+from interlock.tools.terraform.review.posted_plans import PlanOrigin, list_posted_plans
+from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files
+from interlock.tools.terraform.settings import COMMIT_PLACEHOLDER
+from interlock.tools.terraform.workspaces import Workspaces
+
+
+@dataclass
+class PlanSearch:
+    """The plans of one workspace, and the errors of the routes that could not be read."""
+
+    plans: list[TeamPlan] = field(default_factory=list)
+    errors: list[InterlockError] = field(default_factory=list)
+
+
+@dataclass(frozen=True)
+class TeamPlans:
+    """The plans of one commit. Callers ask the policy for each workspace first, and redact the reviews."""
+
+    workspaces: Workspaces
+    wanted: PlannedCommit
+    base: ReviewBase | None = None
+
+    def search_plans(self, name: str) -> PlanSearch:
+        search = PlanSearch()
+        for iter_plans in (
+            self._iter_posted_plans,
+            self._iter_saved_plans,
+            self._iter_artifacts,
+            self._iter_hcp_plans,
+        ):
+            try:
+                search.plans.extend(iter_plans(name))
+            except InterlockError as error:
+                search.errors.append(error)
+        return search
+
+    def has_posted_plan(self, name: str) -> bool:
+        try:
+            return bool(self.wanted.commit and list(self._iter_posted_plans(name)))
+        except InterlockError:  # `search_plans` reports it
+            return True
+
+    def _iter_posted_plans(self, name: str) -> Iterator[TeamPlan]:
+        posters = self.workspaces.settings.workspaces[name].posted_by
+        store = self.workspaces.store
+        if not posters or not store:
+            return
+        for plan in list_posted_plans(store, name, self.wanted.commit, self.wanted.pull_request):
+            if self._is_wanted_commit(plan.origin):
+                is_named = not plan.posted_by or plan.posted_by in posters
+                producer = PlanProducer(plan.posted_by or " or ".join(posters), plan.planned_at, is_named)
+                yield TeamPlan(producer, plan.review)
+
+    def _is_wanted_commit(self, origin: PlanOrigin) -> bool:
+        if not origin.commit:
+            return False
+        if self.wanted.commit.startswith(origin.commit):
+            return True
+        pipelines = self.workspaces.open_pipelines(self.wanted.repository)
+        return pipelines is not None and pipelines.is_trial_merge(origin.commit, self.wanted.commit)
+
+    def _iter_saved_plans(self, name: str) -> Iterator[TeamPlan]:
+        pattern = self.workspaces.settings.workspaces[name].plan
+        path = Path(pattern.replace(COMMIT_PLACEHOLDER, self.wanted.commit))
+        if COMMIT_PLACEHOLDER in pattern and path.exists():
+            review = self._review_document(name, read_plan_file(path))
+            producer = PlanProducer(f"whoever saved {Path(pattern).name}", parse_time_or_none(review.created))
+            yield TeamPlan(producer, review)
+
+    def _iter_artifacts(self, name: str) -> Iterator[TeamPlan]:
+        settings = self.workspaces.settings.workspaces[name].pipeline
+        if not settings or not settings.artifact:
+            return
+        pipelines = self.workspaces.open_pipelines(self.wanted.repository)
+        if pipelines is None:
+            raise NotServed("no GitHub or GitLab in platforms.sources that you may read lists the repository")
+        yield from self._review_files(name, pipelines.fetch_plan_files(self.wanted, settings))
+
+    def _iter_hcp_plans(self, name: str) -> Iterator[TeamPlan]:
+        settings = self.workspaces.settings.workspaces[name]
+        if settings.backend and settings.pipeline and settings.pipeline.hcp_runs:
+            files = fetch_hcp_plan_files(
+                settings.backend, settings.selected_workspace, self.wanted.commit, self.workspaces.environment
+            )
+            yield from self._review_files(name, files)
+
+    def _review_files(self, name: str, files: Iterable[PlanFile]) -> Iterator[TeamPlan]:
+        for file in files:
+            document = read_plan(io.BytesIO(file.content), "the pipeline's plan")
+            yield TeamPlan(file.producer, self._review_document(name, document))
+
+    def _review_document(self, name: str, document: PlanDocument) -> Review:
+        """The workspace's folder supplies only the acceptances, because its code may be of another commit."""
+        named_files = TeamFiles(self.workspaces.rules_folder, None)
+        with open_team_files(
+            named_files, self.workspaces.get_code_folder(name), None, self.base
+        ) as team_files:
+            return review_with_team_files(document, None, None, team_files, datetime.now(UTC).date())
