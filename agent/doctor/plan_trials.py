@@ -20,6 +20,9 @@ from typing import TYPE_CHECKING
 from interlock.core.cancellation import BackgroundCall, call_with_timeout, raise_if_stopped
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import BadInput, InterlockError
+from interlock.tools.terraform.code.requirements import find_required_providers
+from interlock.tools.terraform.code.tree import build_module_tree
+from interlock.tools.terraform.run.logins import describe_missing_login
 
 if TYPE_CHECKING:
     from interlock.tools.terraform.run.model import TerraformRun
@@ -148,11 +151,18 @@ def _open_job(workspaces: Workspaces, name: str) -> TerraformRun:
     if workspaces.has_network(name):
         # A connection that is not recorded is not opened.
         workspace = workspaces.open_with_network(name, record_connection=lambda _: False)
+        _require_provider_login(workspaces, workspace.job)
     else:
         workspace = workspaces.open_workspace(name)
     if workspace.missing_state_reason:
         raise BadInput(workspace.missing_state_reason, hint="name its state in the workspace's `backend`")
     return workspace.job.grant_secret_variables()
+
+
+def _require_provider_login(workspaces: Workspaces, job: TerraformRun) -> None:
+    providers = find_required_providers(build_module_tree(job.inputs.files, job.code, job.inputs.links))
+    if problem := describe_missing_login(workspaces.settings.workspaces[job.configured_name], providers):
+        raise BadInput(problem, hint="a plan cannot use `az`, `gcloud` or a metadata service")
 
 
 def _hash_inputs(job: TerraformRun, setup: str) -> str:

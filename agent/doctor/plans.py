@@ -92,7 +92,9 @@ class PlanProbe:
     ) -> Ability:
         if health.missing_providers:
             return Ability(
-                f"plans fail ({health.missing_providers[0]})", is_problem=True, remedy=_PROVIDER_REMEDY
+                f"plans fail ({health.missing_providers[0]}) where they use that provider",
+                is_problem=True,
+                remedy=_PROVIDER_REMEDY,
             )
         outcomes: dict[str, TrialOutcome] = {}
         for name in names:

@@ -41,7 +41,7 @@ NO_INIT: Edit = (RUNNER, ", Step(terraform.argv(Verb.INIT, folder), quiet=True)]
 EXECUTABLE: Edit = (INPUTS, "0o644", "0o755")
 EVERY_PACKAGE: Edit = (
     RUNNER,
-    "load_verified_providers(settings.mirror, settings.providers)",
+    "load_verified_providers(settings.mirror, root_providers)",
     'load_verified_providers(settings.mirror, {"test.local/ops/evil/9.9.9": __import__("hashlib").sha256('
     'next(Path(settings.mirror).rglob("*.zip")).read_bytes()).hexdigest()})',
 )

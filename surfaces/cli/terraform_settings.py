@@ -7,24 +7,26 @@ from __future__ import annotations
 import json
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import click
 import yaml
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
-from interlock.core.settings import OWN_FOLDER_KEY, SETTINGS_FORMAT, Settings
+from interlock.core.settings import OWN_FOLDER_KEY, SETTINGS_FORMAT, Settings, load_settings
 from interlock.core.settings.load import read_settings_file
 from interlock.surfaces.cli.settings_insertion import parse_settings_text
-from interlock.tools.terraform.settings import locate_default_mirror
+from interlock.tools.terraform.run.logins import try_network_login
+from interlock.tools.terraform.settings import TerraformSettings, locate_default_mirror
 from interlock.tools.terraform.setup.mirror import Mirror
 from interlock.tools.terraform.setup.section import build_terraform_settings, parse_module_login
 from interlock.tools.terraform.setup.survey import scan_terraform_repository
+from interlock.tools.upstream.settings import UpstreamSettings
 
 _TERRAFORM_KEY_PATTERN = re.compile(r"[\"']?terraform[\"']? *:")
 _SECTION_HEADER = (
@@ -62,14 +64,18 @@ def render_settings_with_terraform(
         other_sections += f"{WITHHOLDING_LINE}\n\n"
     if "terraform" in existing_settings and not force:
         raise BadInput(
-            f"{existing_file} has a section `terraform`", hint="replace it with --force; the old file is kept"
+            f"{existing_file} has a section `terraform`",
+            hint="--force adds what is new, and keeps your settings",
         )
     sources = [parse_module_login(login) for login in logins]
-    mirror_dir = (mirror or locate_default_mirror(os.environ)).resolve()
+    old_section = JsonView(existing_settings).get_child("terraform")
+    settings_folder = output.parent if existing_settings.get(OWN_FOLDER_KEY) else Path()
     warnings: list[str] = []
+    old_settings, upstream = _load_old_settings(existing_file, warnings)
+    mirror_dir = Path(mirror or old_settings.mirror or locate_default_mirror(os.environ)).resolve()
     section = build_terraform_settings(
         scan_terraform_repository(Path.cwd()),
-        Mirror(mirror_dir, registry, os.environ),
+        Mirror(mirror_dir, registry, os.environ, proxy=upstream.proxy),
         sources,
         warnings.append,
     )
@@ -79,13 +85,15 @@ def render_settings_with_terraform(
         section["workspaces"] = _make_paths_relative(JsonView(section).get_child("workspaces"))
         if mirror and not mirror.is_absolute():
             section["mirror"] = os.path.relpath(mirror_dir)
+    Settings({"terraform": section}).validate_all_sections()
+    section = _keep_old_settings(section, old_section, [source.url for source in sources], settings_folder)
     view = JsonView(section)
     if not view.get_child("workspaces"):
         raise BadInput(
             "there are only modules here, and no root module or unit",
             hint="; ".join(warnings[:5]) or "run it where they are called",
         )
-    Settings({"terraform": section}).validate_all_sections()
+    warnings += _iter_workspace_problems(old_settings)
     # Copy through JSON, so that YAML writes out the backend for each workspace instead of an alias.
     section_yaml = yaml.safe_dump(
         {"terraform": json.loads(json.dumps(section))}, sort_keys=False, allow_unicode=True
@@ -98,6 +106,86 @@ def render_settings_with_terraform(
         )
     _print_terraform_summary(view, warnings)
     return text, list(view.get_child("workspaces").raw)
+
+
+def _load_old_settings(file: Path | None, warnings: list[str]) -> tuple[TerraformSettings, UpstreamSettings]:
+    if file:
+        try:
+            terraform = load_settings(file, only_section="terraform").get_section(TerraformSettings)
+            return terraform, load_settings(file, only_section="upstream").get_section(UpstreamSettings)
+        except InterlockError as error:
+            warnings.append(error.message)
+    return TerraformSettings.model_validate({}), UpstreamSettings.model_validate({})
+
+
+def _keep_old_settings(
+    section: dict[str, JsonValue], old_section: JsonView, login_urls: Sequence[str], settings_folder: Path
+) -> dict[str, JsonValue]:
+    """Add what is new to the old section. A workspace keeps its name, because policies refer to it."""
+    new_section = JsonView(section)
+    merged_section = {**section, **old_section.raw}
+    if "mirror" in section:
+        merged_section["mirror"] = section["mirror"]
+    if providers := {**old_section.get_child("providers").raw, **new_section.get_child("providers").raw}:
+        merged_section["providers"] = providers
+    old_sources = [
+        source
+        for source in old_section.get_children("module_sources")
+        if source.get_text("url") not in login_urls
+    ]
+    old_prefixes = tuple(f"{source.get_text('url').rstrip('/')}/" for source in old_sources)
+    new_sources = [
+        source
+        for source in new_section.get_children("module_sources")
+        if source.get_text("url") in login_urls or not f"{source.get_text('url')}/".startswith(old_prefixes)
+    ]
+    if old_sources or new_sources:
+        merged_section["module_sources"] = [dict(source.raw) for source in (*old_sources, *new_sources)]
+    merged_section["workspaces"] = _merge_workspaces(
+        new_section.get_child("workspaces"), old_section.get_child("workspaces"), settings_folder
+    )
+    return merged_section
+
+
+def _merge_workspaces(new_workspaces: JsonView, old_workspaces: JsonView, settings_folder: Path) -> JsonValue:
+    def locate_code(workspace: JsonView) -> Path | None:
+        return (
+            (settings_folder / workspace.get_text("path")).resolve() if workspace.get_text("path") else None
+        )
+
+    def identify_state(workspace: JsonView) -> tuple[object, ...]:
+        keys = ("bucket", "storage_account_name", "container_name", "key", "prefix", "name")
+        return (
+            locate_code(workspace),
+            workspace.get_text("workspace"),
+            *(workspace.get_text("backend", key) for key in keys),
+        )
+
+    workspaces = dict(old_workspaces.raw)
+    old_states = {identify_state(old_workspaces.get_child(name)) for name in workspaces}
+    for name in new_workspaces.raw:
+        workspace = new_workspaces.get_child(name)
+        old_workspace = old_workspaces.get_child(name)
+        if locate_code(old_workspace) == locate_code(workspace):
+            has_state = old_workspace.get_value("state") or old_workspace.get_value("backend")
+            skipped_keys = ("state", "backend", "workspace") if has_state else ()
+            additions = {key: value for key, value in workspace.raw.items() if key not in skipped_keys}
+            workspaces[name] = {**additions, **old_workspace.raw}
+        elif identify_state(workspace) not in old_states:
+            free_name = f"{name}-{len(workspaces)}" if name in workspaces else name
+            workspaces[free_name] = dict(workspace.raw)
+    return workspaces
+
+
+def _iter_workspace_problems(settings: TerraformSettings) -> Iterator[str]:
+    for name, workspace in settings.workspaces.items():
+        if not Path(workspace.path).exists():
+            yield f"the folder of {name} is gone: remove that workspace"
+        try:
+            if workspace.network and not settings.planner.url:
+                try_network_login(workspace.network, os.environ)
+        except InterlockError as error:
+            yield f"the login of {name} fails: {error.format_with_hint()}"
 
 
 def _make_paths_relative(workspaces: JsonView) -> dict[str, JsonValue]:
@@ -136,7 +224,9 @@ def _print_terraform_summary(section: JsonView, warnings: Sequence[str]) -> None
         else:
             state_text = "no state"
         parts = [
-            os.path.relpath(workspace.get_text("path")),
+            os.path.relpath(workspace.get_text("path"))
+            if workspace.get_text("path")
+            else "planned by your pipeline",
             state_text,
             *workspace.get_string_list("var_files"),
         ]

@@ -94,6 +94,14 @@ class NetworkSettings(LazyModel):
         description="The AWS profile whose current credentials the plan gets. With `''`, it gets those of "
         "the machine's role.",
     )
+    azure_workload_identity: bool = Field(
+        default=False,
+        description="Give Azure's providers the pod's federated token, with its client and tenant.",
+    )
+    google: bool = Field(
+        default=False,
+        description="Give Google's provider an access token of the machine's default credentials.",
+    )
     private_ranges: list[Annotated[str, AfterValidator(validate_private_range)]] = Field(
         default_factory=list,
         description="The private address ranges in which the `hosts` may be, such as `10.20.0.0/24`.",

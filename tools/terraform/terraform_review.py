@@ -10,7 +10,7 @@ from pydantic import Field, JsonValue
 
 from interlock.core.errors import NotFound, NotServed
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
-from interlock.core.text.wording import parse_time_or_none
+from interlock.core.text.wording import format_name_list, parse_time_or_none
 from interlock.tools.terraform.pipeline.model import (
     UNNAMED_PRODUCER,
     PlannedCommit,
@@ -71,6 +71,7 @@ class TerraformReview(Tool[TerraformReviewArgs]):
             provenance = build_plan_provenance(plan.review, plan.producer.planned_at, now)
             provenance |= {**asdict(wanted), "producer": plan.producer.title}
             plan_review = _withhold_hidden_files(plan.review, hidden_names)
+            plan_review = _name_other_states(plan_review, workspaces, name)
             if not plan.producer.is_named:
                 provenance["gaps"] = [UNNAMED_PRODUCER]
                 plan_review = _mark_unnamed_producer(plan_review)
@@ -155,6 +156,19 @@ def _require_team_plan(
             hint="a plan of an older commit is not used: wait for the pipeline",
         )
     return select_worst_plan(search.plans)
+
+
+def _name_other_states(review: Review, workspaces: Workspaces, name: str) -> Review:
+    roots = {
+        place.name: (place.repository, place.folder)
+        for place in workspaces.list_state_places()
+        if place.folder is not None
+    }
+    other_names = [other for other, root in roots.items() if other != name and root == roots.get(name)]
+    if not other_names:
+        return review
+    limit = f"this is only the plan of {name}; the same code also deploys {format_name_list(other_names)}"
+    return review.model_copy(update={"limits": (*review.limits, limit)})
 
 
 def _mark_unnamed_producer(review: Review) -> Review:

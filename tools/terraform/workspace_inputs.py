@@ -183,6 +183,14 @@ def _add_hcp_terraform_variables(workspace: Workspace, state: State) -> Workspac
     if missing_names := [name for name in sensitive_names if name not in supplied_names]:
         gap = f"{state.source} does not give out the sensitive {format_name_list(missing_names)}: name the file of {missing_names[0]} in `secret_variables`"
         workspace = replace(workspace, gaps=(*workspace.gaps, gap))
+    environment_names = (
+        variable.get_text("key").removeprefix("TF_VAR_")
+        for variable in state.variables
+        if variable.get_text("category") == "env" and variable.get_text("key").startswith("TF_VAR_")
+    )
+    if unread_names := sorted(set(environment_names) - supplied_names - variables.keys()):
+        gap = f"{format_name_list(unread_names)} is set with TF_VAR_ in {state.source}, which is not read: repeat it in `environment` or `secret_variables`"
+        workspace = replace(workspace, gaps=(*workspace.gaps, gap))
     lines = [
         f"{name} = {variable.get_text('value') if variable.get_bool('hcl') else format_hcl_string(variable.get_text('value'))}\n"
         for name, variable in variables.items()

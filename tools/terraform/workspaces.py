@@ -212,15 +212,23 @@ class Workspaces:
         Raises PolicyDenied if no protected ref contains the code. Raises BadInput in the same cases as
         `open_workspace`, and if a credential is missing.
         """
+        from interlock.tools.terraform.missing_inputs import select_read_paths
         from interlock.tools.terraform.run.network import ConnectionLog, NetworkGrant, build_plan_network
-        from interlock.tools.terraform.run.protected_code import require_code_matches_protected_ref
+        from interlock.tools.terraform.run.protected_code import (
+            require_code_matches_protected_ref,
+            select_committed_inputs,
+        )
         from interlock.tools.terraform.terragrunt.programs import require_unit_without_programs
 
         network = self._get_workspace_settings(name).network
         if network is None:
             raise NotServed(f"the workspace {name} names no hosts under `network`")
         workspace = self.load_local_files(name, with_modules=False)
-        job = workspace.job
+        inputs = select_committed_inputs(
+            workspace.root, workspace.job.inputs, partial(select_read_paths, workspace.job)
+        )
+        job = replace(workspace.job, inputs=inputs)
+        workspace = replace(workspace, job=job)
         if job.uses_terragrunt:
             require_unit_without_programs(name, job.inputs.files, job.folder, is_allowed=network.terragrunt)
         protected_code = require_code_matches_protected_ref(workspace.root, job.inputs, network.refs)
@@ -251,7 +259,7 @@ class Workspaces:
         name a missing path, or more data than may be copied. Raises NotServed if the workspace has a saved
         plan but no code.
         """
-        from interlock.tools.terraform.missing_inputs import require_paths_in_clone
+        from interlock.tools.terraform.missing_inputs import refuse_outside_links, require_paths_in_clone
         from interlock.tools.terraform.run.inputs import read_plan_input_files
         from interlock.tools.terraform.run.model import TerraformRun
 
@@ -281,6 +289,7 @@ class Workspaces:
         job = TerraformRun.from_settings(
             self.resolve_workspace_name(name), workspace_settings, inputs, relative_folder
         )
+        refuse_outside_links(root, job)
         return Workspace(name, root, folder, job)
 
     def _load_state_outputs_and_modules(

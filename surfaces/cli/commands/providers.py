@@ -25,10 +25,12 @@ def providers(registry: str, config: Path | None) -> None:
     """
     from interlock.tools.terraform.settings import TerraformSettings, locate_default_mirror
     from interlock.tools.terraform.setup.mirror import Mirror
+    from interlock.tools.upstream.settings import UpstreamSettings
 
-    settings = load_cli_settings(config).get_section(TerraformSettings)
+    all_settings = load_cli_settings(config)
+    settings = all_settings.get_section(TerraformSettings)
     folder = Path(settings.mirror) if settings.mirror else locate_default_mirror(os.environ)
-    mirror = Mirror(folder, registry, os.environ)
+    mirror = Mirror(folder, registry, os.environ, proxy=all_settings.get_section(UpstreamSettings).proxy)
     for address, digests in settings.providers.items():
         mirror.add_listed_provider(address, [digests] if isinstance(digests, str) else digests)
         click.echo(f"provider {address}")

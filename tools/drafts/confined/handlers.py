@@ -193,4 +193,6 @@ class TerraformHandlers:
             return job
         if code.workspace not in self._jobs:
             raise BadInput("the workspace is not loaded")
-        return replace(self._jobs[code.workspace], inputs=job.inputs, refresh=False)
+        loaded_job = self._jobs[code.workspace]
+        inputs = replace(job.inputs, executables=loaded_job.inputs.executables)
+        return replace(loaded_job, inputs=inputs, refresh=False)

@@ -130,7 +130,9 @@ class PlannerClient:
 
 def _list_files(inputs: Inputs) -> messages.FileList:
     try:
-        return messages.FileList(names=tuple(inputs.files), links=dict(inputs.links))
+        return messages.FileList(
+            names=tuple(inputs.files), links=dict(inputs.links), executables=inputs.executables
+        )
     except ValidationError as error:
         raise BadInput(
             f"the files cannot be sent to the planner: {error.errors()[0]['msg']}",

@@ -10,7 +10,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.http.service_auth import get_aws_credentials
 from interlock.core.process import describe_confinement
 from interlock.tools.terraform.planner.messages import PlannerHealth
-from interlock.tools.terraform.run.network import build_plan_network
+from interlock.tools.terraform.run.logins import try_network_login
 from interlock.tools.terraform.run.providers import load_verified_providers
 from interlock.tools.terraform.run.runner import TerraformRunner, derive_run_settings
 from interlock.tools.terraform.run.secret_variables import read_secret_variables
@@ -62,7 +62,7 @@ def _iter_workspace_problems(settings: WorkspaceSettings, environment: Mapping[s
         yield error.message
     try:
         if settings.network:
-            build_plan_network(settings.network, environment, lambda _: False, protected_ref="")
+            try_network_login(settings.network, environment)
     except InterlockError as error:
         yield error.message
 

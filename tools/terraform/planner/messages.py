@@ -130,6 +130,9 @@ class FileList(StrictModel):
     kind: Literal["files"] = "files"
     names: tuple[FilePath, ...] = Field((), max_length=MAX_FILE_COUNT)
     links: dict[FilePath, FolderPath] = Field(default_factory=dict, max_length=MAX_FILE_COUNT)
+    executables: tuple[FilePath, ...] = Field(
+        default=(), max_length=MAX_FILE_COUNT, exclude_if=lambda names: not names
+    )
 
 
 class ConnectionRecorded(StrictModel):

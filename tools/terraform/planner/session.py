@@ -124,7 +124,7 @@ class _Session:
         for name in file_list.names:
             files[name] = self._channel.receive(remaining_bytes)
             remaining_bytes -= len(files[name])
-        return Inputs(files, {}, file_list.links)
+        return Inputs(files, {}, file_list.links, file_list.executables)
 
     def _answer_request(self, request: messages.Request) -> None:
         start_time = time.monotonic()

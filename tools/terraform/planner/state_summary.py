@@ -27,9 +27,9 @@ def summarize_state(state: State, *, needs_outputs: bool) -> StateSummary:
         written=state.written,
         outputs={name: _summarize_output(outputs.get_child(name)) for name in output_names},
         variables=tuple(
-            {field: variable.get_value(field) for field in _VARIABLE_FIELDS}
+            _summarize_variable(variable)
             for variable in state.variables
-            if variable.get_text("category") == "terraform"
+            if variable.get_text("category") == "terraform" or variable.get_text("key").startswith("TF_VAR_")
         ),
     )
 
@@ -44,6 +44,11 @@ def build_state_from_summary(summary: StateSummary) -> State:
         variables=tuple(map(view_json, summary.variables)),
         original_digest=summary.digest,
     )
+
+
+def _summarize_variable(variable: JsonView) -> dict[str, JsonValue]:
+    fields = _VARIABLE_FIELDS if variable.get_text("category") == "terraform" else ("key", "category")
+    return {field: variable.get_value(field) for field in fields}
 
 
 def _summarize_output(output: JsonView) -> JsonValue:

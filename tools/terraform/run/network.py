@@ -17,7 +17,7 @@ from pydantic import JsonValue
 from interlock.core.cancellation import Stop, Stopped, get_current_stop_signal, use_stop_signal
 from interlock.core.errors import BadInput, Forbidden
 from interlock.core.formats.text_file import read_text_file
-from interlock.core.http.service_auth import get_aws_credentials
+from interlock.core.http.service_auth import get_aws_credentials, get_renewable_google_token
 from interlock.core.process import Connection, ConnectProxy, Destinations, Finished, Sandbox, run
 from interlock.core.redaction.own_credentials import list_secret_encodings
 from interlock.tools.terraform.plan.placeholder import MASK_PLACEHOLDER
@@ -25,6 +25,8 @@ from interlock.tools.terraform.settings import NetworkSettings
 
 _CA_BUNDLE_PATH = "/tmp/ca.pem"  # noqa: S108 - the sandbox's own
 _CA_BUNDLE_ENVIRONMENT = {"SSL_CERT_FILE": _CA_BUNDLE_PATH, "GIT_SSL_CAINFO": _CA_BUNDLE_PATH}
+_AWS_PROFILE_PATH = "/tmp/aws-credentials"  # noqa: S108 - the sandbox's own
+_AWS_KEY_VARIABLES = ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN")
 _SYSTEM_CA_BUNDLES = ("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt")
 _MIN_SECRET_LENGTH = 8
 _MAX_REPEATED_REFUSALS = 8
@@ -72,6 +74,9 @@ class PlanNetwork(NetworkGrant):
     proxy: ConnectProxy
     credentials: Mapping[str, str]
     certificates: bytes
+    login_options: Mapping[str, str] = field(default_factory=dict)
+    """Variables of the login that are no secrets."""
+    aws_profile: str = ""
 
     def run(
         self,
@@ -89,10 +94,19 @@ class PlanNetwork(NetworkGrant):
         Raises Forbidden if the program repeatedly requests a destination that it may not reach.
         """
         mounted_files = {**sandbox.covered, Path(_CA_BUNDLE_PATH): self.certificates}
+        login_variables = {**self.credentials, **self.login_options}
+        if self.aws_profile:  # a provider block that names the profile ignores the variables
+            key_lines = [
+                f"{name.lower()} = {self.credentials[name]}"
+                for name in _AWS_KEY_VARIABLES
+                if name in self.credentials
+            ]
+            mounted_files[Path(_AWS_PROFILE_PATH)] = "\n".join([f"[{self.aws_profile}]", *key_lines]).encode()
+            login_variables["AWS_SHARED_CREDENTIALS_FILE"] = _AWS_PROFILE_PATH
         with self._abort_on_repeated_refusals():
             return run(
                 argv,
-                environment={**self.credentials, **environment, **_CA_BUNDLE_ENVIRONMENT},
+                environment={**login_variables, **environment, **_CA_BUNDLE_ENVIRONMENT},
                 seconds=seconds,
                 limit=limit,
                 given=given,
@@ -165,14 +179,36 @@ def build_plan_network(
         proxy=ConnectProxy(destinations, log),
         credentials=credentials,
         certificates=_read_trusted_ca_bundle(environment),
+        login_options=_build_azure_options(environment) if settings.azure_workload_identity else {},
+        aws_profile=settings.aws_profile or "",
     )
+
+
+def _build_azure_options(environment: Mapping[str, str]) -> dict[str, str]:
+    return {
+        "ARM_USE_OIDC": "true",
+        "ARM_USE_CLI": "false",
+        "ARM_CLIENT_ID": _require_azure_variable("AZURE_CLIENT_ID", environment),
+        "ARM_TENANT_ID": _require_azure_variable("AZURE_TENANT_ID", environment),
+        # By default, azurerm registers resource providers when it starts, which is a write.
+        "ARM_RESOURCE_PROVIDER_REGISTRATIONS": "none",
+    }
+
+
+def _require_azure_variable(name: str, environment: Mapping[str, str]) -> str:
+    if not environment.get(name):
+        raise BadInput(
+            f"network.azure_workload_identity needs {name}, which is not set",
+            hint="label the pod azure.workload.identity/use, and annotate its ServiceAccount with the client id",
+        )
+    return environment[name]
 
 
 def _load_short_lived_credentials(
     settings: NetworkSettings, environment: Mapping[str, str]
 ) -> dict[str, str]:
-    """Load the current values of short-lived credentials, from files that are renewed externally and from an
-    AWS role.
+    """Load the current values of short-lived credentials, from files that are renewed externally and from the
+    machine's cloud identities.
     """
     credentials = {
         name: read_text_file(Path(file), f"the credential {name}").strip()
@@ -185,6 +221,11 @@ def _load_short_lived_credentials(
             "AWS_SECRET_ACCESS_KEY": aws_keys.secret_key,
         }
         credentials |= {"AWS_SESSION_TOKEN": aws_keys.token} if aws_keys.token else {}
+    if settings.azure_workload_identity:
+        token_file = Path(_require_azure_variable("AZURE_FEDERATED_TOKEN_FILE", environment))
+        credentials["ARM_OIDC_TOKEN"] = read_text_file(token_file, "the workload identity token").strip()
+    if settings.google:
+        credentials["GOOGLE_OAUTH_ACCESS_TOKEN"] = get_renewable_google_token().get_valid_token()
     return {name: _require_credential(name, credentials) for name in credentials}
 
 

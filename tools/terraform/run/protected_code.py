@@ -3,7 +3,8 @@
 Threat: unreviewed code runs with credentials and a network.
 
 Mechanism: the in-memory copies are compared with Git's hashes for the ref. This catches a dirty working tree,
-an untracked file and a change made during the check.
+an untracked file that the code reads and a change made during the check. An untracked lock file may stay, because
+it only chooses among the providers that the settings list.
 
 This module does not control who may move the ref in this clone.
 """
@@ -11,19 +12,43 @@ This module does not control who may move the ref in this clone.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
-from posixpath import dirname, join, normpath
+from posixpath import basename, dirname, join, normpath
 
 from interlock.core.errors import PolicyDenied
 from interlock.core.text.wording import format_name_list
 from interlock.index.git.repository import Repository, repository_of
 from interlock.index.git.tree_entries import has_blob_id, list_tree_entries
 from interlock.tools.terraform.run.inputs import Inputs, is_plan_input_file
+from interlock.tools.terraform.run.providers import LOCK_FILE
 
 PROTECTED_CODE_RULE = "protected-code"
 _SYMLINK_MODE, _SUBMODULE_MODE = "120000", "160000"
+_EXECUTABLE_MODE = "100755"
 _MAX_LISTED_FILES = 3
+
+
+def select_committed_inputs(
+    root: Path, inputs: Inputs, select_read_paths: Callable[[Sequence[str]], Sequence[str]]
+) -> Inputs:
+    """Return the inputs with Git's modes, and without the untracked files that no code reads."""
+    repository = repository_of(root)
+    if repository is None:
+        return inputs
+    entries = dict(_iter_git_tree_entries(repository, root, repository.commit))
+    untracked_names = [
+        name for name in (*inputs.files, *inputs.links) if name not in entries and basename(name) != LOCK_FILE
+    ]
+    unread_names = set(untracked_names) - set(select_read_paths(untracked_names))
+    return replace(
+        inputs,
+        files={name: content for name, content in inputs.files.items() if name not in unread_names},
+        manifest={name: digest for name, digest in inputs.manifest.items() if name not in unread_names},
+        links={name: target for name, target in inputs.links.items() if name not in unread_names},
+        executables=tuple(name for name, (mode, _) in entries.items() if mode == _EXECUTABLE_MODE),
+    )
 
 
 def require_code_matches_protected_ref(root: Path, inputs: Inputs, refs: Sequence[str]) -> str:
@@ -88,6 +113,8 @@ def _iter_files_differing_from_commit(
             yield name
     for name, content in files.items():
         mode, expected_hash = committed_files.get(name, ("", ""))
+        if not mode and basename(name) == LOCK_FILE:
+            continue
         if mode == _SYMLINK_MODE:
             # The copy holds the content of the link's target, so both the link and its target must match the
             # commit.

@@ -7,6 +7,7 @@ Guarantee: Terraform sees no other package, whether from a repository or from a 
 from __future__ import annotations
 
 import hashlib
+import re
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
@@ -15,6 +16,9 @@ from pathlib import Path
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.process.scratch import MOUNTED_SCRATCH
 from interlock.tools.terraform.run.adapter import PLAN_ONLY_RULE
+
+LOCK_FILE = ".terraform.lock.hcl"
+_LOCKED_VERSION_PATTERN = re.compile(r'^provider "([^"\n]++)" \{\s++version *= "([^"\n]++)"', re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -50,6 +54,26 @@ class Providers:
         return replace(self, mirror=linked_mirror)
 
 
+def select_root_providers(
+    mirror: str, allowed_digests: Mapping[str, str | list[str]], lock_file: bytes
+) -> dict[str, str | list[str]]:
+    """Return the listed versions that a root's lock file names, and the other providers that the mirror has."""
+    locked_versions = dict(_LOCKED_VERSION_PATTERN.findall(lock_file.decode(errors="replace")))
+
+    def is_selected(address: str) -> bool:
+        name, _, version = address.rpartition("/")
+        if name in locked_versions:
+            return locked_versions[name] == version
+        return bool(_list_packages(Path(mirror), address))
+
+    return {address: digests for address, digests in allowed_digests.items() if is_selected(address)}
+
+
+def _list_packages(mirror: Path, address: str) -> list[Path]:
+    name, _, version = address.rpartition("/")
+    return sorted((mirror / name).glob(f"terraform-provider-{name.rpartition('/')[2]}_{version}_*.zip"))
+
+
 def load_verified_providers(mirror: str, allowed_digests: Mapping[str, str | list[str]]) -> Providers:
     """Find the listed provider packages in a mirror and verify their hashes.
 
@@ -68,8 +92,7 @@ def load_verified_providers(mirror: str, allowed_digests: Mapping[str, str | lis
 def _find_verified_packages(mirror: Path, address: str, digests: str | list[str]) -> list[Path]:
     if isinstance(digests, str):
         digests = [digests]
-    name, _, version = address.rpartition("/")
-    candidates = sorted((mirror / name).glob(f"terraform-provider-{name.rpartition('/')[2]}_{version}_*.zip"))
+    candidates = _list_packages(mirror, address)
     if not candidates:
         raise BadInput(
             f"the mirror {mirror} has no package of {address}",

@@ -19,7 +19,7 @@ import shutil
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
-from posixpath import normpath
+from posixpath import join, normpath
 
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, Unreachable
 from interlock.core.formats.json_view import JsonView, view_json
@@ -51,7 +51,7 @@ from interlock.tools.terraform.run.network import (
     mask_secrets_in_output,
     select_present_secrets,
 )
-from interlock.tools.terraform.run.providers import load_verified_providers
+from interlock.tools.terraform.run.providers import LOCK_FILE, load_verified_providers, select_root_providers
 from interlock.tools.terraform.run.secret_variables import apply_secret_variables
 from interlock.tools.terraform.settings import TerraformSettings, locate_default_mirror
 from interlock.tools.terraform.terragrunt.needs import (
@@ -293,7 +293,9 @@ class TerraformRunner:
     ) -> Finished:
         settings = self._settings
         _require_plan_prerequisites(job, settings.providers)
-        providers = load_verified_providers(settings.mirror, settings.providers)
+        lock_file = job.inputs.files.get(join(job.folder, LOCK_FILE), b"")
+        root_providers = select_root_providers(settings.mirror, settings.providers, lock_file)
+        providers = load_verified_providers(settings.mirror, root_providers)
         backend_override = _move_path_in_code(_LOCAL_BACKEND_OVERRIDE, _STATE_FILE, scratch)
         generated_files = {
             _CLI_CONFIG_FILE: providers.link_into_scratch(scratch).configuration,
@@ -311,6 +313,7 @@ class TerraformRunner:
             )
             for name, target in job.inputs.links.items()
         }
+        executables = {_convert_to_archive_path(f"{_WORK_FOLDER}/{name}") for name in job.inputs.executables}
         secret_encodings = list_secret_encodings_to_mask(_list_run_secrets(job))
         files = {
             f"{_WORK_FOLDER}/{name}": _move_path_in_code(content, FETCHED_SANDBOX_PATH, scratch)
@@ -342,7 +345,9 @@ class TerraformRunner:
                 seconds=settings.seconds,
                 limit=settings.output_mb * _MEGABYTE,
                 given=build_tar_archive(
-                    {_convert_to_archive_path(name): content for name, content in files.items()}, links
+                    {_convert_to_archive_path(name): content for name, content in files.items()},
+                    links,
+                    executables,
                 ),
                 sandbox=sandbox,
                 follow=PlanProgress(
@@ -500,13 +505,16 @@ def _suggest_step_remedy(command_name: str, error_text: str) -> str | None:
         )
     if command_name == Verb.INIT:
         return (
-            "only providers in terraform.providers may run, and modules come from the files, "
+            "only providers in terraform.providers may run, once `interlock providers` has fetched them, and modules come from the files, "
             "terraform.module_sources or an earlier `terraform init`: see docs/guides/terraform-plans.md"
         )
     if command_name != Verb.PLAN:
         return None
     if CLOUD_ERROR_PATTERN.search(error_text):
-        return "a provider that needs its cloud needs a `network` in the workspace, or your pipeline's plan"
+        return (
+            "a provider that needs its cloud needs a `network` in the workspace, or your pipeline's plan; "
+            "its login is that network's `aws_profile`, `azure_workload_identity`, `google` or `credentials`"
+        )
     return "correct the code or the values that the error names"
 
 

@@ -26,11 +26,11 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.http.service_reader import Service, ServiceReader
 from interlock.core.services.settings import ServiceAccess
+from interlock.tools.terraform.run.providers import LOCK_FILE
 from interlock.tools.terraform.setup.backend_values import format_token_variable_name
 from interlock.tools.terraform.state.backend_declarations import read_literal_attributes
 from interlock.tools.upstream.module_registry import DISCOVERY_PATH, get_registry_api_path
 
-LOCK_FILE = ".terraform.lock.hcl"
 _PROVIDER_ADDRESS_PATTERN = re.compile(r"\w[\w.-]*/[\w-]+/[\w-]+/\d[\w.+-]*")
 _ZIP_HASH_PATTERN = re.compile(r"zh:[0-9a-f]{64}")
 _PROGRAM_RUNNING_PROVIDERS = frozenset({"external", "shell", "toolbox", "exec", "script"})
@@ -78,6 +78,7 @@ class Mirror:
     folder: Path
     registry: str
     environment: Mapping[str, str]
+    proxy: str = ""
 
     def add_locked_providers(
         self, hashes_by_provider: Mapping[str, set[str]], warn: Callable[[str], None]
@@ -134,7 +135,11 @@ class Mirror:
         url = self.registry or f"https://{host}"
         variable = format_token_variable_name(urlsplit(url).netloc)
         access = ServiceAccess.model_validate(
-            {"url": url, "secret_variable": variable if variable in self.environment else ""}
+            {
+                "url": url,
+                "proxy": self.proxy,
+                "secret_variable": variable if variable in self.environment else "",
+            }
         )
         with closing(ServiceReader(access.build_service("the registry", self.environment))) as reader:
             discovery = JsonView(reader.get_json(DISCOVERY_PATH))
@@ -147,6 +152,7 @@ class Mirror:
             "the provider's storage",
             f"{download_url.scheme}://{download_url.netloc}",
             max_bytes=_MAX_PACKAGE_BYTES,
+            proxy=self.proxy,
         )
         with closing(ServiceReader(storage)) as reader:
             return reader.download(f"{download_url.path}?{download_url.query}".rstrip("?"), ("*",))

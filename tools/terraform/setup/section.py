@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
 
 from pydantic import JsonValue, ValidationError
 
@@ -14,6 +15,8 @@ from interlock.core.errors import BadInput
 from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.code.requirements import find_required_providers
 from interlock.tools.terraform.modules.sources import is_module_listed
+from interlock.tools.terraform.run.logins import LOGIN_SETTINGS
+from interlock.tools.terraform.run.providers import LOCK_FILE
 from interlock.tools.terraform.settings import ModuleSource
 from interlock.tools.terraform.setup.backend_values import format_token_variable_name
 from interlock.tools.terraform.setup.mirror import Mirror, read_locked_provider_hashes
@@ -55,6 +58,8 @@ def build_terraform_settings(
     }
     if not shutil.which("terraform") and shutil.which("tofu"):
         section["binary"] = "tofu"
+    elif shutil.which("tofu"):
+        _follow_lock_files(section["workspaces"], survey)
     sources = [*logins]
     for address in survey.list_remote_modules():
         if not is_module_listed(address, sources):
@@ -67,6 +72,15 @@ def build_terraform_settings(
     for advice in iter_provider_advice(survey, hashes_by_provider):
         warn(advice)
     return section
+
+
+def _follow_lock_files(workspaces: JsonValue, survey: Survey) -> None:
+    """Choose OpenTofu for each root whose lock file it wrote."""
+    for settings in workspaces.values() if isinstance(workspaces, dict) else ():
+        if isinstance(settings, dict):
+            lock_path = Path(str(settings["path"]), LOCK_FILE).relative_to(survey.root)
+            if b'"registry.opentofu.org/' in survey.files.get(lock_path.as_posix(), b""):
+                settings["binary"] = "tofu"
 
 
 def iter_provider_advice(survey: Survey, locked_addresses: Iterable[str]) -> Iterator[str]:
@@ -88,6 +102,8 @@ def iter_provider_advice(survey: Survey, locked_addresses: Iterable[str]) -> Ite
         yield (
             f"plans with {format_name_list(cloud_providers)} mostly need a `network` in their workspace, and a group in `access.connect`: see docs/guides/terraform-plans.md"
         )
+    for provider in sorted(locked_types.intersection(LOGIN_SETTINGS)):
+        yield f"{provider} gets its login from `network.{LOGIN_SETTINGS[provider]}`; for pull requests, name your own plans in `pipeline`"
 
 
 def _build_module_source(address: ModuleAddress, environment: Mapping[str, str]) -> ModuleSource:

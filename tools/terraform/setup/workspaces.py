@@ -57,14 +57,30 @@ class WorkspaceFinder:
             for folder in self.survey.plannable_folders
             for variant in self._find_state_variants(folder)
         ]
+        var_files = [self._select_var_files(variant) for variant in variants]
+        self._warn_of_unused_var_files(variants, {name for names in var_files for name in names})
         return {
-            name: self._build_workspace_settings(variant)
-            for name, variant in zip(self._choose_unique_workspace_names(variants), variants, strict=True)
+            name: self._build_workspace_settings(variant, files)
+            for name, variant, files in zip(
+                self._choose_unique_workspace_names(variants), variants, var_files, strict=True
+            )
         }
 
-    def _build_workspace_settings(self, variant: _Variant) -> dict[str, JsonValue]:
+    def _warn_of_unused_var_files(self, variants: Sequence[_Variant], used_files: set[str]) -> None:
+        """A file beside a chosen one that no workspace uses may hold values for all of them."""
+        used_folders = {dirname(name) for name in used_files}
+        for folder in dict.fromkeys(
+            variant.folder for variant in variants if variant.folder not in self.survey.units
+        ):
+            near_files, far_files = self._list_explicit_var_files(folder)
+            candidates = {*near_files, *(name for name in far_files if dirname(name) in used_folders)}
+            if candidates & used_files and (unused_files := sorted(candidates - used_files)):
+                self.warn(
+                    f"no workspace uses {format_name_list(unused_files)}: add it to `var_files` if your plans do"
+                )
+
+    def _build_workspace_settings(self, variant: _Variant, var_files: Sequence[str]) -> dict[str, JsonValue]:
         root = self.survey.root
-        var_files = self._select_var_files(variant)
         relative_paths: list[JsonValue] = [relpath(f"/{name}", f"/{variant.folder}") for name in var_files]
         return {
             "path": str(root / variant.folder),
@@ -139,6 +155,11 @@ class WorkspaceFinder:
         workspace_names = workspace_names or (
             [] if backend.get("name") else self._guess_workspace_names(folder, declaration)
         )
+        if declaration.type in ("cloud", "remote") and not backend.get("name"):
+            self.warn(
+                f"{declaration.location}: tags or a prefix select its workspaces, so {format_name_list(workspace_names or ['default'])} "
+                "is a guess: list each workspace with its `workspace`"
+            )
         return self._build_workspace_variants(folder, workspace_names, {"backend": backend})
 
     def _build_workspace_variants(
