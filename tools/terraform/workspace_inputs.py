@@ -1,5 +1,4 @@
-"""Loads the inputs that a plan needs besides the repository's files: the state, the outputs of other units,
-and modules.
+"""Loads the inputs that a plan needs besides the repository's files: the state and the outputs of other units.
 
 Everything is read before the sandbox starts. A missing input is noted in the workspace, so that the plan
 reports it and never passes.
@@ -7,7 +6,6 @@ reports it and never passes.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from posixpath import join, normpath
@@ -20,7 +18,6 @@ from interlock.tools.terraform.code.file_reads import find_file_reads
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER, FETCHED_SANDBOX_PATH, build_module_tree
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.missing_inputs import list_missing_input_gaps
-from interlock.tools.terraform.modules.fetcher import ModuleFetcher
 from interlock.tools.terraform.run.inputs import is_plan_input_file
 from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
 from interlock.tools.terraform.state.backend_declarations import DeclaredBackend, find_declared_backend
@@ -125,19 +122,6 @@ def load_dependency_outputs(
     return replace(workspace, job=add_input_files(job, rewritten_files), gaps=tuple(gaps))
 
 
-def fetch_workspace_modules(
-    workspace: Workspace, settings: TerraformSettings, environment: Mapping[str, str]
-) -> Workspace:
-    """Return the workspace with the modules fetched from the configured module sources."""
-    inputs, sources = workspace.job.inputs, settings.module_sources
-    if not sources:
-        return workspace
-    fetcher = ModuleFetcher({**inputs.files}, inputs.links, sources, environment)
-    fetcher.fetch_all_modules(workspace.job.folder)
-    workspace = replace(workspace, gaps=(*workspace.gaps, *fetcher.gaps), modules=tuple(fetcher.fetched))
-    return replace(workspace, job=add_input_files(workspace.job, fetcher.files))
-
-
 def add_gaps_for_unseen_files(workspace: Workspace) -> Workspace:
     """Return the workspace with a gap for each path that its code reads and that the sandbox lacks.
 
@@ -198,6 +182,14 @@ def _add_hcp_terraform_variables(workspace: Workspace, state: State) -> Workspac
     sensitive_names = [name for name, variable in variables.items() if variable.get_bool("sensitive")]
     if missing_names := [name for name in sensitive_names if name not in supplied_names]:
         gap = f"{state.source} does not give out the sensitive {format_name_list(missing_names)}: name the file of {missing_names[0]} in `secret_variables`"
+        workspace = replace(workspace, gaps=(*workspace.gaps, gap))
+    environment_names = (
+        variable.get_text("key").removeprefix("TF_VAR_")
+        for variable in state.variables
+        if variable.get_text("category") == "env" and variable.get_text("key").startswith("TF_VAR_")
+    )
+    if unread_names := sorted(set(environment_names) - supplied_names - variables.keys()):
+        gap = f"{format_name_list(unread_names)} is set with TF_VAR_ in {state.source}, which is not read: repeat it in `environment` or `secret_variables`"
         workspace = replace(workspace, gaps=(*workspace.gaps, gap))
     lines = [
         f"{name} = {variable.get_text('value') if variable.get_bool('hcl') else format_hcl_string(variable.get_text('value'))}\n"

@@ -85,7 +85,7 @@ class UnitComparison:
     @property
     def certainty(self) -> Certainty:
         """A plan needs a state, and the settings declare each state."""
-        return "declared" if self.terraform and self.terraform.verdict else self.pair.certainty
+        return "declared" if self.terraform and self.terraform.is_planned else self.pair.certainty
 
     @property
     def label(self) -> str:
