@@ -295,12 +295,10 @@ class TreeComparison:
             return "traced"
         if not self._has_time():
             return "guessed"
-        trial = self._tree.head.apply_changes({path: self._tree.base.files.unprepared_contents.get(path)})
-        return (
-            "guessed"
-            if trial.evaluate_target(target) == self._tree.head.evaluate_target(target)
-            else "traced"
-        )
+        old_text = self._tree.base.files.unprepared_contents.get(path)
+        trial = self._tree.head.apply_changes({path: old_text}).evaluate_target(target)
+        has_result = trial.is_complete or trial.error
+        return "traced" if has_result and trial != self._tree.head.evaluate_target(target) else "guessed"
 
     def _list_used_packages(self) -> tuple[UsedPackage, ...]:
         packages = {

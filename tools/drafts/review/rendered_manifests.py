@@ -8,8 +8,11 @@ from pathlib import Path
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.text_file import read_text_file
 from interlock.tools.drafts.review.trees import require_small_tree
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
+
+_MAX_FILE_BYTES = 20_000_000
 
 
 @dataclass(frozen=True, repr=False)
@@ -46,8 +49,9 @@ def _read_output(root: Path) -> Files:
         if path.is_symlink() or not path.is_file():
             raise BadInput(f"{path} is not a regular file", hint="render into a new file or folder")
     require_small_tree(len(paths), sum(path.stat().st_size for path in paths.values()))
-    try:
-        # JSON is YAML, and only files that are named as YAML make a folder a unit.
-        return {re.sub(r"(\.json.*)", r"\1.yaml", name): path.read_bytes() for name, path in paths.items()}
-    except OSError as error:
-        raise BadInput(f"{error.filename} cannot be read: {error.strerror}") from None
+    texts = {
+        name: read_text_file(path, max_bytes=_MAX_FILE_BYTES, may_be_empty=True)
+        for name, path in paths.items()
+    }
+    # JSON is YAML, and only files that are named as YAML make a folder a unit.
+    return {re.sub(r"(\.json.*)", r"\1.yaml", name): text.encode() for name, text in texts.items()}
