@@ -127,6 +127,9 @@ def build_server(
     # Otherwise the SDK configures logging for the whole process, with coloured tracebacks.
     logging.basicConfig(stream=sys.stderr, level=logging.WARNING, format="%(name)s: %(message)s")
     read_workers = Workers(anyio.CapacityLimiter(settings.calls_at_once), read_seconds)
+    # A plan ends after `terraform.seconds`. Only a limit that the operator chose for MCP cuts it shorter.
+    plan_seconds = read_seconds if "call_seconds" in settings.model_fields_set else None
+    workers_by_tool = {"terraform_plan": Workers(read_workers.limiter, plan_seconds)}
     question_threads = anyio.CapacityLimiter(settings.calls_at_once + max_waiting_questions)
     question_workers = Workers(question_threads, None, SlotPool(settings.calls_at_once))
     question_tools = [
@@ -162,7 +165,10 @@ def build_server(
         instructions=f"{notice} {INSTRUCTIONS}".lstrip() + (CHANGE_INSTRUCTIONS if change_client else ""),
         tools=[
             *question_tools,
-            *(build_sdk_tool(mcp_tool, read_workers) for mcp_tool in [*read_tools, *trailing_tools]),
+            *(
+                build_sdk_tool(mcp_tool, workers_by_tool.get(mcp_tool.descriptor.name, read_workers))
+                for mcp_tool in [*read_tools, *trailing_tools]
+            ),
         ],
         cache_hints={
             "tools/list": _LIST_CACHE_HINT,

@@ -53,7 +53,7 @@ class McpSettings(BaseModel):
         120.0,
         gt=0,
         description="The time limit of one read, in seconds. If you set `agent.max_seconds` and not this, "
-        "that limit applies.",
+        "that limit applies. Unless you set this, a plan has `terraform.seconds`.",
     )
 
     def resolve_read_timeout(self, question_seconds: float) -> float:

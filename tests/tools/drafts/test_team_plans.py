@@ -64,7 +64,10 @@ def server(clone):
 @pytest.fixture
 def open_team(clone, server, tmp_path_factory):
     def describe_workspace(route, name, scratch):
-        pipeline = {"repository": REPOSITORY, "folder": "other/app" if name == "unrelated" else "app"}
+        pipeline = {
+            "repository": REPOSITORY,
+            "folder": {"unrelated": "other/app", "misspelled": "ap"}.get(name, "app"),
+        }
         backend = {"type": "cloud", "url": server.url, "organization": "acme", "name": name}
         return {
             "posted": {"pipeline": pipeline, "posted_by": ["svc:ben"]},
@@ -197,6 +200,12 @@ def test_a_further_workspace_never_improves_a_verdict_and_an_unrelated_one_chang
         with open_team("saved", runs, names) as runtime:
             verdicts.append(review_pull_request(runtime).verdict)
     assert verdicts == ["pass", "incomplete", "stop", "stop"]
+
+
+def test_a_misspelled_folder_hides_no_harm(open_team, server):
+    runs = [PlanRun("dev", server.head, HARMLESS_PLAN), PlanRun("misspelled", server.head, HARMFUL_PLAN)]
+    with open_team("saved", runs, ("dev", "misspelled")) as runtime:
+        assert [finding.rule for finding in review_pull_request(runtime).checks.findings] == ["data-lost"]
 
 
 def test_a_partial_plan_closes_no_gap(open_team, server):

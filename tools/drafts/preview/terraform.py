@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.drafts.preview import PreviewWarning, TerraformCheck, UnitEffect
 from interlock.core.errors import InterlockError
-from interlock.core.formats.file_tree import join_repository_path
+from interlock.core.formats.file_tree import join_repository_path, list_folder_files
 from interlock.core.hcl.module_files import list_variable_files
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.files import ChangedFile
@@ -62,8 +62,11 @@ class TerraformChecker:
         target = unit.pair.before or unit.pair.target
         places = self._list_root_states(unit)
         names = [place.name for place in places if self._matches_target(place, target)]
+        shows_names = (
+            len(names) > 1 and self.team_plans is not None
+        )  # a card groups findings by the unit's environment
         outcomes = [
-            StateOutcome(name, name if len(names) > 1 else unit.pair.target.environment) for name in names
+            StateOutcome(name, name if shows_names else unit.pair.target.environment) for name in names
         ]
         check = self._check_states(unit, outcomes)
         if places and not names:
@@ -79,7 +82,7 @@ class TerraformChecker:
         """Check the states that no changed unit stands for. Call it after `check_unit`."""
         units = [unit for unit in all_units if unit.pair.target.deployer in TERRAFORM_DEPLOYERS]
         for unit in sorted(units, key=lambda unit: unit.terraform is None):
-            for place in self._list_root_states(unit):
+            for place in self._list_root_states(unit) if unit.terraform or self.team_plans else ():
                 if place.name in self._outcomes or not self._can_read_change(place, unit):
                     continue
                 pairs = (*self.tree.pairs, *self.tree.unchanged_pairs)
@@ -91,8 +94,19 @@ class TerraformChecker:
                 else:
                     yield from self._iter_unexpected_harms(place, unit.pair.target.unit)
         for place in self._places if units else ():
-            if place.folder is None and self.team_plans and self.team_plans.has_posted_plan(place.name):
+            if self._lacks_root(place):
                 yield from self._iter_unexpected_harms(place, "a root that no `pipeline.folder` names")
+
+    def _lacks_root(self, place: StatePlace) -> bool:
+        """Return whether a pipeline's workspace is of this repository, but its folder is unset or misspelled."""
+        if not self.team_plans or self.workspaces.get_code_folder(place.name):
+            return False
+        if place.folder is None:
+            return self.team_plans.has_posted_plan(place.name)
+        has_files = any(
+            list_folder_files(side.files, place.folder) for side in (self.tree.base, self.tree.head)
+        )
+        return not has_files and place.matches_repository(self.team_plans.wanted.repository)
 
     def _iter_unexpected_harms(self, place: StatePlace, unit_name: str) -> Iterator[UnitEffect]:
         """Use the team's plan of a state that needs none, if it has findings or cannot be read."""

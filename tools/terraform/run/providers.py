@@ -58,7 +58,9 @@ def select_root_providers(
     mirror: str, allowed_digests: Mapping[str, str | list[str]], lock_file: bytes
 ) -> dict[str, str | list[str]]:
     """Return the listed versions that a root's lock file names, and the other providers that the mirror has."""
-    locked_versions = dict(_LOCKED_VERSION_PATTERN.findall(lock_file.decode(errors="replace")))
+    locked_versions: dict[str, str] = dict(
+        _LOCKED_VERSION_PATTERN.findall(lock_file.decode(errors="replace"))
+    )
 
     def is_selected(address: str) -> bool:
         name, _, version = address.rpartition("/")
