@@ -69,6 +69,7 @@ OTHER = {
     "tools/terraform/run/": "bytes of a workspace and of packages, for the sandbox and their hashes",
     "tools/upstream/archives.py": "archives in memory",
     "tools/rendering/kubernetes/packed_charts.py": "archives in memory",
+    "tools/platforms/plan_artifacts.py": "a member of an archive, which read_plan decodes",
     "tools/terraform/setup/": "bytes for the parser of HCL, and of packages",
     "tools/logs/jsonl.py": "bytes for text_stream",
 }

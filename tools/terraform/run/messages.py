@@ -25,7 +25,7 @@ CLOUD_ERROR_PATTERN = re.compile(
     re.IGNORECASE,
 )
 PREVENTED_DESTRUCTION_PATTERN = re.compile(
-    r"cannot be destroyed: Resource (?:instance )?(.+?) has \S*prevent_destroy"
+    r"cannot be destroyed: Resource (?:instance )?(\S{1,300}+) has (?:lifecycle\.)?prevent_destroy"
 )
 _MAX_MESSAGE_LENGTH = 400
 
