@@ -8,13 +8,15 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
 
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.cancellation import map_in_threads
 from interlock.core.drafts.preview import (
     ChangePreview,
     FileDiff,
     LabelChange,
-    TerraformCheck,
     UnitEffect,
     UsedPackage,
 )
@@ -43,7 +45,7 @@ from interlock.tools.drafts.preview.warnings import (
     iter_gaps,
     iter_no_effect_warnings,
 )
-from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.basis.model import Certainty, Evaluation
 from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup, use_setup
 from interlock.tools.rendering.basis.text_results import share_text_results
 from interlock.tools.rendering.evaluator import Evaluator
@@ -51,9 +53,13 @@ from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile_templates import collect_template_reads
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
+from interlock.tools.rendering.terraform.named_files import is_path_spelled
 from interlock.tools.terraform.loaded_workspace import Permit
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
+
+if TYPE_CHECKING:
+    from interlock.tools.terraform.team_plans import TeamPlans
 
 MAX_SECONDS = 120
 _MAX_DRAFT_DIFFERENCES = 40
@@ -81,17 +87,22 @@ class TreeComparison:
         seconds: float = MAX_SECONDS,
         new_texts: Mapping[str, bytes | None] | None = None,
         old_submodules: Sequence[MissingPath] | None = None,
+        *,
+        is_review: bool = False,
     ) -> None:
         """`new_texts` are the changed files for an evaluator that redacts them itself.
 
-        `old_submodules` have the pins before the change, if it can move them.
+        `old_submodules` have the pins before the change, if it can move them. Only a review tells guesses apart.
         """
         self._submodules = FetchedSubmodules(base, old_submodules, redact)
         base = self._submodules.base
         self._redact = redact
+        self.other_state_findings: Sequence[ChangeFinding] = ()
         self._deadline = time.monotonic() + seconds
         texts = new_texts or {file.path: file.redacted_after for file in changes}
         self._tree = ChangedTree(base, {**self._submodules.new_texts, **texts}, self._deadline)
+        if is_review:
+            self._tree.rate_pairs()
         read_paths = {path for pair in self._tree.pairs for path in pair.changed_paths} - texts.keys()
         changes = [*changes, *self._submodules.list_changes(read_paths)]
         self.changes: Sequence[ChangedFile] = changes
@@ -123,10 +134,10 @@ class TreeComparison:
             own_paths = pair.changed_paths & pair.target.paths.union(pair.before.paths if pair.before else ())
             code = [difference for path in sorted(own_paths) for difference in code_differences.get(path, ())]
             deployed = finder.follow_pair(pair)
-            pairs += deployed.pairs
             unit = compare_unit(self._tree, pair, code, deployed.subjects)
             self._target_units.append(unit)
-            pairs += list_release_pairs(self._tree, unit)
+            child_pairs = (*deployed.pairs, *list_release_pairs(self._tree, unit))
+            pairs += [replace(child, certainty=pair.certainty) for child in child_pairs]
         self._target_units = drop_self_deployed_twins(self._target_units)
         with use_setup(self._tree.head.setup):
             self._loose_units = list_loose_units(self._tree, changes, self._target_units)
@@ -154,6 +165,8 @@ class TreeComparison:
         missing_paths: Sequence[MissingPath] = (),
         setup: EvaluationSetup = DEFAULT_SETUP,
         old_submodules: Sequence[MissingPath] | None = None,
+        *,
+        is_review: bool = False,
     ) -> TreeComparison:
         """Compare two trees of unredacted files. Only the files that an affected target reads are redacted.
 
@@ -189,6 +202,7 @@ class TreeComparison:
             redact,
             new_texts=new_texts,
             old_submodules=old_submodules,
+            is_review=is_review,
         )
 
     def build_preview(
@@ -199,6 +213,7 @@ class TreeComparison:
         *,
         accepts_inert_edits: bool = False,
         is_code_only: bool = False,
+        team_plans: TeamPlans | None = None,
     ) -> ChangePreview:
         """Check Terraform's roots and return the preview.
 
@@ -206,7 +221,7 @@ class TreeComparison:
         is asked before the state of a workspace is read. With `accepts_inert_edits`, an edit that deploys
         nothing is no gap, and new code that cannot be evaluated here is a gap instead of an error. Drafts keep
         both, because the first raises their number of approvers and the second refuses them. With `is_code_only`,
-        code that needs providers or modules is not validated.
+        code that needs providers or modules is not validated. Only a review passes `team_plans`.
         """
         for unit in self._target_units if accepts_inert_edits else ():
             if unit.error and unit.after.is_unsupported:
@@ -219,11 +234,16 @@ class TreeComparison:
             permit,
             self._redact,
             is_code_only=is_code_only,
+            team_plans=team_plans,
+            has_time=self._has_time,
         )
         limit = _MAX_REVIEW_DIFFERENCES if accepts_inert_edits else _MAX_DRAFT_DIFFERENCES
         changed_units = [unit for unit in self._target_units if unit.differences or unit.gap]
         effects = [self._build_effect(unit, checker, limit) for unit in changed_units]
-        warnings = [*iter_error_warnings(self.changes, self._target_units), *checker.warnings]
+        effects += checker.check_other_states(self._target_units)
+        self.other_state_findings = checker.other_findings
+        known_units = [unit for unit in self._target_units if unit.certainty != "guessed"]
+        warnings = [*iter_error_warnings(self.changes, known_units), *checker.warnings]
         if environments is not None:
             warnings += iter_environment_warnings(self.changes, self._target_units, environments)
         secret_paths = {*iter_secret_source_paths(self.old_files), *iter_secret_source_paths(self.new_files)}
@@ -262,6 +282,24 @@ class TreeComparison:
             packages=self._list_used_packages(),
         )
 
+    def rate_read(self, unit: UnitComparison, path: str) -> Certainty:
+        """Trace a file that Terraform may open by a computed name: evaluate the unit again without its change."""
+        target = unit.pair.after
+        if (
+            target is None
+            or target.deployer not in TERRAFORM_DEPLOYERS
+            or is_path_spelled(self.new_files, target, path)
+        ):
+            return "traced"
+        if unit.pair.before and is_path_spelled(self.old_files, unit.pair.before, path):
+            return "traced"
+        if not self._has_time():
+            return "guessed"
+        old_text = self._tree.base.files.unprepared_contents.get(path)
+        trial = self._tree.head.apply_changes({path: old_text}).evaluate_target(target)
+        has_result = trial.is_complete or trial.error
+        return "traced" if has_result and trial != self._tree.head.evaluate_target(target) else "guessed"
+
     def _list_used_packages(self) -> tuple[UsedPackage, ...]:
         packages = {
             (package.address, package.version, package.digest)
@@ -296,15 +334,8 @@ class TreeComparison:
 
     def _build_effect(self, unit: UnitComparison, checker: TerraformChecker, limit: int) -> UnitEffect:
         pair = unit.pair
-        check = None
-        if pair.target.deployer in TERRAFORM_DEPLOYERS:
-            check = TerraformCheck()
-            if pair.after and self._has_time():
-                check = checker.check_root(pair.before, pair.after, unit.after)
-                check = check.model_copy(update={"notes": tuple(map(self._redact, check.notes))})
+        check = checker.check_unit(unit) if pair.target.deployer in TERRAFORM_DEPLOYERS else None
         unit.terraform = check
-        if check and check.verdict and unit.gap_with_plan is not None:
-            unit.gap = unit.gap_with_plan
         differences = list(map(find_secret_fields(unit).hide_values, unit.differences))
         differences.sort(key=lambda difference: difference.is_side_effect)
         return UnitEffect(
