@@ -86,7 +86,12 @@ def extract_checkable_values(statement: str, *, english: bool = True) -> tuple[V
     values = tuple(dict.fromkeys(_scan_checkable_values(statement, english=english)))
     if english and not _has_negation(statement):
         return values
-    return tuple(replace(value, may_be_denied=True) for value in values)
+    return tuple(replace(value, may_be_denied=not english or _may_deny(statement, value)) for value in values)
+
+
+def _may_deny(statement: str, value: Value) -> bool:
+    """A number is denied only after the negation: "4711 pods are not ready" claims it."""
+    return value.kind != "number" or _has_negation(statement.partition(value.text)[0])
 
 
 def _has_negation(statement: str) -> bool:

@@ -27,7 +27,7 @@ from interlock.agent.charts.evidence import (
     select_chart_evidence,
 )
 from interlock.agent.charts.plot_request import is_plot_request
-from interlock.agent.charts.results import build_named_tables, iter_partial_notices
+from interlock.agent.charts.results import build_named_tables, iter_result_notices
 from interlock.agent.charts.selection import ChartSources, build_answer_charts
 from interlock.agent.incidents.finding import derive_finding
 from interlock.agent.offers.drafts import offer_draft
@@ -126,7 +126,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         note=turn.notes.proposal,
         needs_cluster=reply.needs_cluster,
         notices=[
-            *iter_partial_notices(turn.evidence, cited_evidence),
+            *iter_result_notices(turn.evidence, cited_evidence, tables),
             *table_notices,
             *turn.notices,
             *turn.unread_notices,

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import dismiss_failed_read
 from interlock.core.text.wording import format_name_list
-from interlock.tools.logs.backend import LogBackend, LogQuery
+from interlock.tools.logs.backend import LogBackend, LogLine, LogQuery
 from interlock.tools.logs.match import list_line_namespaces
 from interlock.tools.logs.sources import LogSources
 
@@ -21,15 +22,15 @@ def describe_unknown_origin(store: LogBackend, query: LogQuery) -> str:
     """
     name = query.workload or query.service
     is_metered = isinstance(store, LogSources) and any(map(store.is_metered, store.names))
-    if is_metered or not (name or query.namespace):
+    if is_metered or not (name or query.namespace or query.labels):
         return ""
     scope = replace(
         query, text="", regex="", level="", labels=(), native_query="", limit=1, needs_total=False
     )
     namespace = query.namespace if name else ""
     try:
-        if store.search(scope).lines:
-            return ""
+        if lines := store.search(replace(scope, limit=_SAMPLED_LINES) if query.labels else scope).lines:
+            return _describe_unknown_label(lines, query)
         lines = store.search(
             replace(scope, workload="", service="", namespace=namespace, limit=_SAMPLED_LINES)
         ).lines
@@ -42,3 +43,12 @@ def describe_unknown_origin(store: LogBackend, query: LogQuery) -> str:
     note = "no line of this window has that origin at all, so check its name"
     known_names = sorted(choices - {""})
     return f"{note}: the newest are from {format_name_list(known_names, _MAX_NAMES)}" if known_names else note
+
+
+def _describe_unknown_label(lines: Sequence[LogLine], query: LogQuery) -> str:
+    known_names = {name.partition(":")[0] for line in lines for name in (*line.tags, *line.fields)}
+    unknown_names = [name for name, _ in query.labels if name not in known_names]
+    if not unknown_names:
+        return ""
+    choices = format_name_list(sorted(known_names), _MAX_NAMES) if known_names else "none"
+    return f"the newest {len(lines)} lines have no label {unknown_names[0]}; they have {choices}"

@@ -70,4 +70,5 @@ class EngineAnswer:
     columns: list[EngineColumn]
     rows: list[list[bool | int | float | str | None]]
     row_count: int
-    notes_by_absent_value: dict[str, str]
+    notes: list[str] = field(default_factory=list)
+    absent_values: list[str] = field(default_factory=list)

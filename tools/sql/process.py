@@ -28,7 +28,7 @@ from interlock.core.progress import report_progress
 from interlock.tools.sql.messages import MAX_CPU_SECONDS, EngineAnswer
 
 MAX_PROCESS_BYTES = 480_000_000
-MAX_QUEUE_SECONDS = 180
+MAX_QUEUE_SECONDS = 600
 _ENGINE_FUNCTION = "interlock.tools.sql.engine.run:run_query"
 _MEMORY_BUDGET = threading.Lock()
 

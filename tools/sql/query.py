@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 
 from pydantic import Field
@@ -88,14 +87,17 @@ class SqlQuery(TypedTool[SqlArgs, SqlResult]):
     def render_data(self, report: SqlResult) -> str:
         if report.error:
             return f"The query failed: {report.error}"
-        header = " | ".join(format_cell(column.name) for column in report.columns)
         rows = [" | ".join(map(format_cell, row)) for row in _list_shown_rows(report)]
         if len(rows) < len(report.rows):
             rows.append(
                 f"({len(report.rows) - len(rows)} more rows: read them with evidence(...) and OFFSET)"
             )
         footer = f"{format_count(report.row_count, 'row')}. {report.describe_reads()}"
-        return "\n".join([*report.list_cautions(), header, *rows, footer])
+        return "\n".join([*report.list_cautions(), _format_header(report), *rows, footer])
+
+
+def _format_header(result: SqlResult) -> str:
+    return " | ".join(format_cell(column.name) for column in result.columns)
 
 
 def _list_shown_rows(result: SqlResult) -> Sequence[Sequence[Cell]]:
@@ -104,10 +106,9 @@ def _list_shown_rows(result: SqlResult) -> Sequence[Sequence[Cell]]:
 
 
 def _iter_echoes(result: SqlResult) -> Iterator[str]:
-    """Yield what the text has only from the query: names with numbers, assumed cells, and values that no row has."""
-    for column in result.columns:
-        if re.search(r"(?<![a-z\d])\d+(?![a-z\d])|-", column.name):
-            yield column.name
+    """Yield what the text has only from the query: the header, assumed cells, and values that no row has."""
+    yield _format_header(result)
+    yield from (column.name for column in result.columns if column.constants)
     yield from (format_cell(cell) for _, cell in result.iter_assumed_cells(_MAX_ROWS_WITH_ECHOES))
     yield from result.absent_values
 

@@ -65,7 +65,7 @@ class QuerySession:
         return SqlResult(
             columns=tuple(
                 ResultColumn(
-                    name=column.name,
+                    name=restore_marker_numbers(column.name),
                     type=column.type,
                     constants=("no table",) if has_no_input else column.constants,
                 )
@@ -74,13 +74,9 @@ class QuerySession:
             rows=tuple(tuple(map(self._restore_cell, row)) for row in answer.rows),
             row_count=answer.row_count,
             reads=tuple(self._reads),
-            missing=tuple(dict.fromkeys(gap.subject for gap in list_current_gaps() if gap.is_needed)),
-            notes=tuple(
-                dict.fromkeys(
-                    [*self._notes, *map(restore_marker_numbers, answer.notes_by_absent_value.values())]
-                )
-            ),
-            absent_values=tuple(map(restore_marker_numbers, answer.notes_by_absent_value)),
+            missing=_list_missing_inputs(),
+            notes=tuple(dict.fromkeys([*self._notes, *map(restore_marker_numbers, answer.notes)])),
+            absent_values=tuple(map(restore_marker_numbers, answer.absent_values)),
         )
 
     def open_table(self, name: str, call: TableCall) -> TableSchema:
@@ -137,3 +133,9 @@ class QuerySession:
             return restore_marker_numbers(cell)
         is_long = cell is not None and abs(cell) >= _CARD_SIZED_NUMBER
         return f"{cell:,}" if is_long and self._context.redact_value(str(cell)) != str(cell) else cell
+
+
+def _list_missing_inputs() -> tuple[str, ...]:
+    """A reader and a table can both report one failure, and the longer text then quotes the shorter."""
+    texts = dict.fromkeys(gap.subject for gap in list_current_gaps() if gap.is_needed)
+    return tuple(text for text in texts if not any(f"({text})" in other_text for other_text in texts))

@@ -8,6 +8,7 @@ import duckdb
 import pytest
 
 from interlock.core.errors import BadInput
+from interlock.tools.sql.engine.cautions import iter_unmet_conditions
 from interlock.tools.sql.engine.constants import ConstantTracer
 from interlock.tools.sql.engine.misses import MissFinder
 from interlock.tools.sql.engine.scans import plan_scans
@@ -139,7 +140,14 @@ def test_a_key_that_no_row_has_is_an_error(database, expression):
 
 
 @pytest.mark.parametrize(
-    "select", ["max(fields->>'size') FROM lines", "fields->>'size' AS n FROM lines ORDER BY n"]
+    "select",
+    [
+        "max(fields->>'size') FROM lines",
+        "fields->>'size' AS n FROM lines ORDER BY n",
+        "fields.size FROM lines ORDER BY 1",
+        "fields.size FROM lines ORDER BY ALL",
+        "arg_max(pod, fields.size) FROM lines",
+    ],
 )
 def test_numbers_are_not_sorted_as_text(database, select):
     with pytest.raises(BadInput, match="9 comes after 10"):
@@ -149,3 +157,12 @@ def test_numbers_are_not_sorted_as_text(database, select):
 def test_a_value_that_no_row_has_is_noted_with_the_nearest_ones(database):
     (note,) = check_query(database, "SELECT count(*) FROM lines WHERE pod IN ('P1', 'p2')").values()
     assert note == "No row that was read has pod = 'P1'. They have p1, p0, p2."
+
+
+@pytest.mark.parametrize(
+    "condition", ["l.pod LIKE '%p1%'", "lower(pod) = 'p1'", "'p1' = pod", "list_contains([pod], 'p1')"]
+)
+def test_a_misspelling_gets_a_note_in_any_form_of_condition(database, condition):
+    for text, note_count in (("p1", 0), ("q1", 1)):
+        tree = parse_select(database, f"SELECT count(*) FROM lines l WHERE {condition.replace('p1', text)}")
+        assert len(list(iter_unmet_conditions(database, tree, {"lines": TYPES}))) == note_count

@@ -128,6 +128,19 @@ def test_only_what_came_from_rows_supports_a_statement(runtime):
     assert set(list_unsupported_values(sentence, call_sql(runtime, query))) == {"4711", "815", "pg-replica-9"}
 
 
+def test_an_alias_and_a_negation_turn_no_constant_into_evidence(runtime):
+    query = """SELECT count(*) AS "db7.corp.example", 4711, 'nan'::DOUBLE, age(max(created_at)) FROM pods"""
+    evidence = call_sql(runtime, query)
+    assert evidence.data["rows"] == [[3, 4711, "nan", "02:00:00"]]
+    assert list_unsupported_values("There are 4711 pods that are not ready.", evidence) == ["4711"]
+    assert list_unsupported_values("They call db7.corp.example.", evidence) == ["db7.corp.example"]
+
+
+def test_a_search_for_a_part_of_a_hidden_value_says_so(runtime):
+    evidence = call_sql(runtime, "SELECT count(*) FROM logs WHERE message LIKE '%@example.com%'")
+    assert "message holds hidden values" in evidence.text
+
+
 def test_a_zero_from_an_empty_column_says_so(runtime):
     evidence = call_sql(runtime, "SELECT count(*) FROM logs WHERE namespace = 'ml' AND status >= 500")
     assert evidence.text.startswith("No row that was read has a value in status")

@@ -55,3 +55,19 @@ def test_a_column_with_two_meanings_stays_text():
 def test_a_row_of_another_width_is_named():
     with pytest.raises(BadInput, match="row 3 of the sheet has 3 cells"):
         read_sheet("a,b\n1,2\n1,2,5\n")
+
+
+@pytest.mark.parametrize(
+    ("cells", "note"),
+    [
+        (["1200", "950", "-"], "because '-' is no"),
+        (["1.200", "950"], "because '1.200' is no"),
+        (["1.1", "1.10"], "cost is text"),
+        (["12/31/2025", "01/15/2026"], "cost is text"),
+        (["3", "4", "7"], "the sum of the others"),
+    ],
+)
+def test_a_doubtful_column_has_a_note_whenever_it_is_used(cells, note):
+    table = parse_sheet("the sheet", "\n".join(f"team;{cell}" for cell in ["cost", *cells]))
+    assert note in table.read_rows(Scan(("cost",)), RowWriter(ReadBudget())).notes[0]
+    assert table.read_rows(Scan(("team",)), RowWriter(ReadBudget())).notes == []

@@ -15,7 +15,6 @@ from interlock.tools.sql.engine.syntax import (
     get_literal,
     get_operation,
     iter_nodes,
-    list_column_names,
     list_operands,
     quote_name,
 )
@@ -29,7 +28,7 @@ _PATH_OPERATIONS = (
     *("json_each", "json_array_length", "json_keys", "json_value"),
 )
 _ORDERING_PATTERN = re.compile(
-    r"min|max|median|quantile\w*|compare_(less|greater)\w+|ascending|descending|order_default"
+    r"(arg_?)?(min|max)(_by)?|greatest|least|median|quantile\w*|compare_(less|greater)\w+|ascending|descending|order_default"
 )
 _PATH_KEY_PATTERN = re.compile(r'\."([^"]+)"|\.([^.\[*]+)')
 _MAX_CHOICES = 30
@@ -54,7 +53,6 @@ class MissFinder:
         self, connection: DuckDBPyConnection, types_by_table: Mapping[str, Mapping[str, str]]
     ) -> None:
         self._connection = connection
-        self._types_by_table = types_by_table
         self._columns = [
             (table, name.lower(), column_type)
             for table, types in types_by_table.items()
@@ -74,24 +72,31 @@ class MissFinder:
                 self._require_path(access)
             else:
                 self._require_keys_anywhere(access)
-        notes = dict(self._describe_empty_columns(list_column_names(tree)))
-        for node in nodes:
-            operation, operands = get_operation(node), list_operands(node)
-            access = self._parse_access(operands[0]) if operands else None
-            if access and access.column in aliases and not access.paths:
-                access = self._parse_access(aliases[access.column])
-            if access and _ORDERING_PATTERN.fullmatch(operation):
+        for operand in _iter_ordered_operands(nodes):
+            if access := self._resolve_access(operand, aliases):
                 self._reject_numbers_as_text(access)
-            if access and operation in ("compare_equal", "compare_notequal", "compare_in", "compare_not_in"):
-                notes |= self._describe_absent_values(access, operands[1:])
+        notes: dict[str, str] = {}
+        for node in nodes:
+            if get_operation(node) in ("compare_equal", "compare_notequal", "compare_in", "compare_not_in"):
+                first_operand, *other_operands = list_operands(node)
+                if access := self._resolve_access(first_operand, aliases):
+                    notes |= self._describe_absent_values(access, other_operands)
         return notes
 
-    def _describe_empty_columns(self, used_names: set[str]) -> Iterator[tuple[str, str]]:
-        for table, types in self._types_by_table.items():
-            for name in sorted(used_names.intersection(types)):
-                query = f"SELECT 1 FROM {quote_name(table)} WHERE {quote_name(name)} IS NOT NULL LIMIT 1"
-                if not self._connection.execute(query).fetchall():
-                    yield name, f"No row that was read has a value in {name}, so comparing it proves nothing."
+    def iter_hidden_value_notes(self, tree: Node) -> Iterator[str]:
+        """Name each used value that holds markers. A document counts only if it is used as a whole."""
+        accesses = [(node, access) for node in iter_nodes(tree) if (access := self._parse_access(node))]
+        parent_ids = {id(operand) for node, _ in accesses for operand in list_operands(node)}
+        query = "SELECT '' FROM found WHERE regexp_matches(value, '<(secret:|card:|email|iban)') LIMIT 1"
+        for access in dict.fromkeys(access for node, access in accesses if id(node) not in parent_ids):
+            if self._select_values(access, query):
+                yield f"{access} holds hidden values. No part of one can match, and those without a number all look equal."
+
+    def _resolve_access(self, node: Node, aliases: Mapping[str, Node]) -> _Access | None:
+        access = self._parse_access(node)
+        if access and access.column in aliases and not access.paths:
+            return self._parse_access(aliases[access.column])
+        return access
 
     def _parse_access(self, node: Node) -> _Access | None:
         if node.get("class") == "COLUMN_REF":
@@ -159,8 +164,9 @@ class MissFinder:
 
     def _reject_numbers_as_text(self, access: _Access) -> None:
         values = self._select_values(access, "FROM found WHERE value IS NOT NULL LIMIT 5000")
-        has_one_width = len({re.sub(r"\d", "0", value) for value in values}) < 2
-        if not has_one_width and all(re.fullmatch(r"-?\d+(\.\d+)?[A-Za-z]{0,2}", value) for value in values):
+        numbers = [value for value in values if re.fullmatch(r"-?\d+(\.\d+)?[A-Za-z]{0,2}", value)]
+        has_one_width = len({re.sub(r"\d", "0", number) for number in numbers}) < 2
+        if not has_one_width and 2 * len(numbers) > len(values):
             raise BadInput(
                 f"{access} is text, in which 9 comes after 10",
                 hint="write (...)::DOUBLE or quantity(...) for a number, or (...)::VARCHAR to keep the text",
@@ -179,6 +185,23 @@ class MissFinder:
                     text,
                     f"No row that was read has {access} = {text!r}. They have {_format_choices(values, text, 8)}.",
                 )
+
+
+def _iter_ordered_operands(nodes: list[Node]) -> Iterator[Node]:
+    for node in nodes:
+        operation = get_operation(node)
+        if _ORDERING_PATTERN.fullmatch(operation):
+            is_picking = operation.startswith("arg") or operation.endswith("_by")
+            yield from list_operands(node)[is_picking:]
+        for order in (
+            order for modifier in node.get("modifiers", ()) for order in modifier.get("orders", ())
+        ):
+            columns = node.get("select_list", [])
+            position = get_literal(order["expression"]) or ""
+            if position.isdigit():
+                yield from columns[int(position) - 1 : int(position)]
+            elif order["expression"]["class"] == "STAR":  # ORDER BY ALL
+                yield from columns
 
 
 def _format_choices(choices: list[str], typed_text: str, limit: int = _MAX_CHOICES) -> str:

@@ -21,10 +21,12 @@ import duckdb
 
 from interlock.core.errors import BadInput
 from interlock.core.process.confined_calls import ask_parent
+from interlock.tools.sql.engine.cautions import iter_empty_cell_notes, iter_unmet_conditions
 from interlock.tools.sql.engine.constants import ConstantTracer
 from interlock.tools.sql.engine.misses import MissFinder
 from interlock.tools.sql.engine.scans import plan_scans
 from interlock.tools.sql.engine.syntax import (
+    Node,
     format_select,
     list_column_names,
     parse_select,
@@ -59,6 +61,7 @@ CREATE MACRO now() AS TIMESTAMPTZ '{now}';
 CREATE MACRO get_current_timestamp() AS now();
 CREATE MACRO current_localtimestamp() AS now()::TIMESTAMP;
 CREATE MACRO "current_date"() AS now()::DATE;
+CREATE MACRO age(since) AS system.main.age(now(), since), (until, since) AS system.main.age(until, since);
 CREATE MACRO today() AS now()::DATE;
 CREATE MACRO quantity(amount) AS
     regexp_replace(trim(amount::VARCHAR, '"'), '([KMGTPE]i|[numkMGTPE])$', '')::DOUBLE * CASE
@@ -90,11 +93,11 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
         filled_tables = _fill_tables(connection, schemas, scans)
         connection.execute("SET lock_configuration = true")
         _start_time_limit()
-        notes = MissFinder(connection, filled_tables).check_query(tree)
+        notes, absent_values = _check_query(connection, tree, filled_tables)
         tracer = ConstantTracer(schemas.values(), asked_numbers)
         constants = tracer.trace_columns(tree["statements"][0]["node"], column_names)
         _start_time_limit()
-        return _fetch_answer(connection, select, constants, notes)
+        return replace(_fetch_answer(connection, select, constants), notes=notes, absent_values=absent_values)
     except (duckdb.OutOfMemoryException, MemoryError):
         raise BadInput(
             f"the query needs more than {ENGINE_MEGABYTES} MB",
@@ -105,6 +108,19 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
     except duckdb.Error as error:
         tables = "; ".join(_format_table(name, schema).replace('"', "") for name, schema in schemas.items())
         raise BadInput(str(error)[:1000], hint=tables or None) from None
+
+
+def _check_query(
+    connection: duckdb.DuckDBPyConnection, tree: Node, tables: Mapping[str, Mapping[str, str]]
+) -> tuple[list[str], list[str]]:
+    """Return the notes, and the texts of the query that no row has."""
+    finder = MissFinder(connection, tables)
+    notes_by_value = finder.check_query(tree)
+    _start_time_limit()
+    notes_by_value = dict(iter_unmet_conditions(connection, tree, tables)) | notes_by_value
+    notes = [*iter_empty_cell_notes(connection, tree, tables), *notes_by_value.values()]
+    _start_time_limit()
+    return [*notes, *finder.iter_hidden_value_notes(tree)], list(notes_by_value)
 
 
 def _start_time_limit() -> None:
@@ -150,7 +166,6 @@ def _fetch_answer(
     connection: duckdb.DuckDBPyConnection,
     select: str,
     constants: list[tuple[str, ...]],
-    notes: dict[str, str],
 ) -> EngineAnswer:
     relation = connection.sql(select)
     types = [_classify_type(str(column_type.id)) for column_type in relation.types]
@@ -165,7 +180,7 @@ def _fetch_answer(
             if char_count <= MAX_RESULT_CHARS:
                 rows.append([_convert_cell(cell) for cell in row])
         row_count += len(page)
-    return EngineAnswer(list(map(EngineColumn, relation.columns, types, constants)), rows, row_count, notes)
+    return EngineAnswer(list(map(EngineColumn, relation.columns, types, constants)), rows, row_count)
 
 
 def _classify_type(type_id: str) -> _ColumnType:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING
@@ -22,7 +23,8 @@ _MAX_SECONDS = 10**10
 def plan_scans(connection: DuckDBPyConnection, query: str, table_names: Collection[str]) -> dict[str, Scan]:
     rules = {rule for (rule,) in connection.execute("FROM duckdb_optimizers()").fetchall()}
     connection.execute(f"SET disabled_optimizers = '{','.join(rules - _RULES_WITHOUT_STATISTICS)}'")
-    plan = json.loads(fetch_text(connection, "json_serialize_plan(?, optimize := true)", query))
+    plan_text = fetch_text(connection, "json_serialize_plan(?, optimize := true)", query)
+    plan = json.loads(re.sub(r'(?i)"value":-?(nan|inf)\b', '"value":0', plan_text))
     connection.execute("RESET disabled_optimizers")
     if plan["error"]:
         raise BadInput(plan["error_message"])

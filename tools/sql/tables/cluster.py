@@ -80,7 +80,10 @@ def read_clusters(context: Context, scan: Scan, read_cluster: Callable[[ClusterS
             if scope.object_count > _MAX_KEPT_OBJECTS:
                 fleet.release_snapshot(cluster)
     if len(errors) == len(clusters):
-        raise errors[clusters[0]]
+        first_error = errors[clusters[0]]
+        if len(clusters) > 1:
+            first_error.message = "; ".join(f"{name}: {errors[name].message}" for name in clusters)
+        raise first_error
     for cluster, failure in errors.items():
         report_error_gap(CLUSTER_PREFIX + cluster, failure, f"cluster {cluster}")
     places = {"namespace": scan.values.get("namespace", ())}

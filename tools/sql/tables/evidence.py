@@ -74,11 +74,13 @@ def _open_sql_result(title: str, result: SqlResult) -> Table:
     columns = dict(
         zip(number_repeated_names(column.name for column in result.columns), result.columns, strict=True)
     )
-    schema = TableSchema(
-        types={name: _RESULT_TYPES[column.type] for name, column in columns.items()},
-        constants={name: column.constants for name, column in columns.items()},
-    )
-    return build_record_table(title, [dict(zip(columns, row, strict=True)) for row in result.rows], schema)
+    records = [dict(zip(columns, row, strict=True)) for row in result.rows]
+    types = {name: _RESULT_TYPES[column.type] for name, column in columns.items()}
+    for name, column in columns.items():
+        if column.type == "number" and all(isinstance(record[name], int | None) for record in records):
+            types[name] = "HUGEINT"
+    schema = TableSchema(types, {name: column.constants for name, column in columns.items()})
+    return build_record_table(title, records, schema, notes=[("", note) for note in result.notes])
 
 
 def _open_series(title: str, evidence: Evidence) -> Table:

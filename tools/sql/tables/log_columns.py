@@ -25,9 +25,14 @@ LOG_TYPES = {
 }
 FREE_TEXT_COLUMNS = frozenset({"message", "fields"})
 """A query that uses one of these needs redacted lines. The other cells are times, names, levels and small numbers."""
-_DURATION_NAME_PATTERN = re.compile(r"(?i)(?:duration|latency|elapsed|took)_?(ms|s|seconds|)")
-_DURATION_PATTERN = re.compile(r"([0-9]{1,9}(?:\.[0-9]{1,9})?)[0-9]*(ms|s|µs|us|)")
-_MILLISECONDS = {"ms": 1, "s": 1000, "seconds": 1000, "µs": 0.001, "us": 0.001}
+_DURATION_NAME_PATTERN = re.compile(
+    r"(?i)(?:duration|latency|elapsed|took|(?:response|request)_?time)_?(ms|s|seconds|)"
+)
+_DURATION_PATTERN = re.compile(
+    r"(?:([0-9]{1,4})h)?(?:([0-9]{1,4})m)?([0-9]{1,9}(?:\.[0-9]{1,20})?) ?(ms|s|µs|us|ns|)"
+)
+"""Go writes a long duration as `1m30s`."""
+_MILLISECONDS = {"ms": 1, "s": 1000, "seconds": 1000, "µs": 0.001, "us": 0.001, "ns": 1e-6}
 _STATUS_CODES: dict[object, int] = {key: code for code in range(100, 600) for key in (code, str(code))}
 _MAX_DURATION = 10**9
 Fields = Mapping[str, JsonValue]
@@ -58,13 +63,15 @@ def iter_log_rows(
             if needs_duration and duration_name:
                 cells["duration_ms"] = _convert_duration(fields[duration_name], unit)
             elif needs_duration:
-                cells["duration_ms"] = parse_duration_ms(text) if "method" in fields or not fields else None
+                cells["duration_ms"] = parse_duration_ms(text) if not text.startswith("{") else None
         yield [*map(cells.get, columns)]
 
 
 def _parse_fields(text: str) -> Fields:
-    if text.endswith("}") and (record := parse_json_object(text[text.find("{") :])):
-        return flatten_record(record) if text.count("{") > 1 else record
+    start = text.find("{")
+    if start >= 0 and text.endswith("}") and (record := parse_json_object(text[start:])):
+        record = flatten_record(record) if text.count("{") > 1 else record
+        return {**record, **_parse_fields(text[:start])} if start else record
     fields = parse_logfmt_pairs(text)
     if "/" in text and "status" not in fields and (request := parse_access_log_line(text)):
         return {"method": request.method, "path": request.path, "status": request.status, **fields}
@@ -82,8 +89,8 @@ def _find_typed_fields(names: tuple[str, ...]) -> tuple[str, str, str]:
 def _convert_duration(value: JsonValue, unit: str) -> float | None:
     """Return None if neither the name nor the value states the unit."""
     if isinstance(value, str) and (match := _DURATION_PATTERN.fullmatch(value)):
-        value = float(value.removesuffix(match[2]))
-        unit = match[2] or unit
+        value = int(match[1] or 0) * 3600 + int(match[2] or 0) * 60 + float(match[3])
+        unit = match[4] or unit
     if unit and isinstance(value, (int, float)) and 0 <= value < _MAX_DURATION:
         return round(value * _MILLISECONDS[unit], 6)
     return None

@@ -100,7 +100,7 @@ def _describe_limits(containers: Sequence[Container], scan: Scan) -> list[str]:
     for container in containers:
         previous_start = container.status.get_time("lastState", "terminated", "startedAt")
         has_lost_runs = (container.status.get_int("restartCount") or 0) > (container.state_name != "waiting")
-        if has_lost_runs and start and previous_start and previous_start > start:
+        if has_lost_runs and (start is None or (previous_start or start) > start):
             report_gap("pod logs", "absent", "the older runs of containers that restarted several times")
     return notes
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
+import math
 import re
 from collections.abc import Mapping, Sequence
 
@@ -26,6 +27,7 @@ _NUMBER_PATTERNS = {
     ",": re.compile(_NUMBER_REGEX % (".", ","), re.ASCII),
 }
 _DOTTED_DATE_PATTERN = re.compile(r"^(\d\d)\.(\d\d)\.(\d{4})")
+_NUMBER_LIKE_PATTERN = re.compile(r"\W*+\d[\d\W]*+[A-Za-z]{0,3}")
 _SAMPLE_LINES = 20
 
 
@@ -50,14 +52,14 @@ def find_separator(text: str) -> str:
 
 
 def parse_sheet(title: str, text: str) -> Table:
-    separator = find_separator(text) or max(",;\t", key=text.partition("\n")[0].count)
+    separator = find_separator(text) or max(";,\t", key=text.partition("\n")[0].count)
     if declaration := _SEPARATOR_LINE_PATTERN.match(text):
         text = text[declaration.end() :]
     try:
         rows = [
             row
             for row in csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
-            if any(row)
+            if "".join(row).strip()
         ]
     except csv.Error as error:
         raise BadInput(f"{title} is not valid CSV: {error}") from None
@@ -71,7 +73,28 @@ def parse_sheet(title: str, text: str) -> Table:
     usual_sign = _find_usual_decimal_sign(cells_by_name) or ("." if separator == "," else "")
     columns = {name: _convert_column(cells, usual_sign) for name, cells in cells_by_name.items()}
     records = [{name: columns[name][1][index] for name in names} for index in range(len(rows))]
-    return build_record_table(title, records, TableSchema({name: columns[name][0] for name in names}))
+    schema = TableSchema({name: columns[name][0] for name in names})
+    notes = [(name, note) for name in names if (note := _describe_doubt(name, *columns[name]))]
+    if any(not cell.strip() or _list_decimal_signs([cell]) for cell in header):
+        notes.append(
+            ("", f"The first row of {title} was taken as its header, but has a number or an empty cell.")
+        )
+    return build_record_table(title, records, schema, notes=notes)
+
+
+def _describe_doubt(name: str, column_type: str, values: Sequence[object]) -> str:
+    texts = [str(value) for value in values if value is not None]
+    if (
+        column_type == TEXT
+        and 2 * sum(bool(_NUMBER_LIKE_PATTERN.fullmatch(text)) for text in texts) >= len(texts) > 0
+    ):
+        example = min(texts, key=lambda text: (bool(_list_decimal_signs([text])), text.isdigit()))
+        return f"{name} is text, because {example[:30]!r} is no certain number or date. Its order and a cast can be wrong."
+    if column_type in (WHOLE, REAL) and len(texts) > 2:
+        *parts, last_number = map(float, texts)
+        if last_number and math.isclose(sum(parts), last_number):
+            return f"The last row's {name} is the sum of the others. If that row is a total, leave it out."
+    return ""
 
 
 def _list_decimal_signs(cells: Sequence[str]) -> list[str]:
@@ -94,6 +117,10 @@ def _convert_column(cells: Sequence[str], usual_sign: str) -> tuple[str, Sequenc
         signs = list(usual_sign)
     if signs:
         numbers = [re.sub(rf"[^-+\deE{signs[0]}]", "", cell).replace(",", ".") for cell in cells]
+        if len({float(number) for number in numbers if number}) < len(
+            set(numbers) - {""}
+        ):  # versions 1.1 and 1.10
+            return TEXT, [cell or None for cell in cells]
         return REAL if re.search("[.eE]", "".join(numbers)) else WHOLE, [number or None for number in numbers]
     iso_cells = [_DOTTED_DATE_PATTERN.sub(r"\3-\2-\1", cell) for cell in cells]
     if any(cells) and all(

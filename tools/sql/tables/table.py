@@ -34,9 +34,16 @@ class Table:
 
 
 def build_record_table(
-    title: str, records: Sequence[Mapping[str, object]], schema: TableSchema | None = None, scope: str = ""
+    title: str,
+    records: Sequence[Mapping[str, object]],
+    schema: TableSchema | None = None,
+    scope: str = "",
+    notes: Sequence[tuple[str, str]] = (),
 ) -> Table:
-    """Without a schema, each key is a column, with the type of its values."""
+    """Without a schema, each key is a column, with the type of its values.
+
+    Each of `notes` names the column that it is about, or '' for the whole table.
+    """
     if schema is None:
         names = dict.fromkeys(name for record in records for name in record)
         require_few_columns(title, len(names))
@@ -44,7 +51,7 @@ def build_record_table(
 
     def read_rows(scan: Scan, writer: RowWriter) -> Coverage:
         writer.add_rows([record.get(column) for column in scan.columns] for record in records)
-        return Coverage(scope)
+        return Coverage(scope, [note for column, note in notes if column in ("", *scan.columns)])
 
     return Table(title, schema, read_rows)
 
