@@ -110,6 +110,18 @@ class MetricServices(NamedSources[ServiceT]):
         return [LabelMatcher(label, "=~", "|".join(["", *map(re.escape, allowed_namespaces)]))]
 
 
+def omits_namespaces(sent_query: str) -> bool:
+    """Return whether the policy's matcher, which also allows series without a namespace, narrows a selector."""
+    return any(
+        matcher.name in NAMESPACE_LABELS
+        and matcher.operator == "=~"
+        and not matcher.value.partition("|")[0]
+        and not _is_implied_by_selector(matcher, [other for other in selector.matchers if other != matcher])
+        for selector in parse_promql(sent_query).selectors
+        for matcher in selector.matchers
+    )
+
+
 def is_query_within_matchers(matchers: Sequence[LabelMatcher], query: str) -> bool:
     """Return whether every selector of a sent query implies all of a reader's matchers.
 

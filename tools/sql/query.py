@@ -31,7 +31,7 @@ events: namespace, type, reason, object_kind, object_name, message, occurrences,
 logs, logs('STORE' or 'pods'): ts, namespace, workload, pod, container, level, status (HTTP), duration_ms, message (the \
 line), fields (JSON or logfmt: fields->>'user.id'; an access log has method, path). Limit namespace, workload, container and ts in WHERE
 log_counts('STORE', by := 'namespace,LABEL', minutes := 60, step_seconds := 60, text := ''): ts, each label, lines; if logs has too many
-metrics('PromQL, or a question of metrics_measure', minutes := 60, and that tool's other arguments, such as namespace := 'x'): ts, labels, value
+metrics('PromQL, or a question of metrics_measure', minutes := N (required; 0: now), and that tool's other arguments, such as namespace := 'x'): ts, labels, value
 plan('workspace or attached file'): address, module, type, action (no-op, read, create, update, replace, delete); a \
 file also has before, after
 file('NAME'): an attached CSV (numbers are parsed), JSON or log. evidence('E3'): an earlier result

@@ -9,6 +9,7 @@ import pytest
 
 from interlock.core.errors import BadInput, NotServed, Unreachable
 from interlock.core.policy import LocalReadPolicy
+from interlock.tools.metrics.access import omits_namespaces
 from interlock.tools.metrics.prometheus import MAX_POINTS_PER_SERIES, choose_query_step
 from interlock.tools.metrics.settings import MetricsSettings
 from interlock.tools.metrics.sources import MetricSources
@@ -154,3 +155,8 @@ def test_sql_gets_every_point_and_no_window_that_it_did_not_read(ask):
     assert ask().call_tool("sql_query", {"query": select}).data["rows"] == [[181]]
     with pytest.raises(BadInput, match="metrics start later"):
         ask().call_tool("sql_query", {"query": f"{select} AND ts > now() - INTERVAL 1 DAY"})
+
+
+def test_only_a_selector_that_the_policy_narrows_makes_a_total_partial():
+    queries = ('up{namespace=~"|shop"}', 'up{namespace="shop",namespace=~"|shop"}', 'up{namespace=~"a|b"}')
+    assert [omits_namespaces(query) for query in queries] == [True, False, False]

@@ -20,3 +20,10 @@ from interlock.tools.sql.tables.log_columns import iter_log_rows
 )
 def test_the_form_of_a_line_changes_no_cell(line):
     assert list(iter_log_rows(("status", "duration_ms"), [(None, line)], {})) == [[500, 90_000]]
+
+
+@pytest.mark.parametrize(
+    "line", ["status=200 ttl=300s", "retrying in 30s", 'status=200 upstream={"duration_ms":3}']
+)
+def test_another_time_span_is_no_duration(line):
+    assert list(iter_log_rows(("duration_ms",), [(None, line)], {})) == [[None]]

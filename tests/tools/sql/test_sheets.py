@@ -62,7 +62,7 @@ def test_a_row_of_another_width_is_named():
     [
         (["1200", "950", "-"], "because '-' is no"),
         (["1.200", "950"], "because '1.200' is no"),
-        (["1.1", "1.10"], "cost is text"),
+        (["1.1", "1.10"], "count as equal"),
         (["12/31/2025", "01/15/2026"], "cost is text"),
         (["3", "4", "7"], "the sum of the others"),
     ],

@@ -28,7 +28,7 @@ _PATH_OPERATIONS = (
     *("json_each", "json_array_length", "json_keys", "json_value"),
 )
 _ORDERING_PATTERN = re.compile(
-    r"(arg_?)?(min|max)(_by)?|greatest|least|median|quantile\w*|compare_(less|greater)\w+|ascending|descending|order_default"
+    r"(arg_?)?(min|max)(_by)?|greatest|least|median|quantile\w*|compare_(less|greater)\w+|compare_between|ascending|descending|order_default"
 )
 _PATH_KEY_PATTERN = re.compile(r'\."([^"]+)"|\.([^.\[*]+)')
 _MAX_CHOICES = 30

@@ -49,6 +49,8 @@ def iter_nodes(tree: object) -> Iterator[Node]:
 def list_operands(node: Node) -> list[Node]:
     if node.get("class") == "LAMBDA":  # the parser takes `a->'b'` for one
         return [node["lhs"], node["expr"]]
+    if node.get("class") == "BETWEEN":
+        return [node["input"]]
     if "null_order" in node:  # a term of ORDER BY
         return [node["expression"]]
     if node.get("class") == "COMPARISON":

@@ -13,6 +13,7 @@ from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import report_nested_calls
 from interlock.core.formats.json_view import view_json
+from interlock.tools.metrics.access import omits_namespaces
 from interlock.tools.metrics.measurers import RecordedMetrics
 from interlock.tools.metrics.questions.catalogue import QUESTIONS
 from interlock.tools.metrics.report import MetricReport
@@ -24,17 +25,25 @@ from interlock.tools.sql.tables.table import Table, build_record_table, limit_to
 from interlock.tools.tool import Context
 
 _RESULT_TYPES = {"number": REAL, "time": TIME, "boolean": FLAG, "text": TEXT}
+_USUAL_SCRAPE_SECONDS = 60
+_SAMPLING_NOTE = (
+    "The values are {} seconds apart. For what lies between, use PromQL's max_over_time or increase."
+)
 _MODULE_PATTERN = re.compile(r"(?:module\.[\w-]+(?:\[[^\]]*\])?\.)+")
 
 
 def open_metrics(context: Context, query: str, **options: str) -> Table:
     args: dict[str, JsonValue] = {**options}
+    if "minutes" not in options:
+        raise BadInput(
+            "metrics(...) needs its window", hint="add minutes := 60, or for PromQL's values now minutes := 0"
+        )
     if query in QUESTIONS:
         return _open_result("metrics", context.call_tool("metrics_measure", args | {"question": query}))
     if context.get_backend(RecordedMetrics):
         raise BadInput(
             "a recording takes no PromQL",
-            hint=f"write metrics('traffic', namespace := 'NAME'), with one of {', '.join(QUESTIONS)}",
+            hint=f"write metrics('traffic', namespace := 'NAME', minutes := 60), with one of {', '.join(QUESTIONS)}",
         )
     return _open_result("metrics", context.call_tool("metrics_query", args | {"query": query}))
 
@@ -100,7 +109,10 @@ def _open_series(title: str, evidence: Evidence) -> Table:
     window = f"{report.start} to {report.end}, every {report.step} seconds" if report.step else report.end
     scope = f"{len(report.series)} series, {window}{f', unit {report.unit}' if report.unit else ''}"
     start = datetime.fromisoformat(report.start) - timedelta(seconds=report.step)
-    return limit_to_window(build_record_table(title, records, schema, scope), start)
+    notes = [("value", _SAMPLING_NOTE.format(report.step))] if report.step > _USUAL_SCRAPE_SECONDS else []
+    if omits_namespaces(report.query):
+        report_gap("metrics", "restricted", "the series of namespaces that the policy keeps from you")
+    return limit_to_window(build_record_table(title, records, schema, scope, notes), start)
 
 
 def _open_reviewed_changes(title: str, evidence: Evidence) -> Table:

@@ -12,7 +12,7 @@ from interlock.tools.logs.access_lines import parse_access_log_line
 from interlock.tools.logs.counts import parse_duration_ms
 from interlock.tools.logs.fields import flatten_record
 from interlock.tools.logs.lines import parse_json_object, parse_log_line
-from interlock.tools.logs.records import STATUS_FIELDS, parse_logfmt_pairs
+from interlock.tools.logs.records import LOGFMT_PAIR_PATTERN, STATUS_FIELDS, parse_logfmt_pairs
 from interlock.tools.sql.messages import JSON, REAL, TEXT, TIME, TIME_COLUMN, WHOLE
 
 LOG_TYPES = {
@@ -63,13 +63,23 @@ def iter_log_rows(
             if needs_duration and duration_name:
                 cells["duration_ms"] = _convert_duration(fields[duration_name], unit)
             elif needs_duration:
-                cells["duration_ms"] = parse_duration_ms(text) if not text.startswith("{") else None
+                cells["duration_ms"] = _find_request_duration(text) if cells["status"] else None
         yield [*map(cells.get, columns)]
+
+
+def _find_request_duration(text: str) -> float | None:
+    """Search only the free words of a request's line, because a field such as `ttl=300s` is no duration."""
+    return parse_duration_ms(LOGFMT_PAIR_PATTERN.sub("", text.partition("{")[0]))
 
 
 def _parse_fields(text: str) -> Fields:
     start = text.find("{")
-    if start >= 0 and text.endswith("}") and (record := parse_json_object(text[start:])):
+    if (
+        start >= 0
+        and text[start - 1] != "="
+        and text.endswith("}")
+        and (record := parse_json_object(text[start:]))
+    ):
         record = flatten_record(record) if text.count("{") > 1 else record
         return {**record, **_parse_fields(text[:start])} if start else record
     fields = parse_logfmt_pairs(text)

@@ -90,6 +90,8 @@ def _describe_doubt(name: str, column_type: str, values: Sequence[object]) -> st
     ):
         example = min(texts, key=lambda text: (bool(_list_decimal_signs([text])), text.isdigit()))
         return f"{name} is text, because {example[:30]!r} is no certain number or date. Its order and a cast can be wrong."
+    if column_type == REAL and len(set(map(float, texts))) < len(set(texts)):
+        return f"{name} was read as numbers, so cells such as 1.1 and 1.10 count as equal."
     if column_type in (WHOLE, REAL) and len(texts) > 2:
         *parts, last_number = map(float, texts)
         if last_number and math.isclose(sum(parts), last_number):
@@ -117,10 +119,6 @@ def _convert_column(cells: Sequence[str], usual_sign: str) -> tuple[str, Sequenc
         signs = list(usual_sign)
     if signs:
         numbers = [re.sub(rf"[^-+\deE{signs[0]}]", "", cell).replace(",", ".") for cell in cells]
-        if len({float(number) for number in numbers if number}) < len(
-            set(numbers) - {""}
-        ):  # versions 1.1 and 1.10
-            return TEXT, [cell or None for cell in cells]
         return REAL if re.search("[.eE]", "".join(numbers)) else WHOLE, [number or None for number in numbers]
     iso_cells = [_DOTTED_DATE_PATTERN.sub(r"\3-\2-\1", cell) for cell in cells]
     if any(cells) and all(
