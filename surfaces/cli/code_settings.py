@@ -10,10 +10,11 @@ from tempfile import TemporaryDirectory
 import click
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import load_settings
+from interlock.surfaces.cli.audit_session import open_audit_session
 from interlock.surfaces.cli.discovery.deployment_list import confirm_deployments
 from interlock.surfaces.cli.discovery.package_hosts import PackageFollower
 from interlock.surfaces.cli.discovery.upstream_prefixes import propose_upstream_prefixes
@@ -47,9 +48,13 @@ def add_code_settings(
         ):
             _extend_list(sections, "rendering", "deployed", folders)
     prefixes = propose_upstream_prefixes(clones, upstream, is_interactive=is_interactive)
-    with TemporaryDirectory() as cache:
-        follower = PackageFollower(upstream, Path(cache), is_interactive=is_interactive)
-        prefixes = follower.follow_packages(clones, prefixes, layout)
+    if (prefixes or upstream.prefixes) and not upstream.offline:
+        try:
+            with open_audit_session(old_file) as audit, TemporaryDirectory() as cache:
+                follower = PackageFollower(upstream, Path(cache), audit.log, is_interactive=is_interactive)
+                prefixes = follower.follow_packages(clones, prefixes, layout)
+        except InterlockError as error:
+            click.echo(f"the audit log cannot be opened, so no package is followed: {error.message}")
     if "upstream" in sections:
         _extend_list(sections, "upstream", "prefixes", prefixes)
     if old_file and "knowledge" in sections:

@@ -17,9 +17,11 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.identity import local_principal
 from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
 from interlock.core.settings import OWN_FOLDER_KEY, SETTINGS_FORMAT, Settings, load_settings
 from interlock.core.settings.load import read_settings_file
+from interlock.surfaces.cli.audit_session import open_audit_session
 from interlock.surfaces.cli.settings_insertion import parse_settings_text
 from interlock.tools.terraform.run.logins import try_network_login
 from interlock.tools.terraform.settings import TerraformSettings, locate_default_mirror
@@ -93,7 +95,7 @@ def render_settings_with_terraform(
             "there are only modules here, and no root module or unit",
             hint="; ".join(warnings[:5]) or "run it where they are called",
         )
-    warnings += _iter_workspace_problems(old_settings)
+    warnings += _iter_workspace_problems(old_settings, existing_file)
     # Copy through JSON, so that YAML writes out the backend for each workspace instead of an alias.
     section_yaml = yaml.safe_dump(
         {"terraform": json.loads(json.dumps(section))}, sort_keys=False, allow_unicode=True
@@ -177,13 +179,22 @@ def _merge_workspaces(new_workspaces: JsonView, old_workspaces: JsonView, settin
     return workspaces
 
 
-def _iter_workspace_problems(settings: TerraformSettings) -> Iterator[str]:
+def _iter_workspace_problems(settings: TerraformSettings, file: Path | None) -> Iterator[str]:
     for name, workspace in settings.workspaces.items():
         if not Path(workspace.path).exists():
             yield f"the folder of {name} is gone: remove that workspace"
+        if not workspace.network or settings.planner.url:
+            continue
         try:
-            if workspace.network and not settings.planner.url:
-                try_network_login(workspace.network, os.environ)
+            with open_audit_session(file) as audit:
+                audit.log.append(
+                    "terraform.login_tried", {"principal": local_principal().id, "workspace": name}
+                )
+        except InterlockError as error:
+            yield f"the login of {name} is not tried, because that cannot be audited: {error.message}"
+            continue
+        try:
+            try_network_login(workspace.network, os.environ)
         except InterlockError as error:
             yield f"the login of {name} fails: {error.format_with_hint()}"
 

@@ -9,12 +9,14 @@ from __future__ import annotations
 import os
 import threading
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 import click
 
+from interlock.core.audit import AuditLog
 from interlock.core.errors import InterlockError
+from interlock.core.identity import local_principal
 from interlock.core.redaction import Redactor
 from interlock.surfaces.cli.discovery.main_branch import open_evaluator, read_main_branch
 from interlock.tools.drafts.preview import TreeComparison
@@ -36,9 +38,12 @@ _MAX_NEW_PREFIXES = 50
 class PackageFollower(PackageFetcher):
     """A fetcher that proposes each prefix that it lacks."""
 
-    def __init__(self, settings: UpstreamSettings, empty_cache: Path, *, is_interactive: bool) -> None:
+    def __init__(
+        self, settings: UpstreamSettings, empty_cache: Path, audit: AuditLog, *, is_interactive: bool
+    ) -> None:
         """A cached package would hide the hosts that it came from."""
-        super().__init__(settings, os.environ, empty_cache)
+        super().__init__(settings, os.environ, empty_cache, record_fetch=self._audit_fetch)
+        self._audit = audit
         self._is_interactive = is_interactive
         self._decisions: dict[str, bool] = {}
         self._lock = threading.Lock()
@@ -49,7 +54,7 @@ class PackageFollower(PackageFetcher):
         """Return the `prefixes`, and the further ones that the user accepts."""
         for prefix in prefixes:
             self._add_prefix(prefix)
-        for folder in folders if self.settings.prefixes and not self.settings.offline else ():
+        for folder in folders:
             try:
                 self._render_main_branch(folder, layout)
             except InterlockError as error:
@@ -67,6 +72,11 @@ class PackageFollower(PackageFetcher):
                     if not (isinstance(error, UnlistedAddress) and self._propose_prefix(error.prefix)):
                         click.echo(f"     not followed: {Redactor().clean_text(error.format_with_hint())}")
                         raise
+
+    def _audit_fetch(self, fields: Mapping[str, str]) -> None:
+        redactor = Redactor()
+        body = {name: redactor.clean_text(text) for name, text in fields.items()}
+        self._audit.note("upstream.fetched", {**body, "principal": local_principal().id})
 
     def _render_main_branch(self, folder: Path, layout: RenderingSettings) -> None:
         """Preview the code as if it were new, which asks for every package. Terraform gets its own time."""

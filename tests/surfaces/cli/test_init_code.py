@@ -6,6 +6,7 @@ import json
 import pytest
 import yaml
 
+from interlock.surfaces.cli.audit_session import open_audit_session
 from tests.fakes.http_service import Reply
 from tests.fakes.package_server import PackageServer, pack_chart
 from tests.support.draft_previews import CHART
@@ -68,3 +69,32 @@ def test_every_public_host_on_the_way_to_a_chart_is_proposed(run_init, host, las
     }
     assert ("not followed" in output) != bool(last_prefixes)
     assert any(host in request.path for request in mirror.requests) == bool(last_prefixes)
+    assert "charts.test/db" in str(list_audit_bodies("upstream.fetched"))
+
+
+def list_audit_bodies(kind):
+    with open_audit_session(None) as audit:
+        return [record.body for record in audit.log.since() if record.kind == kind]
+
+
+@pytest.mark.parametrize("obstacle", ["offline", "no audit log"])
+def test_no_package_is_followed_offline_or_without_an_audit_log(run_init, tmp_path, monkeypatch, obstacle):
+    if obstacle == "offline":
+        monkeypatch.setenv("INTERLOCK_UPSTREAM__OFFLINE", "true")
+    else:
+        (tmp_path / "state").write_text("not a folder")
+    chart = CHART + "dependencies:\n- name: db\n  version: 1.0.0\n  repository: https://charts.test\n"
+    with PackageServer() as mirror:
+        output, settings = run_init({"web/Chart.yaml": chart}, {"upstream": {"mirror": mirror.url}})
+    assert settings["upstream"]["prefixes"] == ["charts.test"]
+    assert "not followed" not in output
+    assert ("no package is followed" in output) == (obstacle == "no audit log")
+
+
+def test_a_login_trial_is_audited(interlock, tmp_path):
+    network = {"hosts": ["unused.localhost"], "refs": ["main"], "loopback_for_tests": True}
+    settings = {"terraform": {"workspaces": {"app": {"path": ".", "network": network}}}}
+    (tmp_path / "interlock.yaml").write_text(yaml.safe_dump(settings))
+    (tmp_path / "main.tf").write_text('resource "terraform_data" "db" {}\n')
+    assert interlock("init", "--terraform", "--force").code == 0
+    assert [body["workspace"] for body in list_audit_bodies("terraform.login_tried")] == ["app"]

@@ -334,6 +334,12 @@ def test_hosts_never_share_a_token():
     assert origins["GITLAB_TOKEN"] == "https://gitlab.com"
 
 
+@pytest.fixture(autouse=True)
+def forbid_package_fetches(monkeypatch):
+    """The clones name modules on public hosts, and the socket guard does not cover Git."""
+    monkeypatch.setenv("INTERLOCK_UPSTREAM__OFFLINE", "true")
+
+
 def create_terraform_clone(folder, origin, registry):
     lock = f'provider "{registry}/hashicorp/aws" {{\n  version = "6.0.0"\n  hashes = ["zh:{"a" * 64}"]\n}}\n'
     backend = 'terraform {\n  backend "gcs" {\n    bucket = "states"\n  }\n}\n'
@@ -375,6 +381,7 @@ def test_a_team_gets_a_planner_for_the_workspaces_of_a_clone(interlock, tmp_path
         "github-read-token",
         None,
     ]
+    assert "not followed" not in output
     assert "to do: the state of dns is a file on this machine" in output
     assert "planted" not in values_text + output
     assert str(tmp_path) not in values_text
