@@ -12,6 +12,7 @@ from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.cli.terraform_settings import render_settings_with_terraform
 from interlock.tools.terraform.plan.pasted_plans import parse_plan_text
+from interlock.tools.terraform.planner.messages import FileList
 from interlock.tools.terraform.planner.state_summary import build_state_from_summary, summarize_state
 from interlock.tools.terraform.run.inputs import build_tar_archive
 from interlock.tools.terraform.run.logins import describe_missing_login, try_network_login
@@ -117,3 +118,7 @@ def test_init_adds_new_roots_and_keeps_what_people_wrote(tmp_path, monkeypatch):
 def test_the_diff_format_of_comments_gives_the_same_changes():
     text = '  # a_b.c will be updated in-place\n  ~ resource "a_b" "c" {\n  ~ public = false -> true\n  }'
     assert parse_plan_text(text.replace("  ~", "!  ").splitlines()) == parse_plan_text(text.splitlines())
+
+
+def test_a_file_list_without_executables_has_only_the_fields_that_an_older_planner_knows():
+    assert FileList(names=("main.tf",)).model_dump().keys() == {"kind", "names", "links"}
