@@ -6,12 +6,14 @@ a workspace's code apply too.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from pydantic import BaseModel, JsonValue
 
-from interlock.agent.source_contract.interface import QuestionScope
+from interlock.agent.health import Health
+from interlock.agent.source_contract.interface import HealthCheck, QuestionScope
 from interlock.agent.source_contract.source import Source
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
@@ -51,6 +53,24 @@ class TerraformSource(Source):
         return [
             replace(workspaces, map_code_limits=self._map_code_limits, find_pipelines=self._find_pipelines)
         ]
+
+    def list_health_checks(self) -> Mapping[str, HealthCheck]:
+        workspaces = self.runtime.settings.get_section(TerraformSettings).workspaces
+        has_pipelines = any(workspace.pipeline for workspace in workspaces.values())
+        return {"pipelines": self._check_pipelines} if has_pipelines else {}
+
+    def _check_pipelines(self) -> Iterator[Health]:
+        workspaces = self.find_backend(Workspaces)
+        if workspaces is None:
+            return
+        from interlock.agent.doctor.pipelines import check_pipelines
+        from interlock.tools.platforms.plan_artifacts import ForgePipelines
+
+        if platforms := self.runtime.platforms:
+            workspaces = replace(
+                workspaces, open_pipelines=partial(ForgePipelines.from_repository, platforms)
+            )
+        yield from check_pipelines(workspaces, self.runtime.knowledge)
 
     def _find_pipelines(self, policy: Policy, principal: Principal, repository: str) -> Pipelines | None:
         from interlock.tools.platforms.plan_artifacts import ForgePipelines

@@ -8,7 +8,7 @@ Guarantee: drafts and the approvals side do not call this module, so such a plan
 from __future__ import annotations
 
 import io
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
@@ -24,6 +24,7 @@ from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review.posted_plans import PlanOrigin, list_posted_plans
 from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files
 from interlock.tools.terraform.settings import COMMIT_PLACEHOLDER
+from interlock.tools.terraform.state_places import StatePlace
 from interlock.tools.terraform.workspaces import Workspaces
 
 
@@ -42,6 +43,20 @@ class TeamPlans:
     workspaces: Workspaces
     wanted: PlannedCommit
     base: ReviewBase | None = None
+    list_repositories: Callable[[], Iterable[str]] = tuple
+    """Lists the repositories of the knowledge sources."""
+
+    def describe_unknown_repository(self, place: StatePlace) -> str:
+        """Name the fix if a workspace's `pipeline.repository` matches no source, or return ''."""
+        pipeline = self.workspaces.settings.workspaces[place.name].pipeline
+        if not pipeline or not pipeline.repository or self.workspaces.open_pipelines(pipeline.repository):
+            return ""
+        if any(map(place.matches_repository, self.list_repositories())):
+            return ""
+        setting = f"terraform.workspaces.{place.name}.pipeline.repository"
+        return (
+            f"{setting} matches no source: correct it, or add that repository to `knowledge` or `platforms`"
+        )
 
     def search_plans(self, name: str) -> PlanSearch:
         search = PlanSearch()

@@ -12,6 +12,7 @@ import pytest
 
 from evals.runner import opened
 from interlock.agent.follow_up.pull_request_checks import iter_plan_results
+from interlock.agent.sources.terraform import TerraformSource
 from interlock.core.errors import InterlockError, NotFound
 from interlock.core.settings import Settings
 from interlock.index.git import repository_of
@@ -65,7 +66,7 @@ def server(clone):
 def open_team(clone, server, tmp_path_factory):
     def describe_workspace(route, name, scratch):
         pipeline = {
-            "repository": REPOSITORY,
+            "repository": {"typo": "acme/infar", "foreign": "acme/other"}.get(name, REPOSITORY),
             "folder": {"unrelated": "other/app", "misspelled": "ap"}.get(name, "app"),
         }
         backend = {"type": "cloud", "url": server.url, "organization": "acme", "name": name}
@@ -84,7 +85,7 @@ def open_team(clone, server, tmp_path_factory):
         migrated(scratch / "state")
         server.runs = runs
         forge = {"kind": "gitlab" if route == "gitlab" else "github", "url": server.url, **forge_settings}
-        forge |= {"repositories": [REPOSITORY], "secret_variable": "TOKEN"}
+        forge |= {"repositories": [REPOSITORY, "acme/other"], "secret_variable": "TOKEN"}
         workspaces = {name: describe_workspace(route, name, scratch) for name in names}
         settings = Settings(
             {"terraform": {"workspaces": workspaces}, "platforms": {"sources": {"git": forge}}}
@@ -224,3 +225,50 @@ def test_an_artifact_is_read_only_for_readers_of_the_forge(open_team, server):
     with open_team("github", [PlanRun("prod", server.head, HARMLESS_PLAN)], readers=["others"]) as runtime:
         assert runtime.call_tool("iac_review", {"revisions": "HEAD"}).data["verdict"] == "incomplete"
     assert not server.requests
+
+
+@pytest.mark.parametrize(("name", "verdict", "count"), [("typo", "incomplete", 2), ("foreign", "pass", 1)])
+def test_a_state_whose_repository_matches_no_source_is_a_gap(open_team, server, name, verdict, count):
+    with open_team("saved", [PlanRun("dev", server.head, HARMLESS_PLAN)], ("dev", name)) as runtime:
+        review = review_pull_request(runtime)
+    assert (review.verdict, review.coverage.terraform_count) == (verdict, count)
+    assert ("pipeline.repository" in str(list(review.iter_lines()))) == (name == "typo")
+
+
+@pytest.mark.parametrize("route", ["github", "gitlab", "hcp"])
+def test_the_doctor_tries_each_pipeline(open_team, server, route):
+    with open_team(route, [PlanRun("prod", server.head, HARMLESS_PLAN)], ("prod", "typo")) as runtime:
+        check_pipelines = TerraformSource(runtime).list_health_checks()["pipelines"]
+        assert [health.state for health in check_pipelines()] == ["ok", "warn"]
+        server.failing_path = server.requests[-1].path
+        assert [health.state for health in check_pipelines()] == ["warn", "warn"]
+
+
+@pytest.mark.parametrize(
+    ("path", "text"), [("app/%s.tfbackend", 'prefix = "%s"\n'), ("app/%s.tfvars", 'zone = "%s"\n')]
+)
+def test_a_state_that_only_the_repository_shows_is_a_gap(repository, tmp_path, path, text):
+    header = 'terraform {\n  backend "gcs" {}\n}\nvariable "zone" { default = "a" }\n'
+    header += "locals { stage = terraform.workspace }\n"
+    code = header + CODE.replace('"%s"', 'var.zone == "prod" ? "a" : "%s"')
+    state_files = {path % name: text % name for name in ("dev", "prod")}
+    commit_files(repository, {"app/main.tf": code % "a", **state_files})
+    commit_files(repository, {"app/main.tf": code % "b"})
+    run_git(repository, "remote", "add", "origin", f"https://git.example.invalid/{REPOSITORY}.git")
+    (tmp_path / f"{repository_of(repository).commit}.json").write_bytes(HARMLESS_PLAN)
+    workspace = {
+        "pipeline": {"repository": REPOSITORY, "folder": "app"},
+        "plan": f"{tmp_path}/{{commit}}.json",
+    }
+    migrated(tmp_path / "state")
+
+    def review_states(*names):
+        settings = Settings({"terraform": {"workspaces": dict.fromkeys(names, workspace)}})
+        with opened(tmp_path, knowledge=[repository], settings=settings) as runtime:
+            return runtime.call_tool("iac_review", {"revisions": "HEAD"}).parse_data(ChangeReview)
+
+    review = review_states("dev")
+    assert review.verdict == "incomplete"
+    assert "Planned: 1 of 2" in review.coverage.format_line()
+    assert f"{path % 'prod'} suggests a state" in str(list(review.iter_lines()))
+    assert review_states("dev", "prod").verdict == "pass"

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from pathlib import Path
 from posixpath import dirname
 from typing import TYPE_CHECKING
 
@@ -23,6 +24,7 @@ from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedT
 from interlock.tools.drafts.preview.terraform_runs import ChangedWorkspace, ChangeRunner, get_run_folder
 from interlock.tools.drafts.preview.terraform_states import StateOutcome, merge_state_outcomes
 from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.rendering.basis.environments import SHARED_NAMES
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.rendering.terraform.roots import TerraformRoot
@@ -96,6 +98,51 @@ class TerraformChecker:
         for place in self._places if units else ():
             if self._lacks_root(place):
                 yield from self._iter_unexpected_harms(place, "a root that no `pipeline.folder` names")
+        gaps: dict[tuple[str, str], UnitEffect] = {}
+        for unit in units:
+            target = unit.pair.target
+            for name, problem in self._iter_unseen_states(unit, units):
+                check = TerraformCheck(notes=(self.redact(f"no plan: {problem}"),))
+                effect = UnitEffect(
+                    environment=self.redact(name), unit=target.unit, deployer="terraform", terraform=check
+                )
+                gaps.setdefault((get_run_folder(target), name), effect)
+        yield from gaps.values()
+
+    def _iter_unseen_states(
+        self, unit: UnitComparison, units: Sequence[UnitComparison]
+    ) -> Iterator[tuple[str, str]]:
+        """Yield the name and the fix of each state of a reviewed root that the settings misplace or omit."""
+        if not self.team_plans or not unit.terraform:
+            return
+        from interlock.tools.terraform.setup.survey import Survey
+        from interlock.tools.terraform.setup.workspaces import WorkspaceFinder
+
+        target = unit.pair.target
+        folder = get_run_folder(target)
+        places = self._list_root_states(unit)
+        for place in self._places:
+            is_candidate = (
+                place not in places and place.matches_folder(folder) and self._can_read_change(place, unit)
+            )
+            if is_candidate and (problem := self.team_plans.describe_unknown_repository(place)):
+                yield place.name, problem
+        if not places or not isinstance(target, TerraformRoot):
+            return
+        if unit.pair.changed_paths <= set(target.variable_files) - self._list_automatic_files(target):
+            return
+        unplanned_targets = (
+            other.pair.target for other in units if other.terraform and not other.terraform.verdict
+        )
+        counted_names = {other.environment for other in unplanned_targets if get_run_folder(other) == folder}
+        side = self.tree.head if unit.pair.after else self.tree.base
+        finder = WorkspaceFinder(Survey(Path(), side.files), environment={}, warn=lambda _: None)
+        workspaces = {place.name: self.workspaces.settings.workspaces[place.name] for place in places}
+        for name, path in finder.iter_omitted_states(folder, workspaces):
+            is_shared = name in SHARED_NAMES and path in target.variable_files
+            if name not in counted_names and not is_shared:
+                fix = f"add it to terraform.workspaces as `{name}`, or with its `backend` or `var_files`"
+                yield name, f"{path} suggests a state that the settings omit: {fix}"
 
     def _lacks_root(self, place: StatePlace) -> bool:
         """Return whether a pipeline's workspace is of this repository, but its folder is unset or misspelled."""

@@ -83,7 +83,7 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         is_code_only=args.code_only,
         team_plans=None
         if args.code_only
-        else open_team_plans(repository, commits.head, args.pull_request, context),
+        else open_team_plans(library, repository, commits.head, args.pull_request, context),
     )
     preview = preview.model_copy(update={"gaps": (*trees.gaps, *preview.gaps)})
     review = ChangeReview(

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from functools import partial
+
 from interlock.core.formats.git_address import GitAddress
-from interlock.index.git.base_files import ReviewBase
+from interlock.index.git.base_files import ReviewBase, find_clone_root
 from interlock.tools.drafts.editing.repository import DraftRepository
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.terraform.pipeline.model import PlannedCommit
 from interlock.tools.terraform.state_places import identify_clone
 from interlock.tools.terraform.team_plans import TeamPlans
@@ -13,7 +17,7 @@ from interlock.tools.tool import Context
 
 
 def open_team_plans(
-    repository: DraftRepository, head: str, pull_request: int, context: Context
+    library: KnowledgeBase, repository: DraftRepository, head: str, pull_request: int, context: Context
 ) -> TeamPlans | None:
     """`head` is '' for a work tree, of which the team has no plan."""
     workspaces = context.get_backend(Workspaces)
@@ -21,4 +25,15 @@ def open_team_plans(
         return None
     remote = repository.named.source.git
     name = GitAddress.from_text(remote.url).repository if remote else identify_clone(repository.git.root)
-    return TeamPlans(workspaces, PlannedCommit(name, head, pull_request), context.get_backend(ReviewBase))
+    wanted = PlannedCommit(name, head, pull_request)
+    return TeamPlans(workspaces, wanted, context.get_backend(ReviewBase), partial(iter_repositories, library))
+
+
+def iter_repositories(library: KnowledgeBase) -> Iterator[str]:
+    for named in library.list_named_sources():
+        if named.source.git:
+            yield GitAddress.from_text(named.source.git.url).repository
+            continue
+        for clone in ("", *named.list_nested_clones()):
+            if root := find_clone_root(named.source.path.resolve() / clone):
+                yield identify_clone(root)

@@ -48,8 +48,11 @@ class Survey:
     @cached_property
     def module_trees(self) -> Mapping[str, ModuleTree]:
         """The tree of called modules for each folder that contains code."""
-        folders = sorted({dirname(name) for name in self.files if name.endswith(CODE_FILE_SUFFIXES)})
-        return {folder: build_module_tree(self.files, folder) for folder in folders}
+        return {folder: build_module_tree(self.files, folder) for folder in self._code_folders}
+
+    @cached_property
+    def _code_folders(self) -> list[str]:
+        return sorted({dirname(name) for name in self.files if name.endswith(CODE_FILE_SUFFIXES)})
 
     @cached_property
     def plannable_folders(self) -> list[str]:
@@ -106,7 +109,7 @@ class Survey:
         """
         other_code_folders = [
             f"{code_folder}/"
-            for code_folder in (*self.module_trees, *self.units)
+            for code_folder in (*self._code_folders, *self.units)
             if not f"{folder}/".startswith(f"{code_folder}/")
         ]
         unclaimed_files = [

@@ -17,7 +17,7 @@ from interlock.core.errors import BadInput, InterlockError
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.hcl.module_files import VARIABLE_FILE_SUFFIXES, list_module_code_files
 from interlock.core.text.wording import format_name_list
-from interlock.tools.terraform.settings import BackendSettings
+from interlock.tools.terraform.settings import BackendSettings, WorkspaceSettings
 from interlock.tools.terraform.setup.backend_values import build_backend_settings, list_s3_workspaces
 from interlock.tools.terraform.setup.survey import Survey
 from interlock.tools.terraform.setup.templates import GENERATED_STACK_FOLDER
@@ -65,6 +65,29 @@ class WorkspaceFinder:
                 self._choose_unique_workspace_names(variants), variants, var_files, strict=True
             )
         }
+
+    def iter_omitted_states(
+        self, folder: str, workspaces: Mapping[str, WorkspaceSettings]
+    ) -> Iterator[tuple[str, str]]:
+        """Yield the label and file of each state that a root's `workspaces` omit. It reads only the survey's files."""
+        if folder in self.survey.units:
+            return
+        labels: set[str] = set()
+        for name, settings in workspaces.items():
+            labels.update((name, name.removeprefix(f"{basename(folder)}-"), settings.selected_workspace))
+            labels.update(map(_derive_label_from_var_file, settings.var_files))
+        backends = [settings.backend for settings in workspaces.values() if settings.backend]
+        declaration = find_declared_backend(self.survey.files, folder)
+        backend_files = list(self._iter_backend_files(folder, declaration)) if declaration else []
+        for path, label, full_declaration in backend_files:
+            is_named = label in labels if label else len(backend_files) <= len(workspaces)
+            if not is_named and all(map(full_declaration.list_mismatched_keys, backends)):
+                yield label or "default", path
+        if backend_files or (declaration and declaration.get_string("name")):
+            return
+        for label in self._guess_workspace_names(folder, declaration):
+            if label not in labels:
+                yield label, self._select_var_files(_Variant(folder, label, {}))[0]
 
     def _warn_of_unused_var_files(self, variants: Sequence[_Variant], used_files: set[str]) -> None:
         """A file beside a chosen one that no workspace uses may hold values for all of them."""
@@ -121,7 +144,16 @@ class WorkspaceFinder:
     def _find_variants_from_backend_files(
         self, folder: str, declaration: DeclaredBackend
     ) -> Iterator[_Variant]:
-        """Yield one state of the folder for each nearby `-backend-config` file that names a state location."""
+        for _, label, full_declaration in self._iter_backend_files(folder, declaration):
+            backend = build_backend_settings(full_declaration, self.environment)
+            if declaration.list_mismatched_keys(BackendSettings.model_validate(backend)):
+                backend["overrides_code"] = True
+            yield _Variant(folder, label, {"backend": backend})
+
+    def _iter_backend_files(
+        self, folder: str, declaration: DeclaredBackend
+    ) -> Iterator[tuple[str, str, DeclaredBackend]]:
+        """Yield the path, label and backend of each nearby `-backend-config` file that names a state location."""
         if folder in self.survey.units or declaration.type not in STATE_LOCATION_KEYS:
             return
         near_files, far_files = (
@@ -133,14 +165,13 @@ class WorkspaceFinder:
             file = parse_hcl_file(self.survey.files[name], name)
             file_values = read_literal_attributes(file) if file else {}
             if file_values.keys() & set(STATE_LOCATION_KEYS[declaration.type]):
-                backend = build_backend_settings(
-                    replace(declaration, values={**declaration.values, **file_values}), self.environment
-                )
-                if declaration.list_mismatched_keys(BackendSettings.model_validate(backend)):
-                    backend["overrides_code"] = True
                 stem = _BACKEND_WORD_PATTERN.sub("", basename(name).rpartition(".")[0]).strip("._-")
                 subfolder_name = basename(dirname(name)) if dirname(name) != folder else ""
-                yield _Variant(folder, stem or subfolder_name, {"backend": backend})
+                yield (
+                    name,
+                    stem or subfolder_name,
+                    replace(declaration, values={**declaration.values, **file_values}),
+                )
 
     def _find_variants_from_backend(self, folder: str, declaration: DeclaredBackend) -> list[_Variant]:
         backend = build_backend_settings(declaration, self.environment)

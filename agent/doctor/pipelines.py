@@ -1,0 +1,31 @@
+"""Tries the `pipeline` of each workspace. It asks for a commit that cannot exist, so it downloads no plan."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+
+from interlock.agent.health import Health
+from interlock.tools.drafts.review.team_plans import iter_repositories
+from interlock.tools.knowledge.library import KnowledgeBase
+from interlock.tools.terraform.pipeline.model import PlannedCommit
+from interlock.tools.terraform.team_plans import TeamPlans
+from interlock.tools.terraform.workspaces import Workspaces
+
+_NO_COMMIT = "0" * 40
+
+
+def check_pipelines(workspaces: Workspaces, library: KnowledgeBase) -> Iterator[Health]:
+    for place in workspaces.list_state_places():
+        if not workspaces.settings.workspaces[place.name].pipeline:
+            continue
+        title = f"pipeline {place.name}"
+        wanted = PlannedCommit(place.repository, _NO_COMMIT)
+        plans = TeamPlans(workspaces, wanted, list_repositories=partial(iter_repositories, library))
+        if problem := plans.describe_unknown_repository(place):
+            yield Health(title, "warn", "reviews cannot use its plans", problem)
+        elif errors := plans.search_plans(place.name).errors:
+            hint = errors[0].hint or "see docs/guides/terraform-pipelines.md"
+            yield Health(title, "warn", errors[0].message, hint)
+        else:
+            yield Health(title, "ok", "the search for plans works; no folder, artifact or plan was tried")
