@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from functools import cached_property
 from posixpath import basename
 
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
@@ -21,9 +22,8 @@ class Deployments:
 
     def __init__(self, evaluator: Evaluator, targets: Iterable[Target]) -> None:
         self._evaluator = evaluator
-        self._local_deployers: set[Deployer] = {
-            target.deployer for target in targets if target.folder is not None
-        }
+        self._targets = [target for target in targets if target.folder is not None]
+        self._local_deployers: set[Deployer] = {target.deployer for target in self._targets}
 
     def rate_target(self, target: Target) -> Certainty:
         patterns = self._evaluator.setup.settings.deployed if target.folder is not None else ()
@@ -34,6 +34,14 @@ class Deployments:
             return "declared"
         return "guessed" if self._is_omitted(target) else target.certainty
 
+    @cached_property
+    def _has_only_example_parents(self) -> bool:
+        """An Application in `examples` does not show how the repository is deployed."""
+        if not any(map(_is_example, self._targets)):
+            return False
+        parents = [target for target in self._targets if target.can_have_children(self._evaluator.files)]
+        return bool(parents) and all(map(_is_example, parents))
+
     def _is_omitted(self, target: Target) -> bool:
         """Return whether the repository has a deployer for such folders, which does not name this one."""
         files = self._evaluator.files
@@ -42,11 +50,15 @@ class Deployments:
             return not any(skim_file(files, path, _has_state_block) for path in paths)
         if target.deployer not in ("helm", "kustomize", "manifests") or target.can_have_children(files):
             return False
-        if self._local_deployers & {"argocd", "flux"}:
+        if self._local_deployers & {"argocd", "flux"} and not self._has_only_example_parents:
             return True
         helmfiles = (other for other in self._evaluator.kubernetes_targets if other.deployer == "helmfile")
         names = (basename(path) for helmfile in helmfiles for path in helmfile.paths)
         return target.deployer == "helm" and CHART_FILE_NAME in names
+
+
+def _is_example(target: Target) -> bool:
+    return "examples" in (target.folder or "").split("/")
 
 
 def _has_state_block(_path: str, content: bytes) -> bool:

@@ -100,3 +100,14 @@ def test_an_encrypted_values_file_hides_only_its_own_values(review_edit):
     }
     review = review_edit(files, {"prod/till/values.yaml": "size: 2\n"})
     assert review.preview.effects[0].differences[0].after.startswith('"2 (unknown ')
+
+
+def test_an_example_application_makes_no_other_unit_a_guess(review_edit):
+    files = {"examples/till.yaml": APPLICATION % "", "prod/till/map.yaml": CONFIG_MAP % 1}
+    assert review_edit(files | RETIRED, dict.fromkeys(RETIRED)).verdict == "stop"
+
+
+def test_an_environment_that_only_a_path_names_is_called_a_guess(review_edit):
+    review = review_edit(DEPLOYED, {"prod/till/map.yaml": CONFIG_MAP % 2})
+    assert review.verdict == "pass"
+    assert "guessed from paths: prod;" in review.checks.notes[-1]

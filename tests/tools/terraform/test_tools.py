@@ -62,6 +62,7 @@ def test_a_new_plan_says_what_it_was_made_from(tmp_path: Path, tools: MakeRunner
     assert evidence.text.startswith(
         "[PASS] Nothing in this plan needs a second look: 1 created; 1 of 1 change"
     )
+    assert "no rule objects" in evidence.text
     assert "Made from 1 files" in evidence.text
     assert evidence.args == {"workspace": "w"}
     assert NOT_REFRESHED_NOTE in evidence.limits

@@ -15,6 +15,8 @@ from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.preview.warnings import describe_file_gap, is_inert_edit
 from interlock.tools.drafts.review.terraform import list_unread_modules
+from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, find_declared_environment
+from interlock.tools.rendering.basis.setup import use_setup
 from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 
 _IF_DEPLOYED = "if this is deployed"
@@ -52,8 +54,26 @@ def limit_guesses(
     ]
     condition = f"unless {_name_folders(guessed_units)} is deployed"
     findings += [_add_condition(finding, condition) for finding in hidden_findings]
-    checks = checks.model_copy(update={"findings": sort_findings(findings)})
+    notes = checks.notes
+    if names := sorted(
+        {unit.pair.target.environment for unit in comparison.units if _has_guessed_environment(unit)}
+    ):
+        notes += (
+            f"environment names guessed from paths: {format_name_list(names)}; rendering.environments can declare them",
+        )
+    checks = checks.model_copy(update={"findings": sort_findings(findings), "notes": notes})
     return checks, list(_iter_open_gaps(comparison))
+
+
+def _has_guessed_environment(unit: UnitComparison) -> bool:
+    target = unit.pair.target
+    if not unit.tree or unit.certainty == "declared" or target.deployer == "helmfile":
+        return False
+    paths = [target.folder or "", *target.paths]
+    if target.environment == DEFAULT_ENVIRONMENT or not any(target.environment in path for path in paths):
+        return False
+    with use_setup(unit.tree.head.setup):
+        return target.environment not in map(find_declared_environment, paths)
 
 
 def _add_condition(finding: ChangeFinding, condition: str) -> ChangeFinding:

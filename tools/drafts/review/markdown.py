@@ -14,7 +14,7 @@ from typing import get_args
 from interlock.core.assessment.model import ChangeFinding, FindingLevel
 from interlock.core.drafts.preview import PreviewWarning
 from interlock.core.settings_files import describe_settings_edits
-from interlock.tools.drafts.review.report import NO_OBJECTION_NOTE, ChangeReview
+from interlock.tools.drafts.review.report import ChangeReview
 from interlock.tools.terraform.report.markdown import (
     LEVEL_ICONS,
     escape_markdown,
@@ -22,6 +22,7 @@ from interlock.tools.terraform.report.markdown import (
     format_code_span,
     join_comment_parts,
 )
+from interlock.tools.terraform.review.model import NO_OBJECTION_NOTE
 
 _MAX_OPEN_LINES = 20
 _MAX_OPEN_BULLETS = 5

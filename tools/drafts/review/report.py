@@ -13,11 +13,11 @@ from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.drafts.findings import ChangeChecks
 from interlock.tools.rendering.basis.model import Certainty
+from interlock.tools.terraform.review.model import NO_OBJECTION_NOTE
 from interlock.tools.tool import Args
 from interlock.tools.typed_tool import ToolData
 
 ChangeVerdict = Literal["stop", "review", "incomplete", "pass"]
-NO_OBJECTION_NOTE = "A pass means that no rule objects. It does not show that the change works."
 
 
 class IacReviewArgs(Args):

@@ -24,7 +24,7 @@ from interlock.tools.terraform.report.sections import (
     iter_moved_block_lines,
     iter_report_sections,
 )
-from interlock.tools.terraform.review.model import Review
+from interlock.tools.terraform.review.model import NO_OBJECTION_NOTE, Review
 
 MAX_COMMENT_LENGTH = 60_000
 LEVEL_ICONS = {"stop": "🛑", "review": "👀", "pass": "✅", "note": "-"}
@@ -43,6 +43,8 @@ def render_review_markdown(review: Review) -> str:
         f"**{escape_markdown(review.summary)}**",
         escape_markdown(format_plan_overview(review)),
     ]
+    if review.verdict == "pass":
+        parts.append(NO_OBJECTION_NOTE)
     rows = [_format_finding_bullet(line, detail) for line, detail in iter_finding_lines(review)]
     rows += [f"- {omitted_notice}"] if (omitted_notice := describe_omitted_findings(review)) else []
     if rows:

@@ -14,7 +14,7 @@ from interlock.tools.terraform.report.sections import (
     iter_report_sections,
 )
 from interlock.tools.terraform.review.grouping import LEADING_VERBS
-from interlock.tools.terraform.review.model import Review
+from interlock.tools.terraform.review.model import NO_OBJECTION_NOTE, Review
 
 TOP_FINDING_COUNT = 4
 """Number of findings shown with their details at the top.
@@ -27,6 +27,8 @@ def render_review_text(review: Review) -> str:
     """Render the complete review as plain text."""
     findings = list(iter_finding_lines(review))
     lines = [f"[{review.verdict.upper()}] {review.summary}", format_plan_overview(review)]
+    if review.verdict == "pass":
+        lines.append(NO_OBJECTION_NOTE)
     for line, detail in findings[:TOP_FINDING_COUNT]:
         lines.append(_format_report_line(line))
         lines += [f"        {detail}"] if detail else []

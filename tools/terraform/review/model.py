@@ -14,6 +14,7 @@ from interlock.tools.terraform.plan.changes import Action
 
 Level = Literal["stop", "review", "note"]
 LEVELS: tuple[Level, ...] = ("stop", "review", "note")
+NO_OBJECTION_NOTE = "A pass means that no rule objects. It does not show that the change works."
 Verdict = Literal["stop", "review", "pass"]
 
 
