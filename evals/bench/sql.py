@@ -4,7 +4,7 @@
 
 The pods are those of `bench-large-cluster`. The lines are seeded JSON of 20 pods, served from a recording; one in twelve
 has an e-mail address. CPU is that of the whole command and its children, without the server. Both sides must agree.
-Memory is the resident peak of a process with the service's code and embedding model, plus that of its engine.
+Memory is the resident peak of a process with the service's code, allocator settings and embedding model, plus that of its engine.
 """
 
 from __future__ import annotations
@@ -46,7 +46,9 @@ _LABELS_SQL = (
 )
 _TEXT_SQL = "SELECT count(*) FROM logs WHERE message LIKE '%declined%'"
 _CLIENT_PROGRAM = """
-import sys, interlock
+import os, sys, interlock
+from interlock.surfaces.service.allocator import limit_retained_memory
+limit_retained_memory(os.environ)
 from concurrent.futures import ThreadPoolExecutor
 with interlock.connect() as client, ThreadPoolExecutor(10) as pool:
     if len(sys.argv) > 3:
