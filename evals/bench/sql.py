@@ -4,7 +4,7 @@
 
 The pods are those of `bench-large-cluster`. The lines are seeded JSON of 20 pods, served from a recording; one in twelve
 has an e-mail address. CPU is that of the whole command and its children, without the server. Both sides must agree.
-Memory is the resident peak of a process with the service's code, allocator settings and embedding model, plus that of its engine.
+Memory is the resident peak of a process with the service's code and allocator settings, after a search of the runbooks, plus that of its engine.
 """
 
 from __future__ import annotations

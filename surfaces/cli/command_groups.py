@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 COMMAND_GROUPS = {
-    "Investigate": "chat ask triage logs changes search metrics compare dependencies owner values drift watch",
+    "Investigate": "chat ask triage logs sql changes search metrics compare dependencies owner values drift watch",
     "Make changes": "review request proposals approve deny show history revoke settle halt resume",
     "Incidents and runbooks": "incidents postmortem runbooks notes feedback replay",
     "Set up and serve": "init doctor serve config index providers completion slack mcp approvals planner",
@@ -17,7 +17,6 @@ COMMON_COMMANDS = frozenset(
         "ask",
         "triage",
         "logs",
-        "sql",
         "changes",
         "search",
         "review",
