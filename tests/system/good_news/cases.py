@@ -101,6 +101,12 @@ def is_symptom_gone(runtime):
     return check_symptom(tool_runner, symptom, "shop", changed_at).state == "gone"
 
 
+def counts_no_error(runtime):
+    query = "SELECT count(*) FROM logs WHERE level = 'error'"
+    result = runtime.call_tool("sql_query", {"query": query}).data
+    return result["rows"] == [[0]] and not result["missing"]
+
+
 def build_stored_errors(has_good_news, stage):
     loki = Loki()
     text = DISK_ERROR if stage.is_bad else "INFO served"
@@ -360,6 +366,7 @@ CASES = {
     "none found/logs/splunk": build_splunk,
     "none found/logs/victorialogs": partial(build_shelf_search, VictoriaShelf),
     "none found/metrics": build_monitors,
+    "none found/sql": partial(build_pod_errors, counts_no_error),
     "none found/queues": build_queue,
     "none found/registries": build_registry,
     "none found/traces": build_traces,
