@@ -15,7 +15,6 @@ from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
 from interlock.agent.answers.offers import parse_answer_offers
-from interlock.agent.answers.tables import ResultTable
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished, ToolStarted
@@ -26,7 +25,6 @@ from interlock.surfaces.mcp.result_size import build_sized_result
 from interlock.surfaces.mcp.results import Reply
 from interlock.surfaces.mcp.schemas import compact_json_schema
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
-from interlock.surfaces.result_tables import render_table_lines
 from interlock.tools.registry import validate_tool_arguments
 
 if TYPE_CHECKING:
@@ -212,11 +210,18 @@ def _build_answer_reply(answer: Mapping[str, JsonValue], question: Question, run
             f"{offer.label}: request_change {offer.model_dump_json(include={'action', 'args', 'reason'})}"
             for offer in offers
         ]
-    tables = (ResultTable.model_validate(table.raw) for table in JsonView(answer).get_children("tables"))
-    blocks = [str(answer.get("answer") or ""), *("\n".join(render_table_lines(table)) for table in tables)]
+    blocks = [str(answer.get("answer") or ""), *_render_tables(answer)]
     return Reply(
         "\n\n".join(blocks) + format_note_proposal(answer, question.conversation),
         fields,
         text_field="answer",
         detail_fields=("brief", "verdict", "parts"),
     )
+
+
+def _render_tables(answer: Mapping[str, JsonValue]) -> list[str]:
+    from interlock.agent.answers.tables import ResultTable
+    from interlock.surfaces.result_tables import render_table_lines
+
+    tables = (ResultTable.model_validate(table.raw) for table in JsonView(answer).get_children("tables"))
+    return ["\n".join(render_table_lines(table)) for table in tables]

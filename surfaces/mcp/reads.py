@@ -105,9 +105,13 @@ class RegistryMcpTool(McpTool):
         max_bytes = runtime.settings.get_section(McpSettings).max_result_bytes - PAGING_BYTES
         if evidence.tool in ("runbook_search", "runbook_read") and reply.measure_bytes() > max_bytes:
             reply = replace(reply, text="\n".join(drop_repeated_paths(reply.text.split("\n"))))
-        return build_sized_result(
-            reply, runtime, caller, keeps_end=evidence.kind not in ("report", "document")
-        )
+        keeps_end = evidence.kind not in ("report", "document")
+        result = build_sized_result(reply, runtime, caller, keeps_end=keeps_end)
+        if evidence.tool == "diagnose" and not caller.is_coding_agent:
+            # Programs read the structured form, and expect each passed check and the paging fields there.
+            whole_reply = replace(reply, text=compact_evidence_text(evidence.kind, evidence.full_text))
+            result.structured_content = build_sized_result(whole_reply, runtime, caller).structured_content
+        return result
 
     def _list_target_clusters(self, args: Args, runtime: Runtime) -> set[str]:
         if "cluster" not in self._tool.args.model_fields:

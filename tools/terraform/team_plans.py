@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.text.wording import parse_time_or_none
@@ -21,11 +22,13 @@ from interlock.tools.terraform.pipeline.model import PlanFile, PlannedCommit, Pl
 from interlock.tools.terraform.plan.document import PlanDocument, read_plan, read_plan_file
 from interlock.tools.terraform.review.assemble import review_with_team_files
 from interlock.tools.terraform.review.model import Review
-from interlock.tools.terraform.review.posted_plans import PlanOrigin, list_posted_plans
 from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files
 from interlock.tools.terraform.settings import COMMIT_PLACEHOLDER
 from interlock.tools.terraform.state_places import StatePlace
 from interlock.tools.terraform.workspaces import Workspaces
+
+if TYPE_CHECKING:
+    from interlock.tools.terraform.review.posted_plans import PlanOrigin
 
 
 @dataclass
@@ -79,6 +82,10 @@ class TeamPlans:
             return True
 
     def _iter_posted_plans(self, name: str) -> Iterator[TeamPlan]:
+        from interlock.tools.terraform.review.posted_plans import (
+            list_posted_plans,  # it loads the database driver
+        )
+
         posters = self.workspaces.settings.workspaces[name].posted_by
         store = self.workspaces.store
         if not posters or not store:
