@@ -166,6 +166,11 @@ class AgentSettings(LazyModel):
     repair: bool = Field(
         default=True, description="Give the model one round to correct the sentences that fail the check."
     )
+    advice: bool = Field(
+        default=False,
+        description="Ask the language model what each proposal will break, and show its concerns beside the "
+        "card. Each proposal costs about as much as a question.",
+    )
     read_pictures: bool = Field(
         default=False, description="Send screenshots to the model. Secrets in a picture cannot be masked."
     )

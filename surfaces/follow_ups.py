@@ -1,4 +1,4 @@
-"""Creates the worker that follows up on changes, with a Slack connection to approvers if one is configured."""
+"""Creates the workers that advise and follow up on changes, with a Slack connection to approvers if one is configured."""
 
 from __future__ import annotations
 
@@ -8,8 +8,11 @@ from interlock.core.clock import SystemClock
 from interlock.surfaces.slack.settings import SlackSettings
 
 if TYPE_CHECKING:
+    from interlock.agent.advice.worker import AdviceWorker
     from interlock.agent.follow_up.worker import FollowUpWorker
     from interlock.agent.runtime import Runtime
+    from interlock.approvals.client import ChangeClient
+    from interlock.surfaces.slack.approvers import SlackApprovers
 
 
 def create_follow_up_worker(runtime: Runtime) -> FollowUpWorker | None:
@@ -18,12 +21,34 @@ def create_follow_up_worker(runtime: Runtime) -> FollowUpWorker | None:
         return None
     from interlock.agent.follow_up.worker import FollowUpWorker
 
-    change_client, slack_settings = (
-        runtime.approvals.change_client,
-        runtime.settings.get_section(SlackSettings),
+    change_client = runtime.approvals.change_client
+    return FollowUpWorker(
+        runtime, change_client, SystemClock(), _open_slack_approvers(runtime, change_client)
     )
-    if slack_settings.bot_token is None:
-        return FollowUpWorker(runtime, change_client, SystemClock())
+
+
+def create_advice_worker(runtime: Runtime) -> AdviceWorker | None:
+    """Create the worker that advises on proposals without starting it, or return None if advice is off."""
+    if runtime.approvals is None or not runtime.limits.advice or not runtime.has_language_model:
+        return None
+    from interlock.agent.advice.worker import AdviceWorker
+    from interlock.agent.follow_up.follower import ChangeFollower
+
+    change_client = runtime.approvals.change_client
+    approvers = _open_slack_approvers(runtime, change_client)
+    follower = ChangeFollower(runtime, change_client, SystemClock(), None)
+    return AdviceWorker(
+        runtime,
+        change_client,
+        SystemClock(),
+        resolve_requester=follower.resolve_requester_principal,
+        update_approvers=approvers.add_advice if approvers else None,
+    )
+
+
+def _open_slack_approvers(runtime: Runtime, change_client: ChangeClient) -> SlackApprovers | None:
+    if runtime.settings.get_section(SlackSettings).bot_token is None:
+        return None
     from interlock.surfaces.slack.approvers import SlackApprovers
 
-    return FollowUpWorker(runtime, change_client, SystemClock(), SlackApprovers(runtime, change_client))
+    return SlackApprovers(runtime, change_client)

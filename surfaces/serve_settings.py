@@ -108,6 +108,12 @@ class ServeSettings(BaseModel):
     public_url: str = Field(
         "", description="The service's address as browsers see it. The OIDC login needs it."
     )
+    advice_url: str = Field(
+        "",
+        pattern=r"^(https?://\S+)?$",
+        description="For a separate approvals service: the chat service's address. Each proposal links to its "
+        "second opinion there.",
+    )
     tls_cert: Path | None = Field(
         default=None,
         description="A PEM file with the server's certificate. With it and `tls_key`, the server uses HTTPS.",

@@ -111,13 +111,14 @@ class _Investigation(AgentMiddleware):
     """Asks for the best answer so far when the budget runs low."""
 
     calls: ModelCalls
+    closing_prompt: str
 
     def wrap_model_call(self, request: ModelRequest, handler: ModelHandler) -> ModelResponse:
         spend = self.calls.context.spend
         reason = spend.find_final_call_reason(self.calls.slowest_call_seconds)
         if not reason:
             return handler(request)
-        closing = HumanMessage(FINAL_ANSWER_PROMPT.format(reason=reason))
+        closing = HumanMessage(self.closing_prompt.format(reason=reason))
         response = handler(request.override(messages=[*request.messages, closing]))
         spend.set_stop_reason(spend.find_exhaustion_reason() or reason)
         return response if _is_final_answer(response.result[0]) else ModelResponse([AIMessage("")])
@@ -156,6 +157,7 @@ class ModelRun:
     system_prompt: str
     initial_context: str
     """The evidence that was read before the first model call, formatted for the model."""
+    closing_prompt: str = FINAL_ANSWER_PROMPT
 
 
 @dataclass(frozen=True)
@@ -190,7 +192,7 @@ def run_agent_loop(
         ),
         ToolLookup(tools),
         ToolCallGuard(context.spend, context.redact),
-        _Investigation(calls),
+        _Investigation(calls, model_run.closing_prompt),
         Fallback(calls),
         *build_call_middleware(calls),
     ]

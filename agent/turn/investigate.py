@@ -31,12 +31,12 @@ from interlock.agent.llm.agent_loop import (
     run_agent_loop,
 )
 from interlock.agent.llm.earlier_evidence import load_earlier_evidence
-from interlock.agent.llm.model_calls import ModelCallContext, ModelCalls, ModelFallbacks
+from interlock.agent.llm.model_calls import ModelCalls, ModelFallbacks
 from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
 from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
-from interlock.agent.turn.model_choice import build_fallback_model
+from interlock.agent.turn.model_choice import build_call_context, build_fallback_model
 from interlock.agent.turn.record_context import format_incident_record
 from interlock.agent.turn.requesters import create_requester_counter
 from interlock.agent.turn.state import ActiveTurn
@@ -60,17 +60,8 @@ def ask_language_models(
         counter.requester.list_requester_ids = counter.list_requester_ids
     offering = build_tool_offering(runtime.sources, turn.tool_runner)
     fallbacks = ModelFallbacks(turn.models, limits=turn.limit_messages, notices=turn.notices)
-    call_context = ModelCallContext(
-        runtime.audit,
-        runtime.policy,
-        turn.question.principal,
-        turn.conversation,
-        turn.spend,
-        redact,
-        turn.origin_tracker.get_origins,
-        runtime.budgets,
-        runtime.limits,
-        middleware=runtime.middleware,
+    call_context = build_call_context(
+        runtime, turn.question.principal, turn.conversation, turn.spend, turn.origin_tracker.get_origins
     )
     model_run = ModelRun(
         ModelCalls(fallbacks, call_context),

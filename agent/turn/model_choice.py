@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from interlock.agent.llm.access import require_trusted_address, resolve_model_access
-from interlock.agent.llm.model_calls import FallbackModel
+from interlock.agent.llm.model_calls import FallbackModel, ModelCallContext
 from interlock.agent.llm.models import open_chat_model, validate_model_configuration
 from interlock.agent.llm.preloading import start_preloading
+from interlock.agent.spend import Spend
 from interlock.agent.turn.state import TurnServices
+from interlock.core.identity import Principal
+from interlock.core.policy.egress import Origins
 
 INJECTED_MODEL_NAME = "given"
 """The name used for a model that the caller supplies instead of a configured one."""
@@ -40,3 +45,24 @@ def preload_model_libraries(runtime: TurnServices, name: str) -> None:
     """Start importing the libraries of a configured model in the background."""
     access = resolve_model_access(name, runtime.limits, runtime.environment)
     start_preloading(access.module)
+
+
+def build_call_context(
+    runtime: TurnServices,
+    principal: Principal,
+    conversation: str,
+    spend: Spend,
+    get_origins: Callable[[], Origins],
+) -> ModelCallContext:
+    return ModelCallContext(
+        audit=runtime.audit,
+        policy=runtime.policy,
+        principal=principal,
+        conversation=conversation,
+        spend=spend,
+        redact=runtime.redactor.clean_text,
+        origins=get_origins,
+        budgets=runtime.budgets,
+        limits=runtime.limits,
+        middleware=runtime.middleware,
+    )

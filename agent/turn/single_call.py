@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from interlock.agent.llm.preloading import finish_preloading
 from interlock.agent.spend import Spend
+from interlock.agent.turn.model_choice import build_call_context
 from interlock.agent.turn.state import TurnServices
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
@@ -37,18 +38,8 @@ class SingleCall:
         from interlock.agent.llm import model_calls
         from interlock.agent.llm.middleware import ask_current_model
 
-        runtime = self.runtime
-        context = model_calls.ModelCallContext(
-            audit=runtime.audit,
-            policy=runtime.policy,
-            principal=self.principal,
-            conversation=self.conversation,
-            spend=self.spend,
-            redact=runtime.redactor.clean_text,
-            origins=lambda: self.origins,
-            budgets=runtime.budgets,
-            limits=runtime.limits,
-            middleware=runtime.middleware,
+        context = build_call_context(
+            self.runtime, self.principal, self.conversation, self.spend, lambda: self.origins
         )
         calls = model_calls.ModelCalls(model_calls.ModelFallbacks(models), context)
         message = HumanMessage(content if isinstance(content, str) else [*content])

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
@@ -71,6 +72,7 @@ def resolve_current_user(runtime: Runtime) -> ResolvedPrincipal:
 
 def load_change_document(runtime: Runtime, id: str) -> dict[str, JsonValue]:
     """Return a change as the user of this terminal may see it, with its link, team notes and people's names."""
+    from interlock.agent.advice.stored import load_advice
     from interlock.agent.team.notes.about_change import list_notes_about_change
     from interlock.core.identity.display_names import load_display_names
 
@@ -80,6 +82,8 @@ def load_change_document(runtime: Runtime, id: str) -> dict[str, JsonValue]:
     document = build_change_document(change, change_client.build_approval_page_url(change))
     if notes := list_notes_about_change(runtime, [principal], change):
         document["team_notes"] = [note.to_json() for note in notes]
+    if advice := load_advice(runtime, [principal], change):
+        document["advice"] = advice.model_dump(mode="json")
     names = load_display_names(runtime.store, runtime.people)
     person_ids = (
         *change.requesters,
@@ -90,6 +94,24 @@ def load_change_document(runtime: Runtime, id: str) -> dict[str, JsonValue]:
     if named_ids := [person_id for person_id in person_ids if names.format_name(person_id) != person_id]:
         document["names"] = {person_id: names.format_name_with_id(person_id) for person_id in named_ids}
     return document
+
+
+def print_new_advice(runtime: Runtime, change_id: str) -> None:
+    """Ask the model about the user's own proposal, because a laptop has no service that would. Ctrl-C skips it."""
+    if not runtime.limits.advice or not runtime.has_language_model or not require_approvals(runtime).workflow:
+        return
+    from interlock.agent.advice.stored import has_stored_advice
+
+    principal = resolve_current_user(runtime).principal
+    change = require_change_client(runtime).get_redacted_change(change_id)
+    is_own_proposal = change.state == "PROPOSED" and change.requesters[0] == principal.id
+    if not is_own_proposal or not change.card or has_stored_advice(runtime, change):
+        return
+    click.echo("\n- asking for a second opinion; Ctrl-C skips it, and the proposal stays", err=True)
+    with suppress(KeyboardInterrupt):
+        from interlock.agent.advice.proposals import advise_on_proposal
+
+        click.echo("\n".join(advise_on_proposal(runtime, principal, change, change.card).iter_lines()))
 
 
 def get_change_exit_code(change: ChangeDocument) -> int:
@@ -113,6 +135,11 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
         yield escape_invisible_chars(f"note: {change['note']}")
     yield ""
     yield from escape_invisible_chars(_format_card(change) or _format_change_request(change)).split("\n")
+    if change.get("advice"):
+        from interlock.agent.advice.model import Advice
+
+        yield ""
+        yield from Advice.model_validate(change["advice"]).iter_lines()
     for note in change.get("team_notes", ()):
         heading = (
             f"{_format_person(change, note['author'])} noted on {note['at'][:10]} about {note['subject']}:"

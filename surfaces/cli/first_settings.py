@@ -110,6 +110,7 @@ def _render_model_section(choices: InitChoices) -> Iterator[str]:
     comment_prefix = "" if choices.model else "# "
     yield f"{comment_prefix}agent:"
     yield f"{comment_prefix}  model: {_quote_yaml_string(choices.model or EXAMPLE_MODEL_NAME)}"
+    yield f"{comment_prefix}  advice: true  # a second opinion beside each proposal (docs/guides/advice.md)"
     picture_prefix = "" if choices.reads_pictures else "# "
     yield f"{comment_prefix}  {picture_prefix}read_pictures: true  # screenshots cannot be redacted"
     yield "# Once Slack is connected, the model hears replies without a mention (docs/guides/conversations.md)."

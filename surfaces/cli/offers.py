@@ -60,7 +60,7 @@ def request_and_print_offer(
     from interlock.approvals.state.card_findings import format_finding
     from interlock.core.identity.display_names import load_display_names
     from interlock.surfaces.change_summary import summarize_request
-    from interlock.surfaces.cli.changes import load_change_document, resolve_current_user
+    from interlock.surfaces.cli.changes import load_change_document, print_new_advice, resolve_current_user
     from interlock.surfaces.cli.demo import print_approval_command
     from interlock.surfaces.cli.terminal_text import print_wrapped
 
@@ -91,6 +91,7 @@ def request_and_print_offer(
         link = load_change_document(runtime, change.id)["link"]
         print_wrapped(f"It waits for approval: {link}" if link else "It waits for approval.")
     print_wrapped(f"Details: interlock proposals show {change.id}", dim=True)
+    print_new_advice(runtime, change.id)
 
 
 def is_foreground_terminal() -> bool:

@@ -35,7 +35,7 @@ log = logging.getLogger(__name__)
 COLLECTOR_PROVIDER_NAME = "otel"
 """The name of the collector in the policy."""
 _TRACED_RECORD_KINDS = frozenset(
-    {"tool.intent", "tool.outcome", "tool.failed", "model.call", "question.answered"}
+    {"tool.intent", "tool.outcome", "tool.failed", "model.call", "question.answered", "advice.given"}
 )
 _MODEL_ATTRIBUTE_KEYS = {
     "gen_ai.provider.name": "provider",
@@ -121,7 +121,7 @@ class QuestionTracer:
             elif record.kind.startswith("tool."):
                 self._start_or_end_tool_span(question, record, include_content=include_content)
             question.last_record_ns = time.time_ns()
-            if record.kind == "question.answered":
+            if record.kind in ("question.answered", "advice.given"):
                 self._open_questions.pop(conversation).end_spans(answered=True)
 
     def close(self) -> None:

@@ -43,7 +43,7 @@ from interlock.surfaces.auth.setup import (
 )
 from interlock.surfaces.auth.solo import add_solo_session
 from interlock.surfaces.demo.follow_up import DemoFollowUpWorker
-from interlock.surfaces.follow_ups import create_follow_up_worker
+from interlock.surfaces.follow_ups import create_advice_worker, create_follow_up_worker
 from interlock.surfaces.http.api import Api
 from interlock.surfaces.http.background import BackgroundJobs
 from interlock.surfaces.http.change_backends import ChangeBackends
@@ -53,6 +53,7 @@ from interlock.surfaces.http.feedback import FeedbackRoutes
 from interlock.surfaces.http.metrics import ServiceMetrics
 from interlock.surfaces.http.notes import NoteRoutes
 from interlock.surfaces.http.outage import OutageGate
+from interlock.surfaces.http.pages.chat.change_advice import render_change_advice
 from interlock.surfaces.http.pages.chat.change_finding import render_change_finding
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.chat.incident_routes import IncidentPages
@@ -237,7 +238,13 @@ def _add_page_routes(
     after_decision = DemoFollowUpWorker(chat.runtime).finish_change if chat.runtime.demo else None
     render_finding = partial(render_change_finding, chat.runtime)
     change_pages = ChangePages(
-        backends, change_auth, site, list_notes, after_decision=after_decision, render_finding=render_finding
+        backends,
+        change_auth,
+        site,
+        list_notes,
+        after_decision=after_decision,
+        render_finding=render_finding,
+        render_advice=partial(render_change_advice, chat.runtime),
     )
     app.include_router(change_pages.build_router())
     app.include_router(ChatPages(chat, incidents).build_router())
@@ -278,8 +285,8 @@ def _open_tracing_if_configured(runtime: Runtime, settings: ServeSettings) -> Qu
 def _create_follow_up_workers(runtime: Runtime) -> list[_BackgroundWorker]:
     if runtime.demo:
         return [DemoFollowUpWorker(runtime)]
-    worker = create_follow_up_worker(runtime)
-    return [worker] if worker else []
+    workers = (create_follow_up_worker(runtime), create_advice_worker(runtime))
+    return [worker for worker in workers if worker]
 
 
 def _create_incident_worker(runtime: Runtime, incidents: IncidentClient) -> IncidentWorker:

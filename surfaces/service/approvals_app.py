@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from functools import partial
 from pathlib import Path
 
 from fastapi import FastAPI
@@ -38,6 +39,7 @@ from interlock.surfaces.http.change_backends import ChangeBackends
 from interlock.surfaces.http.changes import ChangesApi
 from interlock.surfaces.http.metrics import ServiceMetrics
 from interlock.surfaces.http.outage import OutageGate
+from interlock.surfaces.http.pages.change import render_advice_link
 from interlock.surfaces.http.pages.navigation import APPROVALS_NAV_ITEMS, Site
 from interlock.surfaces.http.pages.routes import ChangePages
 from interlock.surfaces.http.pages.sign_in import SignInPages
@@ -96,7 +98,9 @@ def create_approvals_app(
     add_json_error_handlers(app)
     backends = ChangeBackends(approvals.change_client, approvals.workflow)
     app.include_router(ChangesApi(backends, auth).build_router())
-    app.include_router(ChangePages(backends, auth, Site(APPROVALS_NAV_ITEMS)).build_router())
+    render_advice = partial(render_advice_link, serve_settings.advice_url)
+    change_pages = ChangePages(backends, auth, Site(APPROVALS_NAV_ITEMS), render_advice=render_advice)
+    app.include_router(change_pages.build_router())
     if auth.login_router:
         app.include_router(auth.login_router)
     app.include_router(SignInPages(auth, Site(APPROVALS_NAV_ITEMS)).build_router())

@@ -6,11 +6,14 @@ if they had asked in Slack. Guarantee: the message only links to the approval pa
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from functools import cached_property, partial
 from itertools import islice
 
+from pydantic import JsonValue
+
+from interlock.agent.advice.stored import has_stored_advice, load_advice
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
@@ -61,26 +64,50 @@ class SlackApprovers:
         """
         self._send_approval_requests(change, prefers_owners=True)
 
+    def add_advice(self, change: Change) -> None:
+        """Add the advice to the requests that were sent before it was ready."""
+        prefix = _build_approver_post_prefix(change)
+        shown_change = self._load_shown_change(change)
+        for key in (
+            self._threads.find_post_threads_by_prefix(prefix) if shown_change.state == "PROPOSED" else ()
+        ):
+            user = key.removeprefix(prefix)
+            with suppress(BadInput):
+                posted = self._poster.find_posted_message(key)
+                if posted and self._resolve_eligible_approver_id(user, change):
+                    self._poster.replace_message_content(posted, self._build_request(shown_change, user))
+        if self._client.get_redacted_change(change.id).state != shown_change.state:  # decided meanwhile
+            self.close_approval_request(change)
+
     def _send_approval_requests(self, change: Change, *, prefers_owners: bool) -> None:
-        redacted_change = self._client.get_redacted_change(change.id)
-        redacted_change = self._client.add_waiting_details(redacted_change, shows_names=True)
-        link = self._client.build_approval_page_url(change)
-        names = load_display_names(self._runtime.store, self._runtime.people)
+        shown_change = self._load_shown_change(change)
+        had_advice = has_stored_advice(self._runtime, change)
         with suppress(BadInput):  # Slack refuses the token; `interlock doctor` reports that
             users = self._iter_recipients(change) if prefers_owners else self._iter_approver_user_ids(change)
             for user in islice(users, self._settings.approvers_asked):
                 with suppress(BadInput):  # this user cannot receive a direct message
-                    approver = self._people.resolve_person(user).principal
-                    notes = list_notes_about_change(self._runtime, [approver], redacted_change)
-                    shown_change = self._client.add_request_target(redacted_change, [approver])
-                    content = build_change_message(
-                        shown_change, link, intro=APPROVAL_REQUEST_MESSAGE, names=names, notes=notes
-                    )
+                    content = self._build_request(shown_change, user)
                     self._poster.post_content_once(
                         Thread(self._poster.open_direct_channel(user)),
                         content,
                         key=_build_approver_post_prefix(change) + user,
                     )
+        if not had_advice and has_stored_advice(self._runtime, change):
+            self.add_advice(change)
+
+    def _load_shown_change(self, change: Change) -> Change:
+        return self._client.add_waiting_details(self._client.get_redacted_change(change.id), shows_names=True)
+
+    def _build_request(self, change: Change, user: str) -> Mapping[str, JsonValue]:
+        approver = self._people.resolve_person(user).principal
+        return build_change_message(
+            self._client.add_request_target(change, [approver]),
+            self._client.build_approval_page_url(change),
+            intro=APPROVAL_REQUEST_MESSAGE,
+            names=load_display_names(self._runtime.store, self._runtime.people),
+            notes=list_notes_about_change(self._runtime, [approver], change),
+            advice=load_advice(self._runtime, [approver], change),
+        )
 
     def send_expiry_reminder(self, change: Change) -> None:
         """Send a reminder to the users who were asked and can still approve. Beside owners, ask the others now."""

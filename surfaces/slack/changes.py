@@ -18,6 +18,8 @@ from contextlib import suppress
 
 from pydantic import JsonValue
 
+from interlock.agent.advice.model import Advice
+from interlock.agent.advice.stored import load_advice
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.follow_up.report import LESSON, SECOND_LOOK, build_turn_key, list_follow_up_turns
@@ -44,6 +46,7 @@ from interlock.surfaces.change_summary import (
     format_request_lines,
     summarize_request,
 )
+from interlock.surfaces.slack.advice import build_advice_blocks
 from interlock.surfaces.slack.answerer import ANSWERED_PRIVATELY_MESSAGE, build_answer_message
 from interlock.surfaces.slack.api import MAX_CALL_DURATION
 from interlock.surfaces.slack.blocks import (
@@ -177,6 +180,7 @@ class SlackChangeNotifier:
             hidden=not is_visible,
             names=load_display_names(self._runtime.store, self._runtime.people),
             notes=list_notes_about_change(self._runtime, readers or (), change) if is_visible else (),
+            advice=load_advice(self._runtime, readers or (), change) if is_visible else None,
             recovery_turns=[turn for turn in turns if turn.key in good_news_keys],
         )
         setback_turns = [turn for turn in turns if turn.key not in good_news_keys]
@@ -267,6 +271,7 @@ def build_change_message(
     names: DisplayNames | None = None,
     notes: Sequence[Note] = (),
     recovery_turns: Sequence[Turn] = (),
+    advice: Advice | None = None,
 ) -> Mapping[str, JsonValue]:
     """Build the message for a change: its state, decisions and follow-up, and a button for its page.
 
@@ -298,11 +303,13 @@ def build_change_message(
     if not change.card or not change.is_open or hidden:
         recovery_blocks, recovery_buttons = _build_recovery_parts(recovery_turns)
         text = "\n".join(filter(None, [intro, *waiting_lines, *lines]))
-        return insert_before_buttons(build_text_message(text, [*buttons, *recovery_buttons]), recovery_blocks)
+        content = build_text_message(text, [*buttons, *recovery_buttons])
+        return insert_before_buttons(content, [*build_advice_blocks(advice), *recovery_blocks])
     request_text = "\n".join(format_request_lines(change, names, notes))
     footnote = build_footnote_block("\n".join([*format_request_conditions(change, names), *lines]))
     status_block = build_text_block("\n".join(waiting_lines), bold=True)
-    content = insert_before_buttons(build_text_message(request_text, buttons), [status_block, footnote])
+    blocks = [*build_advice_blocks(advice), status_block, footnote]
+    content = insert_before_buttons(build_text_message(request_text, buttons), blocks)
     headline = shorten_middle(summarize_request(change, names).headline, _MAX_NOTIFICATION_LENGTH)
     content["text"] = escape_slack_markup(f"{intro or f'{change.id} is {change.state}:'} {headline}")
     return add_heading(content, intro) if intro else content

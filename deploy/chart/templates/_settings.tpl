@@ -40,6 +40,9 @@ serve:
   {{- else }}
   plain_http: true
   {{- end }}
+  {{- if and (not $chat) $values.host (dig "agent" "advice" false $values.settings) }}
+  advice_url: https://{{ $values.host }}
+  {{- end }}
 clusters:
   default: {{ quote $values.cluster }}
   {{- if $chat }}

@@ -85,6 +85,7 @@ def request(
         parse_key_value_arguments,
         print_approval_step,
         print_change,
+        print_new_advice,
         require_change_client,
         resolve_current_user,
     )
@@ -134,7 +135,9 @@ def request(
         change_json = build_change_document(
             change_client.get(requester, change.id), change_client.build_approval_page_url(change)
         )
-    print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))
+        print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))
+        if not as_json:
+            print_new_advice(runtime, change.id)
     if source.demo_role and not (source.replay or as_json) and change_json["state"] == "PROPOSED":
         click.echo()
         print_approval_command(change.id, str(change_json["digest"]))

@@ -15,8 +15,10 @@ from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_
 @add_json_option
 def show(change_id: str, source: RuntimeOptions, as_json: bool) -> None:
     """Show a change: exactly what it would do, who requested it, who decided, and the outcome."""
-    from interlock.surfaces.cli.changes import load_change_document, print_change
+    from interlock.surfaces.cli.changes import load_change_document, print_change, print_new_advice
 
     with source.open_runtime() as runtime:
         change_json = load_change_document(runtime, change_id)
-    print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))
+        print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))
+        if not as_json:
+            print_new_advice(runtime, change_id)

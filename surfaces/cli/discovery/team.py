@@ -176,9 +176,10 @@ def render_team_values(
 
 
 def _build_chat_settings(choices: InitChoices, *, hears_replies: bool) -> dict[str, JsonValue]:
-    settings: dict[str, JsonValue] = {}
+    agent: dict[str, JsonValue] = {"advice": True}
     if choices.reads_pictures:
-        settings["agent"] = {"read_pictures": True}
+        agent["read_pictures"] = True
+    settings: dict[str, JsonValue] = {"agent": agent}
     if hears_replies:
         settings["slack"] = {"hear_replies": True}
     return settings

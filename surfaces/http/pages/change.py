@@ -113,6 +113,7 @@ def render_change_page(
         _render_approval_card(change.card, summary)
         if change.card
         else _render_request_without_preview(change, view),
+        view.advice,
         _render_team_notes(view),
         view.finding,
         _render_requester_reason(change),
@@ -128,6 +129,16 @@ def render_change_page(
         refresh_seconds=REFRESH_SECONDS if should_refresh else 0,
         include_time_script=True,
         main_class="narrow change",
+    )
+
+
+def render_advice_link(chat_url: str, _viewer: object, change: Change) -> Html:
+    """Link to the chat service, which alone can tell who may read the advice."""
+    if not chat_url or change.state != "PROPOSED":
+        return EMPTY_HTML
+    url = f"{chat_url.rstrip('/')}/changes/{quote(change.id)}"
+    return render_tag(
+        "p", render_tag("a", "Read the second opinion and the whole objects", href=url), class_="note"
     )
 
 

@@ -51,6 +51,7 @@ class ChangePageView:
     notes: tuple[Note, ...] = ()
     """The team's notes about the target that the viewer may read."""
     finding: Html | None = None
+    advice: Html | None = None
     can_rehearse: bool = False
     """Whether the change is from a recording, in a service where nobody can sign in to decide."""
     is_rehearsed: bool = False

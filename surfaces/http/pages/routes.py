@@ -70,7 +70,9 @@ class ChangePages:
         *,
         after_decision: Callable[[str], None] | None = None,
         render_finding: Callable[[Principal, Change], Html] | None = None,
+        render_advice: Callable[[Principal, Change], Html] | None = None,
     ) -> None:
+        self._render_advice = render_advice
         self._render_finding = render_finding
         self._list_notes = list_notes
         self._after_decision = after_decision
@@ -248,6 +250,7 @@ class ChangePages:
             entered_reason=entered_reason,
             notes=tuple(self._list_notes([caller.principal], change)) if self._list_notes else (),
             finding=self._render_finding(caller.principal, change) if self._render_finding else None,
+            advice=self._render_advice(caller.principal, change) if self._render_advice else None,
             can_rehearse=can_rehearse,
             is_rehearsed=can_rehearse and "rehearse" in request.query_params,
         )

@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 import re
 import threading
+from collections.abc import Callable
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 
 from langchain_core.messages import HumanMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.advice.prompts import ADVICE_PROMPT
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
 from interlock.agent.turn.fresh_context import FRESH_CONTEXT_PROMPT
@@ -64,11 +66,14 @@ class ThreadModel:
     judgement_prompts: list[str] = field(default_factory=list)
     fresh_prompts: list[str] = field(default_factory=list)
     can_judge: bool = True
+    advise: Callable | None = None
     waiting: threading.Event = field(default_factory=threading.Event)
     released: threading.Event = field(default_factory=threading.Event)
 
     def choose_reply(self, messages, tools):
         prompt = "\n".join(message.text for message in messages[1:])
+        if messages[0].text == ADVICE_PROMPT:
+            return self.advise(messages, tools)
         if messages[0].text == ADDRESSEE_PROMPT:
             self.judgement_prompts.append(prompt)
             if not self.can_judge:
@@ -171,7 +176,9 @@ class Team:
 
 
 @contextmanager
-def open_team(slack, folder, cache, *, hear_replies=True, has_model=True, extra_policy="", per_change=False):
+def open_team(
+    slack, folder, cache, *, hear_replies=True, has_model=True, extra_policy="", per_change=False, advise=None
+):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
     slack_settings = {
@@ -186,13 +193,13 @@ def open_team(slack, folder, cache, *, hear_replies=True, has_model=True, extra_
         changes=f"  bystanders_may_approve: true\n  requesters_per_change: {json.dumps(per_change)}",
         extra=triage_policy + extra_policy,
     )
-    model = ThreadModel()
+    model = ThreadModel(advise=advise)
     with ExitStack() as stack:
         kube = stack.enter_context(changing_kube())
         settings = sections(kube.url, policy) | CHANNEL
         settings["identity"] = {"people": {f"person:{name}": [f"{name}@example.com"] for name in NAMES}}
         settings["slack"] = settings_for(slack, slack=slack_settings)["slack"]
-        settings["agent"] = {"repair": False, "retries": 0, "read_pictures": True}
+        settings["agent"] = {"repair": False, "retries": 0, "read_pictures": True, "advice": bool(advise)}
         runtime_context = open_runtime(
             Settings(settings),
             principal=Principal(ANA),

@@ -49,6 +49,7 @@ _LABEL_BY_KIND = {
     "knowledge.listed": "looked at what is indexed",
     "conversation.read": "opened a shared conversation",
     "conversation.shared": "changed what is shared of a conversation",
+    "advice.given": "got a second opinion on a change",
     "model.call": "asked a model",
     "evidence.shared": "got a colleague's evidence",
     "policy.refused": "was refused by the policy",

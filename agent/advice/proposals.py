@@ -1,0 +1,84 @@
+"""Has a model advise on a proposal, with the rights and the budget of its requester."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Protocol
+
+from pydantic import JsonValue
+
+from interlock.agent.advice.model import Advice
+from interlock.agent.advice.session import AdviceSession, ToolScope
+from interlock.agent.advice.stored import store_advice, store_surroundings
+from interlock.agent.advice.surroundings import read_surroundings
+from interlock.agent.source_contract.registry import find_sources_owning_tool
+from interlock.agent.turn.state import TurnServices
+from interlock.agent.visibility.call_records import add_call_records
+from interlock.core.clusters.read_tracking import ObjectNames
+from interlock.core.drafts.preview import ChangePreview
+from interlock.core.evidence.provenance import CallRecord
+from interlock.core.identity import Principal
+from interlock.core.policy.egress import Origins
+from interlock.core.text.wording import format_count
+from interlock.tools.drafts.report import DRAFT_TOOL
+from interlock.tools.summaries import load_tool_summaries
+
+if TYPE_CHECKING:
+    from interlock.approvals.state.card import Card
+    from interlock.approvals.state.changes import Change
+
+_QUESTION = "What will this proposal break? It has not run: your tools show the state before it."
+_UNUSED_TOOLS = frozenset({DRAFT_TOOL, "iac_review", "terraform_plan"})
+"""The card already has what these slow tools would compute."""
+
+
+class AdviceServices(TurnServices, Protocol):
+    """What advising on a proposal needs."""
+
+    @property
+    def has_language_model(self) -> bool: ...
+
+
+def advise_on_proposal(runtime: AdviceServices, requester: Principal, change: Change, card: Card) -> Advice:
+    """Ask the model, and store its advice. `card` must be the view that every reader of the change gets."""
+    cluster = change.cluster if change.cluster in runtime.clusters.names else ""
+    session = AdviceSession(runtime, requester, cluster)
+    _add_card(runtime, session, change, card)
+    if cluster or card.preview:
+        _add_surroundings(runtime, session, change)
+    else:
+        session.unread.append(f"cluster {change.cluster}, which is not connected for reads")
+    advice = session.ask_model(_QUESTION, ToolScope(load_tool_summaries().keys() - _UNUSED_TOOLS))
+    record = _build_record(runtime, {"advice": advice.model_dump(mode="json")}, session.list_call_records())
+    store_advice(runtime, change, session.conversation, record)
+    session.audit_advice(advice, change=change.id, digest=change.digest)
+    return advice
+
+
+def _add_card(runtime: AdviceServices, session: AdviceSession, change: Change, card: Card) -> None:
+    preview = card.preview or ChangePreview()
+    session.origins.add_origins(Origins(frozenset({change.cluster})))
+    if card.preview:
+        for source in find_sources_owning_tool(runtime.sources, DRAFT_TOOL):
+            session.origins.add_origins(source.list_origins())
+    if last_turn := runtime.conversations.find_latest_turn(change.conversation):
+        session.origins.add_turn_origins([last_turn])  # the reason can repeat what its conversation read
+    if preview.gaps:
+        session.unread.append(f"{format_count(len(preview.gaps), 'part')} without a preview")
+    short_card = replace(card, requesters=(), preview=preview.model_copy(update={"files": ()}))
+    session.add_change(files=preview.files, findings=short_card.render_text(), claim=change.reason)
+
+
+def _add_surroundings(runtime: AdviceServices, session: AdviceSession, change: Change) -> None:
+    records: list[JsonValue] = [
+        _build_record(runtime, {"title": title, "text": evidence.full_text}, evidence.list_call_records())
+        for title, evidence in read_surroundings(change, session.read_evidence).items()
+    ]
+    store_surroundings(runtime, change, session.conversation, records)
+
+
+def _build_record(
+    runtime: AdviceServices, fields: dict[str, JsonValue], calls: Sequence[CallRecord]
+) -> dict[str, JsonValue]:
+    return add_call_records(fields, (), calls, ObjectNames(), runtime.sources)

@@ -1,0 +1,105 @@
+"""Writes the advice on waiting proposals in the background. No approval waits for it.
+
+Each proposal is one leased job, so another replica continues after a crash.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import timedelta
+from typing import TYPE_CHECKING
+
+from sqlalchemy import literal, select
+
+from interlock.agent.advice.model import Advice
+from interlock.agent.advice.proposals import AdviceServices, advise_on_proposal
+from interlock.agent.advice.stored import ADVICE_KEY_PREFIX, has_stored_advice, store_advice
+from interlock.approvals.state.follow_ups import FollowUpStore
+from interlock.core.messaging.events import ProposalEvent
+from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
+from interlock.core.store import tables
+from interlock.core.store.conversations import generate_conversation_id
+
+if TYPE_CHECKING:
+    from interlock.approvals.client import ChangeClient
+    from interlock.approvals.state.changes import Change
+    from interlock.core.clock import Clock
+    from interlock.core.identity import Principal
+
+_JOB_KIND = "advise"
+_LEASE_DURATION = timedelta(seconds=20)
+_MAX_ATTEMPTS = 2
+_THREAD_COUNT = 3
+_POLL_SECONDS = 1.0
+
+
+class AdviceWorker:
+    """`update_approvers` adds the advice to the messages that ask people for their decision."""
+
+    def __init__(
+        self,
+        runtime: AdviceServices,
+        client: ChangeClient,
+        clock: Clock,
+        *,
+        resolve_requester: Callable[[Change], Principal],
+        update_approvers: Callable[[Change], None] | None = None,
+    ) -> None:
+        self._runtime = runtime
+        self._client = client
+        self._clock = clock
+        self._resolve_requester = resolve_requester
+        self._update_approvers = update_approvers
+        self._loop = JobLoop(
+            "advice", self.run_next_job, thread_count=_THREAD_COUNT, pause_seconds=_POLL_SECONDS
+        )
+
+    def start(self) -> None:
+        self._loop.start()
+
+    def stop(self) -> None:
+        self._loop.stop()
+
+    def run_next_job(self, worker_name: str = "once") -> bool:
+        """Advise on one proposal. Return whether one was due."""
+        jobs = JobQueue(self._runtime.store, self._clock, worker_name)
+        for change_id in self._list_new_proposals():
+            jobs.ensure_job_exists(f"{_JOB_KIND}:{change_id}")
+        job = jobs.lease_next_job(lease_duration=_LEASE_DURATION, kinds=(_JOB_KIND,))
+        if job is None:
+            return False
+        jobs.run_leased_job(job, lambda: self._write_advice(job), _LEASE_DURATION, self._loop.stop_signal)
+        return True
+
+    def _list_new_proposals(self) -> list[str]:
+        change = tables.change.c
+        advice = select(tables.turn.c.id).where(
+            tables.turn.c.key == literal(ADVICE_KEY_PREFIX) + change.digest
+        )
+        job = select(tables.job.c.name).where(tables.job.c.name == literal(f"{_JOB_KIND}:") + change.id)
+        query = select(change.id).where(change.state == "PROPOSED", ~advice.exists(), ~job.exists())
+        with self._runtime.store.read() as connection:
+            return list(connection.scalars(query))
+
+    def _write_advice(self, job: Job) -> None:
+        change = self._client.get_redacted_change(job.name.partition(":")[2])
+        if not has_stored_advice(self._runtime, change):
+            if change.state != "PROPOSED":
+                return
+            if change.card and job.attempts < _MAX_ATTEMPTS:
+                advise_on_proposal(self._runtime, self._resolve_requester(change), change, change.card)
+            else:
+                advice = Advice(state="unfinished", reason="it failed repeatedly; see the service's log")
+                store_advice(
+                    self._runtime, change, generate_conversation_id(), {"advice": advice.model_dump()}
+                )
+        self._announce_advice(self._client.get_redacted_change(change.id))
+
+    def _announce_advice(self, change: Change) -> None:
+        text = change.render_text(self._client.build_approval_page_url(change))
+        event = ProposalEvent(change=change.id, state=change.state, text=text)
+        follow_ups = FollowUpStore(self._runtime.store, self._clock)
+        with self._runtime.store.write() as connection:
+            follow_ups.publish_proposal_event(connection, change.conversation, event)
+        if self._update_approvers:
+            self._update_approvers(change)
