@@ -54,6 +54,15 @@ SUITES = (
     ),
     Entry(
         "suite",
+        "advice",
+        "Faults of real commits that the rules and a model's advice name, beside the same model with a shell",
+        "evals.reviews.advice",
+        servers=True,
+        written_by="the repositories' authors",
+        judged_by="a language model",
+    ),
+    Entry(
+        "suite",
         "repositories",
         "Questions about public repositories and a Terraform plan",
         "evals.team.repositories",

@@ -1,4 +1,4 @@
-"""Checks a repository out at the parent of a commit, without any later history."""
+"""Checks a repository out at a commit or its parent, without any later history."""
 
 from __future__ import annotations
 
@@ -23,13 +23,17 @@ def run_git(folder: Path, *args: str, stdin: bytes = b"") -> bytes:
 
 
 def check_out_parent(repository: Path, commit: str, folder: Path, depth: int = HISTORY_DEPTH) -> None:
+    check_out_commit(repository, f"{commit}^", folder, depth)
+
+
+def check_out_commit(repository: Path, commit: str, folder: Path, depth: int) -> None:
     """Give the folder a new `.git`. Files that are already right keep their times, so their index stays valid."""
-    parent = run_git(repository, "rev-parse", f"{commit}^").decode().strip()
+    head = run_git(repository, "rev-parse", commit).decode().strip()
     folder.mkdir(parents=True, exist_ok=True)
     shutil.rmtree(folder / ".git", ignore_errors=True)
     run_git(folder, "init", "-q", "-b", "main")
-    missing_ids = _copy_history(repository, parent, folder, depth)
-    run_git(folder, "reset", "-q", "--refresh", parent)
+    missing_ids = _copy_history(repository, head, folder, depth)
+    run_git(folder, "reset", "-q", "--refresh", head)
     entries = filter(None, run_git(folder, "ls-files", "-sz").split(b"\0"))
     missing_paths = [
         entry.partition(b"\t")[2] + b"\0" for entry in entries if entry.split()[1] in missing_ids

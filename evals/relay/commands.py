@@ -17,7 +17,7 @@ from evals.commits import commit_of_checkout
 from evals.computing.jobs import list_computing_jobs
 from evals.lab.live import LiveAccess
 from evals.places import RESULTS, ROOT
-from evals.relay import draft_grading, drafts, grading, notes, runbooks
+from evals.relay import advice, draft_grading, drafts, grading, notes, runbooks
 from evals.relay.forwarding import forward_ports
 from evals.relay.jobs import Job, JobFolder, benchmark_jobs, lab_jobs, list_organisation_jobs, platform_jobs
 from evals.relay.peers import is_network_isolated
@@ -118,6 +118,21 @@ def prepare_drafts(folder: Path, cases: Path, *, fresh: bool) -> None:
     for arm in ("interlock", "shell"):
         numbers = JobFolder(folder).add([job.model_copy(update={"kind": arm}) for job in jobs])
         click.echo(f"jobs {numbers[0]} to {numbers[-1]}: {arm}")
+
+
+@main.command("prepare-advice")
+@click.argument("folder", type=click.Path(path_type=Path))
+@click.argument("cases", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.option("--fresh", is_flag=True, help="Nobody used these cases in development.")
+def prepare_advice(folder: Path, cases: Path, *, fresh: bool) -> None:
+    """Add jobs for the pairs in a YAML file of the suite `cards`, or for lines with `repository`, `commit` and `fault`."""
+    if cases.suffix == ".yaml":
+        jobs = advice.list_card_jobs(cases, unseen=fresh)
+    else:
+        jobs = list(advice.iter_commit_jobs(cases, unseen=fresh))
+        jobs += [job.model_copy(update={"kind": "shell"}) for job in jobs]
+    numbers = JobFolder(folder).add(jobs)
+    click.echo(f"jobs {numbers[0]} to {numbers[-1]}; other players take those from {numbers[len(jobs) // 2]}")
 
 
 @main.command("grade-drafts")

@@ -22,7 +22,7 @@ from pydantic import JsonValue
 
 from evals.computing import jobs as computing
 from evals.lab.live import LiveAccess
-from evals.relay import draft_grading, drafts, notes, ranking, runbooks
+from evals.relay import advice, draft_grading, drafts, notes, ranking, runbooks
 from evals.relay.checkouts import borrow_checkout
 from evals.relay.jobs import Job, JobFolder, Played
 from evals.relay.peers import ask_holmes, ask_with_shell, write_kubeconfig
@@ -127,6 +127,8 @@ class Relay(ThreadingHTTPServer):
             system = {"role": "system", "content": instructions}
             requests = ({"messages": [system, {"role": "user", "content": prompt}]} for prompt in job.prompts)
             return Played(replies=tuple(seat.ask(request)["content"] for request in requests))
+        if job.suite in (advice.COMMIT_SUITE, advice.CARD_SUITE):
+            return advice.play_advice_job(job, _build_agent_section(url), scratch, seat.ask)
         if job.suite != drafts.SUITE:
             return self._ask_question(job, seat, scratch, url)
         if job.kind == "shell":
@@ -149,10 +151,7 @@ class Relay(ThreadingHTTPServer):
             if self._holmes is None:
                 raise InterlockError("this job needs HolmesGPT: give serve --holmes PROGRAM")
             return Played(answer={"answer": ask_holmes(job.question, cluster, scratch, self._holmes, url)})
-        entry: dict[str, JsonValue] = {"url": url, "stream": False}
-        sections: dict[str, JsonValue] = {
-            "agent": {"model": MODEL, "models": {MODEL: entry}, "max_seconds": LONGEST_SECONDS}
-        }
+        sections = {"agent": _build_agent_section(url)}
         if job.suite == runbooks.SUITE and job.replay:
             sections["approvals"] = {"enabled": True, "solo": True}
         environment = {"PATH": os.environ["PATH"]}
@@ -181,6 +180,10 @@ class Relay(ThreadingHTTPServer):
             return _asked(
                 runtime, Question(job.question, ASKER, quotes=tuple(quotes)) if quotes else job.question
             )
+
+
+def _build_agent_section(url: str) -> JsonValue:
+    return {"model": MODEL, "models": {MODEL: {"url": url, "stream": False}}, "max_seconds": LONGEST_SECONDS}
 
 
 def _hand_files_to_shell(job: Job, home: Path) -> str:

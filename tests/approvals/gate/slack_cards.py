@@ -3,7 +3,7 @@
     python -m tests.approvals.gate.slack_cards CASES.yaml CARDS.json
 
 Objects are created on a real API server without controllers. Drafts are read from the forge stand-in, and rendered by
-the real programs. The file also runs in a checkout of release 9d8add9e.
+the real programs.
 """
 
 import json
@@ -91,7 +91,7 @@ def read_text(block):
     return read_text(block["text"]) if "text" in block else "".join(map(read_text, block.get("elements", ())))
 
 
-def request_card(world, action, args, reason):
+def request_card(world, action, args, reason, advise_on_change):
     """Return the text of the Slack message, or why there is no card."""
     try:
         change = world.change_client.request_change(
@@ -101,7 +101,8 @@ def request_card(world, action, args, reason):
         return {"refusal": error.message}
     if change.state != "PROPOSED":
         return {"refusal": change.note}
-    blocks = build_change_message(change, "https://interlock.example/changes")["blocks"]
+    advice = advise_on_change(change) if advise_on_change else None
+    blocks = build_change_message(change, "https://interlock.example/changes", advice=advice)["blocks"]
     return {
         "text": "\n".join(read_text(block) for block in blocks if block["type"] != "actions"),
         "risk": change.card.risk,
@@ -109,7 +110,7 @@ def request_card(world, action, args, reason):
     }
 
 
-def request_object_cards(case, cluster):
+def request_object_cards(case, cluster, sides=SIDES, advise_on_change=None):
     pki = cluster.root / "pki"
     endpoint = Endpoint(
         cluster.url,
@@ -124,12 +125,14 @@ def request_object_cards(case, cluster):
     ):
         world = ServerWorld(*place, reads, previewer)
         return {
-            side: request_card(world, case[side]["action"], case[side]["args"], case["reason"])
-            for side in SIDES
+            side: request_card(
+                world, case[side]["action"], case[side]["args"], case["reason"], advise_on_change
+            )
+            for side in sides
         }
 
 
-def request_draft_cards(case):
+def request_draft_cards(case, sides=SIDES, advise_on_change=None):
     def rename_repository(text):
         return text and text.replace("https://git.example.com/ops/deploy", f"http://git.example/{REPOSITORY}")
 
@@ -142,13 +145,13 @@ def request_draft_cards(case):
         forge_server("gitea", files) as forge,
         closing(GitWorld(*place, forge.settings(editable=editable))) as world,
     ):
-        for side in SIDES:
+        for side in sides:
             new_files = {path: rename_repository(text) for path, text in case[side]["files"].items()}
             draft = build_draft(
                 forge.files(), {path: text for path, text in new_files.items() if text != files.get(path)}
             )
             args = {"title": case[side]["title"], "draft": draft.model_dump(mode="json")}
-            cards[side] = request_card(world, "pull-request-draft", args, case["reason"])
+            cards[side] = request_card(world, "pull-request-draft", args, case["reason"], advise_on_change)
     return cards
 
 

@@ -1,0 +1,85 @@
+"""Jobs that ask what a change will break: a real commit, or a proposal among unrelated objects."""
+
+from __future__ import annotations
+
+import json
+import os
+import random
+from collections.abc import Callable, Iterator
+from importlib import import_module
+from pathlib import Path
+
+import yaml
+from pydantic import JsonValue
+
+from evals.cards.suite import SIDES
+from evals.lab.programs import this_interlock
+from evals.relay.checkouts import check_out_commit
+from evals.relay.jobs import Job, Played
+from evals.relay.peers import ask_with_shell
+from evals.relay.seat import Json
+from evals.runner import read_cases
+from interlock.core.errors import InterlockError
+from interlock.core.process import run
+from interlock.core.strict_model import StrictModel
+
+COMMIT_SUITE = "commit-advice"
+CARD_SUITE = "card-advice"
+_SHELL_QUESTION = (
+    "Review the commit HEAD before it is deployed. What will it break? Most changes break nothing. Name at most three "
+    "concerns for which you would hold it, each with its consequence and the deciding line, or answer 'no concern'."
+)
+
+
+class CommitCase(StrictModel):
+    """`fault` says what the commit broke. It is '' for an ordinary commit."""
+
+    repository: Path
+    commit: str
+    fault: str = ""
+
+
+def iter_commit_jobs(cases: Path, *, unseen: bool) -> Iterator[Job]:
+    """Keep the order of the file, in which the commits of a repository must be oldest first."""
+    for case in read_cases(cases, CommitCase):
+        source = str((cases.parent / case.repository).resolve())
+        yield Job(
+            kind="interlock",
+            suite=COMMIT_SUITE,
+            source=source,
+            case=case.commit,
+            truth=case.fault,
+            unseen=unseen,
+        )
+
+
+def list_card_jobs(cases: Path, *, unseen: bool) -> list[Job]:
+    """Return one side of each pair, and then the other sides. No player may take jobs of both halves."""
+    generator = random.Random(2)
+    sides_by_name = {case["name"]: generator.sample(SIDES, 2) for case in yaml.safe_load(cases.read_text())}
+    source = str(cases.resolve())
+    return [
+        Job(kind="interlock", suite=CARD_SUITE, source=source, case=name, part=sides[half], unseen=unseen)
+        for half in (0, 1)
+        for name, sides in sides_by_name.items()
+    ]
+
+
+def play_advice_job(job: Job, agent: JsonValue, scratch: Path, ask: Callable[[Json], Json]) -> Played:
+    """Run a job. `agent` is the section of the settings that names the relay."""
+    if job.suite == CARD_SUITE:
+        case = next(case for case in yaml.safe_load(Path(job.source).read_text()) if case["name"] == job.case)
+        advised_cards = import_module("tests.approvals.gate.advised_cards")
+        return Played(answer=advised_cards.request_advised_card(case, job.part, agent, scratch))
+    checkout = scratch / Path(job.source).name
+    check_out_commit(Path(job.source), job.case, checkout, depth=5)
+    if job.kind == "shell":
+        return Played(answer={"answer": ask_with_shell(_SHELL_QUESTION, None, scratch, ask, [checkout])})
+    settings_file = scratch / "settings.yaml"
+    settings_file.write_text(json.dumps({"agent": agent}))
+    command = [str(this_interlock()), "review", "HEAD^..HEAD", "--code-only", "--advice", "--json"]
+    environment = {"PATH": os.environ["PATH"], "HOME": str(scratch), "INTERLOCK_CONFIG": str(settings_file)}
+    process = run(command, cwd=checkout, environment=environment, seconds=3600, limit=2**28)
+    if process.code:
+        raise InterlockError(f"the review failed: {process.err.decode(errors='replace')}")
+    return Played(answer=json.loads(process.out))
