@@ -7,8 +7,8 @@ A trial uses neither the state nor the cloud, because those need the policy's pe
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 
@@ -41,12 +41,16 @@ class PlanProbe:
 
     workspaces: Workspaces | None
     may_grant_network: bool
+    audit_login: Callable[[str], None] = lambda _name: None
+    _probed_names: set[str] = field(default_factory=set)
 
     @cached_property
     def _health(self) -> PlannerHealth | InterlockError | None:
         if self.workspaces is None:
             return None
         settings = self.workspaces.settings
+        for name in filter(self.workspaces.has_network, settings.workspaces):
+            self.audit_login(name)
         try:
             if settings.planner.url:
                 return PlannerClient(settings, self.workspaces.environment).check_health()
@@ -67,6 +71,12 @@ class PlanProbe:
             )
         return self._health
 
+    def list_unprobed_folders(self) -> list[Path]:
+        """Return the folders of the workspaces that no knowledge source holds."""
+        workspaces = self.workspaces.settings.workspaces if self.workspaces else {}
+        paths = {settings.path for name, settings in workspaces.items() if name not in self._probed_names}
+        return sorted(Path(path) for path in paths if path)
+
     def probe_folder(self, folder: Path) -> Ability:
         """Try the workspaces whose code is in this folder."""
         if self.workspaces is None:
@@ -76,6 +86,7 @@ class PlanProbe:
             for name, settings in self.workspaces.settings.workspaces.items()
             if settings.path and Path(settings.path).resolve().is_relative_to(folder.resolve())
         }
+        self._probed_names.update(settings_by_name)
         names = [name for name, settings in settings_by_name.items() if not settings.is_planned_by_pipeline]
         if not settings_by_name:
             return Ability("plans are off: no workspace has its code here", remedy=_SETUP_REMEDY)

@@ -48,6 +48,8 @@ def check_repositories(library: KnowledgeBase, plan_probe: PlanProbe) -> Iterato
                     *_probe_upstream(library, tree, folder),
                 ]
                 yield _summarize_abilities(tree.name, abilities)
+    for folder in plan_probe.list_unprobed_folders():
+        yield _summarize_abilities(str(folder), [plan_probe.probe_folder(folder)])
 
 
 def _summarize_abilities(name: str, abilities: Sequence[Ability]) -> Health:

@@ -158,7 +158,7 @@ class KnowledgeBaseSource(Source):
 
     def _check_repository_health(self) -> Iterator[Health]:
         runtime = self.runtime
-        if not runtime.knowledge.folders:
+        if not runtime.knowledge.folders and not runtime.settings.get_raw_value("terraform", "workspaces"):
             return
         from interlock.agent.backends.wiring import open_terraform_workspaces
         from interlock.agent.doctor.plans import PlanProbe
@@ -170,7 +170,15 @@ class KnowledgeBaseSource(Source):
             workspaces = open_terraform_workspaces(runtime.settings, runtime.environment, runtime.store)
         policy = runtime.settings.get_section(PolicySettings)
         may_grant_network = bool(policy.bundle or policy.access.connect)
-        yield from check_repositories(runtime.knowledge, PlanProbe(workspaces, may_grant_network))
+
+        def audit_login(name: str) -> None:
+            runtime.audit.note(
+                "terraform.login_tried", {"principal": runtime.principal.id, "workspace": name}
+            )
+
+        yield from check_repositories(
+            runtime.knowledge, PlanProbe(workspaces, may_grant_network, audit_login)
+        )
 
     def _check_index_health(self) -> Iterator[Health]:
         from interlock.index.maintenance import read_index_status

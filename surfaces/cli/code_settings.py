@@ -13,17 +13,27 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
-from interlock.core.settings import load_settings
+from interlock.core.settings import SECTIONS, load_settings
 from interlock.surfaces.cli.audit_session import open_audit_session
 from interlock.surfaces.cli.discovery.deployment_list import confirm_deployments
 from interlock.surfaces.cli.discovery.package_hosts import PackageFollower
 from interlock.surfaces.cli.discovery.upstream_prefixes import propose_upstream_prefixes
-from interlock.surfaces.cli.first_settings import InitChoices
+from interlock.surfaces.cli.first_settings import InitChoices, render_initial_settings
 from interlock.surfaces.cli.settings_insertion import Document, parse_settings_text
 from interlock.tools.rendering.settings import RenderingSettings
 from interlock.tools.upstream.settings import UpstreamSettings
 
 _KEPT_SECTIONS = ("knowledge", "upstream", "rendering", "terraform")
+
+
+def _select_kept_sections(document: Document, choices: InitChoices) -> Document:
+    """Keep the sections about code, and name the other ones. A pipeline's plans need its forge in `platforms`."""
+    new_document = parse_settings_text(render_initial_settings(choices))
+    names = _KEPT_SECTIONS if "platforms" in new_document else (*_KEPT_SECTIONS, "platforms")
+    old_names = (name for name in document if name not in names and name in SECTIONS)
+    if replaced_names := [name for name in old_names if document[name] != new_document.get(name)]:
+        click.echo(f"not kept from the old file, whose backup has them: {', '.join(replaced_names)}")
+    return {name: document[name] for name in names if document.get(name)}
 
 
 def add_code_settings(
@@ -35,7 +45,7 @@ def add_code_settings(
     try:
         if old_file:
             document = parse_settings_text(read_text_file(old_file, "settings file", may_be_empty=True))
-            sections = {name: document[name] for name in _KEPT_SECTIONS if document.get(name)}
+            sections = _select_kept_sections(document, choices)
         upstream = load_settings(old_file, only_section="upstream").get_section(UpstreamSettings)
         layout = load_settings(old_file, only_section="rendering").get_section(RenderingSettings)
     except BadInput as error:

@@ -21,6 +21,7 @@ from interlock.core.identity import local_principal
 from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
 from interlock.core.settings import OWN_FOLDER_KEY, SETTINGS_FORMAT, Settings, load_settings
 from interlock.core.settings.load import read_settings_file
+from interlock.index.git.base_files import find_clone_root
 from interlock.surfaces.cli.audit_session import open_audit_session
 from interlock.surfaces.cli.settings_insertion import parse_settings_text
 from interlock.tools.terraform.run.logins import try_network_login
@@ -165,6 +166,11 @@ def _merge_workspaces(new_workspaces: JsonView, old_workspaces: JsonView, settin
 
     workspaces = dict(old_workspaces.raw)
     old_states = {identify_state(old_workspaces.get_child(name)) for name in workspaces}
+    clone_root = find_clone_root(Path.cwd()) or Path.cwd()
+    pipeline_folders = filter(
+        None, (old_workspaces.get_text(name, "pipeline", "folder") for name in workspaces)
+    )
+    planned_folders = {(clone_root / folder).resolve() for folder in pipeline_folders}
     for name in new_workspaces.raw:
         workspace = new_workspaces.get_child(name)
         old_workspace = old_workspaces.get_child(name)
@@ -173,7 +179,7 @@ def _merge_workspaces(new_workspaces: JsonView, old_workspaces: JsonView, settin
             skipped_keys = ("state", "backend", "workspace") if has_state else ()
             additions = {key: value for key, value in workspace.raw.items() if key not in skipped_keys}
             workspaces[name] = {**additions, **old_workspace.raw}
-        elif identify_state(workspace) not in old_states:
+        elif identify_state(workspace) not in old_states and locate_code(workspace) not in planned_folders:
             free_name = f"{name}-{len(workspaces)}" if name in workspaces else name
             workspaces[free_name] = dict(workspace.raw)
     return workspaces

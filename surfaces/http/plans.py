@@ -28,7 +28,8 @@ from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.text.wording import parse_time_or_none
 from interlock.surfaces.auth.authn import Authenticator, Caller
 from interlock.surfaces.auth.security_middleware import MAX_PLAN_BYTES, PLANS_PATH
-from interlock.tools.terraform.plan.document import read_plan
+from interlock.tools.terraform.pipeline.model import list_plan_blocks
+from interlock.tools.terraform.plan.document import PlanDocument, read_plan
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review.posted_plans import PlanOrigin, PostedPlan, store_posted_plan
 from interlock.tools.terraform.settings import TerraformSettings
@@ -86,14 +87,19 @@ class PlansApi:
     def _review_and_store_plan(
         self, body: bytes, workspace: str, origin: PlanOrigin, caller: Caller
     ) -> Response:
+        from interlock.tools.terraform.review.team_rules import hash_team_rules
+
         runtime, now = self._runtime, SystemClock().now()
-        review = self._build_redacted_review(_decompress_if_gzip(body), workspace)
+        document = read_plan(io.BytesIO(_decompress_if_gzip(body)), "the body")
+        review = self._build_redacted_review(document, workspace)
         # A plan dated in the future would never be replaced.
         plan = PostedPlan(
             origin=origin,
             planned_at=min(parse_time_or_none(review.created) or now, now),
             review=review,
             posted_by=caller.principal.id,
+            root_blocks=tuple(map(runtime.redactor.clean_text, list_plan_blocks(document))),
+            rules_digest=hash_team_rules(Path(self._settings.rules)) if self._settings.rules else "",
         )
         with runtime.store.write() as connection:
             was_stored = store_posted_plan(connection, workspace, plan, now)
@@ -110,7 +116,7 @@ class PlansApi:
         runtime.audit.written(record)
         return JSONResponse({**plan_fields, "summary": review.summary}, 201 if was_stored else 200)
 
-    def _build_redacted_review(self, plan: bytes, workspace: str) -> Review:
+    def _build_redacted_review(self, document: PlanDocument, workspace: str) -> Review:
         """Review a plan and redact the review.
 
         The workspace's code is not used, because it may be from another commit. The findings that the team
@@ -122,7 +128,7 @@ class PlansApi:
         code_dir, rules_dir = self._settings.workspaces[workspace].path, self._settings.rules
         with self._runtime.redactor.share_markers():
             plan_review = review_plan(
-                read_plan(io.BytesIO(plan), "the body"),
+                document,
                 None,
                 rules_folder=Path(rules_dir) if rules_dir else None,
                 acceptance_path=find_acceptance_file(Path(code_dir)) if code_dir else None,

@@ -88,7 +88,7 @@ class ForgePipelines:
         return []
 
     def _iter_github_files(self, wanted: PlannedCommit, settings: PipelineSettings) -> Iterator[PlanFile]:
-        """Yield the newest plan of each producer."""
+        """Yield the newest plan of each workflow and event, because a manual run can plan something else."""
         path = f"/repos/{self.repository}/actions"
         producers = set()
         for run in self._fetch_records(f"{path}/runs", "workflow_runs", head_sha=wanted.commit):
@@ -98,14 +98,15 @@ class ForgePipelines:
                 and run.get_text("event") in _CHECKOUT_EVENTS
                 and run.get_text("head_repository", "full_name").casefold() == self.repository.casefold()
             )
-            if run.get_text("head_sha") != wanted.commit or (workflow, is_named) in producers:
+            producer_key = (workflow, run.get_text("event"), is_named)
+            if run.get_text("head_sha") != wanted.commit or producer_key in producers:
                 continue
             run_id = run.get_int("id")
             artifacts = self._fetch_records(
                 f"{path}/runs/{run_id}/artifacts", "artifacts", name=settings.artifact
             )
             if artifact := _select_newest_record(artifacts, settings.artifact):
-                producers.add((workflow, is_named))
+                producers.add(producer_key)
                 archive = self.forge.reader.download(
                     f"{path}/artifacts/{artifact.get_int('id')}/zip", STORAGE_HOSTS
                 )
@@ -114,26 +115,36 @@ class ForgePipelines:
                 yield PlanFile(producer, _extract_file(archive, settings.file))
 
     def _iter_gitlab_files(self, wanted: PlannedCommit, settings: PipelineSettings) -> Iterator[PlanFile]:
-        for pipeline_id in self._iter_gitlab_pipelines(wanted):
+        events = set()
+        job_ids = set()
+        for pipeline_id, event in self._iter_gitlab_pipelines(wanted):
+            if event in events:
+                continue
             jobs = self._fetch_records(
                 f"{self._project_path}/pipelines/{quote_path_segment(pipeline_id)}/jobs", ""
             )
             job = _select_newest_record(jobs, settings.artifact)
             if job and job.get_child("artifacts_file"):
+                events.add(event)
+                if job.get_int("id") in job_ids:
+                    continue
+                job_ids.add(job.get_int("id"))
                 path = f"{self._project_path}/jobs/{job.get_int('id')}/artifacts/{quote(settings.file)}"
                 content = self.forge.reader.download(path, _GITLAB_STORAGE_HOSTS)
                 title = f"GitLab CI, job {job.get_int('id')} for {job.get_text('user', 'username')}"
                 yield PlanFile(PlanProducer(title, job.get_time("finished_at")), content)
-                return
 
-    def _iter_gitlab_pipelines(self, wanted: PlannedCommit) -> Iterator[str]:
+    def _iter_gitlab_pipelines(self, wanted: PlannedCommit) -> Iterator[tuple[str, str]]:
+        """Yield the id and the event of each pipeline, newest first."""
         if wanted.pull_request:  # only the merge request names the pipeline of its trial merge
             pull = PullRequest(state="open", url="", number=wanted.pull_request, head_commit=wanted.commit)
             checks = self.forge.fetch_pull_request_checks(self.repository, pull)
-            yield from (run.id for run in checks.items if run.commit)
+            yield from ((run.id, "merge_request_event") for run in checks.items if run.commit)
         pipelines = self._fetch_records(f"{self._project_path}/pipelines", "", sha=wanted.commit)
         yield from (
-            pipeline.get_text("id") for pipeline in pipelines if pipeline.get_text("sha") == wanted.commit
+            (pipeline.get_text("id"), pipeline.get_text("source"))
+            for pipeline in pipelines
+            if pipeline.get_text("sha") == wanted.commit
         )
 
     def _fetch_records(self, path: str, key: str, **params: str) -> Sequence[JsonView]:

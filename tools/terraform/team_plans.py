@@ -18,11 +18,18 @@ from interlock.core.errors import InterlockError, NotServed
 from interlock.core.text.wording import parse_time_or_none
 from interlock.index.git.base_files import ReviewBase
 from interlock.tools.terraform.pipeline.hcp_runs import fetch_hcp_plan_files
-from interlock.tools.terraform.pipeline.model import PlanFile, PlannedCommit, PlanProducer, TeamPlan
+from interlock.tools.terraform.pipeline.model import (
+    PlanFile,
+    PlannedCommit,
+    PlanProducer,
+    TeamPlan,
+    list_plan_blocks,
+)
 from interlock.tools.terraform.plan.document import PlanDocument, read_plan, read_plan_file
 from interlock.tools.terraform.review.assemble import review_with_team_files
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files
+from interlock.tools.terraform.review.team_rules import hash_team_rules
 from interlock.tools.terraform.settings import COMMIT_PLACEHOLDER
 from interlock.tools.terraform.state_places import StatePlace
 from interlock.tools.terraform.workspaces import Workspaces
@@ -48,6 +55,7 @@ class TeamPlans:
     base: ReviewBase | None = None
     list_repositories: Callable[[], Iterable[str]] = tuple
     """Lists the repositories of the knowledge sources."""
+    clone_root: Path | None = None
 
     def describe_unknown_repository(self, place: StatePlace) -> str:
         """Name the fix if a workspace's `pipeline.repository` matches no source, or return ''."""
@@ -75,12 +83,6 @@ class TeamPlans:
                 search.errors.append(error)
         return search
 
-    def has_posted_plan(self, name: str) -> bool:
-        try:
-            return bool(self.wanted.commit and list(self._iter_posted_plans(name)))
-        except InterlockError:  # `search_plans` reports it
-            return True
-
     def _iter_posted_plans(self, name: str) -> Iterator[TeamPlan]:
         from interlock.tools.terraform.review.posted_plans import (
             list_posted_plans,  # it loads the database driver
@@ -88,13 +90,16 @@ class TeamPlans:
 
         posters = self.workspaces.settings.workspaces[name].posted_by
         store = self.workspaces.store
+        rules_folder = self.workspaces.rules_folder
         if not posters or not store:
             return
         for plan in list_posted_plans(store, name, self.wanted.commit, self.wanted.pull_request):
             if self._is_wanted_commit(plan.origin):
                 is_named = not plan.posted_by or plan.posted_by in posters
                 producer = PlanProducer(plan.posted_by or " or ".join(posters), plan.planned_at, is_named)
-                yield TeamPlan(producer, plan.review)
+                is_outdated = rules_folder and plan.rules_digest != hash_team_rules(rules_folder)
+                doubt = "terraform.rules have changed since, so post it again" if is_outdated else ""
+                yield TeamPlan(producer, plan.review, plan.root_blocks, doubt)
 
     def _is_wanted_commit(self, origin: PlanOrigin) -> bool:
         if not origin.commit:
@@ -108,9 +113,10 @@ class TeamPlans:
         pattern = self.workspaces.settings.workspaces[name].plan
         path = Path(pattern.replace(COMMIT_PLACEHOLDER, self.wanted.commit))
         if COMMIT_PLACEHOLDER in pattern and path.exists():
-            review = self._review_document(name, read_plan_file(path))
+            document = read_plan_file(path)
+            review = self._review_document(name, document)
             producer = PlanProducer(f"whoever saved {Path(pattern).name}", parse_time_or_none(review.created))
-            yield TeamPlan(producer, review)
+            yield TeamPlan(producer, review, list_plan_blocks(document))
 
     def _iter_artifacts(self, name: str) -> Iterator[TeamPlan]:
         settings = self.workspaces.settings.workspaces[name].pipeline
@@ -132,12 +138,14 @@ class TeamPlans:
     def _review_files(self, name: str, files: Iterable[PlanFile]) -> Iterator[TeamPlan]:
         for file in files:
             document = read_plan(io.BytesIO(file.content), "the pipeline's plan")
-            yield TeamPlan(file.producer, self._review_document(name, document))
+            yield TeamPlan(file.producer, self._review_document(name, document), list_plan_blocks(document))
 
     def _review_document(self, name: str, document: PlanDocument) -> Review:
         """The workspace's folder supplies only the acceptances, because its code may be of another commit."""
         named_files = TeamFiles(self.workspaces.rules_folder, None)
-        with open_team_files(
-            named_files, self.workspaces.get_code_folder(name), None, self.base
-        ) as team_files:
+        code_folder = self.workspaces.get_code_folder(name)
+        if code_folder is None and self.base and self.clone_root:
+            place = StatePlace.from_settings(name, self.workspaces.settings.workspaces[name])
+            code_folder = self.clone_root / (place.folder or "")
+        with open_team_files(named_files, code_folder, None, self.base) as team_files:
             return review_with_team_files(document, None, None, team_files, datetime.now(UTC).date())

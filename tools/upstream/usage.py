@@ -27,7 +27,7 @@ _ARGO_SOURCE_PATTERN = re.compile(r"repoURL[\"']?:? +[\"']?([^\s\"',]+)")
 _LIST_ENTRY_PATTERN = re.compile(r"(?m)^ *- +[\"']?((?:https://|ssh://|git@|git::|github\.com/)[^\s\"']+)")
 _FLUX_SOURCE_PATTERN = re.compile(r"(?m)^ *kind: +[\"']?(?:Helm|OCI|Git)Repository\b")
 _TOP_LEVEL_KEY_PATTERN = re.compile(r"(?m)^(?=[A-Za-z])")
-_MODULE_SOURCE_PATTERN = re.compile(r'(?m)^[ \t]*\w*source\w*[ \t]*=[ \t]*"([^"\n]+)"')
+_MODULE_SOURCE_PATTERN = re.compile(r'(?m)^[ \t]*(?:\w*_)?source\w*[ \t]*=[ \t]*"([^"\n]+)"')
 _CHART_ADDRESS_PATTERN = re.compile(
     r'(?m)^[ \t]*(?:repository|chart)[ \t]*=[ \t]*"((?:https|oci)://[^"\n]+)"'
 )

@@ -60,3 +60,15 @@ def test_the_rules_of_the_base_settings_judge_a_plan_file(interlock, tmp_path, m
     monkeypatch.chdir(clone)
     plan = shutil.copy(repo_root / "tests/tools/terraform/plans/shop/plan.json", clone)
     assert "frozen by the team" in interlock("review", str(plan), "--base=main").out
+
+
+@pytest.mark.parametrize(("new_path", "verdict"), [("oslo/disks/a.json", "pass"), ("ohio/a.json", "stop")])
+def test_a_top_folder_of_rendered_output_is_one_environment(interlock, tmp_path, new_path, verdict):
+    new_claim = CLAIM | {"metadata": {"name": "receipts", "labels": {"a": "b"}}}
+    commit_files(
+        tmp_path / "out", {"old/oslo/a.json": json.dumps(CLAIM), f"new/{new_path}": json.dumps(new_claim)}
+    )
+    arguments = ("review", "--rendered", "out/old", "out/new", "--code-only", "--json")
+    assert json.loads(interlock(*arguments).out)["verdict"] == verdict
+    (tmp_path / "out/new" / new_path).write_text(f"{json.dumps(CLAIM)}\n---\n{json.dumps([CLAIM])}")
+    assert "is no Kubernetes object" in interlock(*arguments).err

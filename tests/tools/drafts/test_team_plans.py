@@ -272,3 +272,9 @@ def test_a_state_that_only_the_repository_shows_is_a_gap(repository, tmp_path, p
     assert "Planned: 1 of 2" in review.coverage.format_line()
     assert f"{path % 'prod'} suggests a state" in str(list(review.iter_lines()))
     assert review_states("dev", "prod").verdict == "pass"
+
+
+def test_a_manual_run_hides_no_plan_of_the_pull_request(open_team, server):
+    manual_run = PlanRun("prod", server.head, HARMLESS_PLAN, event="workflow_dispatch")
+    with open_team("github", [PlanRun("prod", server.head, HARMFUL_PLAN), manual_run]) as runtime:
+        assert review_pull_request(runtime).verdict == "stop"

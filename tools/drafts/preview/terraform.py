@@ -5,11 +5,11 @@ Guarantee: a root counts as planned only if every configured state of it is.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from posixpath import dirname
+from posixpath import basename, dirname
 from typing import TYPE_CHECKING
 
 from interlock.core.assessment.model import ChangeFinding
@@ -20,13 +20,19 @@ from interlock.core.hcl.module_files import list_variable_files
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.preview.differences import get_block_address
+from interlock.tools.drafts.preview.inert_files import TERRAFORM_LOCK_NAME
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
 from interlock.tools.drafts.preview.terraform_runs import ChangedWorkspace, ChangeRunner, get_run_folder
-from interlock.tools.drafts.preview.terraform_states import StateOutcome, merge_state_outcomes
+from interlock.tools.drafts.preview.terraform_states import (
+    StateOutcome,
+    list_root_blocks,
+    merge_state_outcomes,
+)
 from interlock.tools.drafts.preview.units import UnitComparison
-from interlock.tools.rendering.basis.environments import SHARED_NAMES
+from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, SHARED_NAMES
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
+from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 from interlock.tools.rendering.terraform.roots import TerraformRoot
 from interlock.tools.terraform.loaded_workspace import Permit
 from interlock.tools.terraform.state_places import StatePlace
@@ -34,6 +40,9 @@ from interlock.tools.terraform.workspaces import Workspaces
 
 if TYPE_CHECKING:
     from interlock.tools.terraform.team_plans import TeamPlans
+
+_ROOT_SUFFIXES = (".tf", ".tf.json", ".tofu", ".tofu.json", "terragrunt.hcl")
+_UNKNOWN_ROOT = "a root that no `pipeline.folder` names"
 
 
 @dataclass
@@ -50,6 +59,8 @@ class TerraformChecker:
     has_time: Callable[[], bool] = lambda: True
     other_findings: list[ChangeFinding] = field(default_factory=list)
     _outcomes: dict[str, StateOutcome] = field(default_factory=dict)
+    _harmless_names: set[str] = field(default_factory=set)
+    """The states that were only searched for harms, and have no effect in the preview."""
     _code_problems: dict[tuple[str, Target], str] = field(default_factory=dict)
 
     @property
@@ -64,9 +75,8 @@ class TerraformChecker:
         target = unit.pair.before or unit.pair.target
         places = self._list_root_states(unit)
         names = [place.name for place in places if self._matches_target(place, target)]
-        shows_names = (
-            len(names) > 1 and self.team_plans is not None
-        )  # a card groups findings by the unit's environment
+        needs_names = len(names) > 1 or target.environment == DEFAULT_ENVIRONMENT
+        shows_names = needs_names and self.team_plans is not None  # a card groups by the unit's environment
         outcomes = [
             StateOutcome(name, name if shows_names else unit.pair.target.environment) for name in names
         ]
@@ -95,9 +105,7 @@ class TerraformChecker:
                     yield self._build_state_effect(place, unit.pair.target.unit, check)
                 else:
                     yield from self._iter_unexpected_harms(place, unit.pair.target.unit)
-        for place in self._places if units else ():
-            if self._lacks_root(place):
-                yield from self._iter_unexpected_harms(place, "a root that no `pipeline.folder` names")
+        yield from self._check_untraced_states(all_units, changes_roots=bool(units))
         gaps: dict[tuple[str, str], UnitEffect] = {}
         for unit in units:
             target = unit.pair.target
@@ -144,16 +152,49 @@ class TerraformChecker:
                 fix = f"add it to terraform.workspaces as `{name}`, or with its `backend` or `var_files`"
                 yield name, f"{path} suggests a state that the settings omit: {fix}"
 
+    def _check_untraced_states(
+        self, units: Sequence[UnitComparison], *, changes_roots: bool
+    ) -> Iterator[UnitEffect]:
+        """Read the team's plans where our rendering cannot say whether the change reaches a state."""
+        if not self.team_plans:
+            return
+        paths = {file.path for file in self.changes if not file.path.endswith(DOCUMENT_SUFFIXES)}
+        lock_paths = {path for path in paths if basename(path) == TERRAFORM_LOCK_NAME}
+        untraced_paths = paths.difference(lock_paths, *(unit.pair.changed_paths for unit in units))
+        changes_terraform = changes_roots or bool(lock_paths)
+        for place in self._places:
+            is_own = place.matches_repository(self.team_plans.wanted.repository)
+            has_new_lock = is_own and any(place.matches_folder(dirname(path)) for path in lock_paths)
+            is_open = place.name not in self._outcomes or (
+                has_new_lock and place.name in self._harmless_names
+            )
+            if not is_open or (place.repository and not is_own):
+                continue
+            if has_new_lock:
+                yield self._require_team_plan(place, "only a `pipeline` can plan a new lock file")
+            elif is_own and changes_terraform and self._lacks_root(place):
+                setting = f"terraform.workspaces.{place.name}.pipeline.folder"
+                yield self._require_team_plan(
+                    place, f"{setting} names no root: correct it, or update the branch"
+                )
+            elif untraced_paths or (changes_terraform and not is_own):
+                yield from self._iter_unexpected_harms(place, place.folder or _UNKNOWN_ROOT)
+
     def _lacks_root(self, place: StatePlace) -> bool:
-        """Return whether a pipeline's workspace is of this repository, but its folder is unset or misspelled."""
-        if not self.team_plans or self.workspaces.get_code_folder(place.name):
+        """Return whether the folder of a pipeline's workspace is unset or misspelled."""
+        if self.workspaces.get_code_folder(place.name):
             return False
         if place.folder is None:
-            return self.team_plans.has_posted_plan(place.name)
-        has_files = any(
-            list_folder_files(side.files, place.folder) for side in (self.tree.base, self.tree.head)
-        )
-        return not has_files and place.matches_repository(self.team_plans.wanted.repository)
+            return True
+        sides = (self.tree.base, self.tree.head)
+        paths = (path for side in sides for path in list_folder_files(side.files, place.folder))
+        return not any(dirname(path) == place.folder and path.endswith(_ROOT_SUFFIXES) for path in paths)
+
+    def _require_team_plan(self, place: StatePlace, problem: str) -> UnitEffect:
+        outcome = StateOutcome(place.name, place.name)
+        self._read_team_plans(outcome)
+        check = self._merge_outcomes(TerraformCheck(notes=(problem,)), [outcome])
+        return self._build_state_effect(place, place.folder or _UNKNOWN_ROOT, check)
 
     def _iter_unexpected_harms(self, place: StatePlace, unit_name: str) -> Iterator[UnitEffect]:
         """Use the team's plan of a state that needs none, if it has findings or cannot be read."""
@@ -163,9 +204,10 @@ class TerraformChecker:
         outcome = StateOutcome(place.name, place.name)
         self._read_team_plans(outcome)
         if outcome.findings or outcome.has_failed_route:
-            yield self._build_state_effect(
-                place, unit_name, self._merge_outcomes(TerraformCheck(), [outcome])
-            )
+            check = self._merge_outcomes(TerraformCheck(), [outcome])
+            yield self._build_state_effect(place, unit_name, check)
+        else:
+            self._harmless_names.add(place.name)
 
     def _build_state_effect(self, place: StatePlace, unit_name: str, check: TerraformCheck) -> UnitEffect:
         self.other_findings += check.findings
@@ -176,7 +218,9 @@ class TerraformChecker:
         validation = None
         target = unit.pair.after
         for outcome in outcomes:
-            is_permitted = self._read_team_plans(outcome)
+            is_permitted = self._read_team_plans(
+                outcome, list_root_blocks(unit.before) | list_root_blocks(unit.after)
+            )
             if is_permitted and target and (changed := self._open_workspace(unit, outcome)):
                 validation = validation or self._runner.validate_root(target, changed)
                 if validation.is_valid:
@@ -189,7 +233,7 @@ class TerraformChecker:
         check = merge_state_outcomes(validation, outcomes)
         return check.model_copy(update={"notes": tuple(map(self.redact, check.notes))})
 
-    def _read_team_plans(self, outcome: StateOutcome) -> bool:
+    def _read_team_plans(self, outcome: StateOutcome, root_blocks: Collection[str] = ()) -> bool:
         """Return whether the asker may read the workspace."""
         self._outcomes[outcome.name] = outcome
         try:
@@ -198,7 +242,7 @@ class TerraformChecker:
             outcome.own_problem = error.message
             return False
         if self.team_plans and self.team_plans.wanted.commit:
-            outcome.add_team_plans(self.team_plans)
+            outcome.add_team_plans(self.team_plans, root_blocks)
         return True
 
     def _open_workspace(self, unit: UnitComparison, outcome: StateOutcome) -> ChangedWorkspace | None:

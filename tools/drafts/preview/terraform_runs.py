@@ -27,7 +27,7 @@ from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.drafts.editing.lines import transfer_change
 from interlock.tools.drafts.preview.targets import ChangedTree
-from interlock.tools.drafts.preview.terraform_states import StateOutcome
+from interlock.tools.drafts.preview.terraform_states import StateOutcome, list_root_blocks
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.rendering.basis.model import Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders, prepare_redacted_file
@@ -187,6 +187,12 @@ class ChangeRunner:
             outcome.has_own_plan = True
         except InterlockError as error:
             _record_failed_plan(error, unit, outcome)
+            return
+        if self.is_review and not job.state_digest and list_root_blocks(unit.before):
+            outcome.has_own_plan = False
+            outcome.own_problem = (
+                f"{workspace.name} has no state, so all looks new; set its `state` or `backend`"
+            )
 
 
 def _record_failed_plan(error: InterlockError, unit: UnitComparison, outcome: StateOutcome) -> None:

@@ -5,13 +5,15 @@ Guarantee: a further plan or state never improves the verdict. Only actions, rul
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.assessment.terraform import describe_resource, mask_instance_keys
 from interlock.core.drafts.preview import PreviewWarning, TerraformCheck
+from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.terraform.pipeline.model import name_root_blocks
 from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.review.model import Review
 
@@ -43,10 +45,10 @@ class StateOutcome:
         self.findings += list_plan_harms(review, self.environment)
         self.actions += [(mask_instance_keys(change.address), change.action) for change in review.changes]
 
-    def add_team_plans(self, team_plans: TeamPlans) -> None:
+    def add_team_plans(self, team_plans: TeamPlans, root_blocks: Collection[str]) -> None:
         commit = team_plans.wanted.commit
         search = team_plans.search_plans(self.name)
-        for plan in search.plans:
+        for plan in (plan.compare_with_root(root_blocks) for plan in search.plans):
             self.add_review(plan.review)
             self.origins.append(f"the plan of {self.name} was {plan.describe_origin(commit)}")
             self.has_team_plan |= plan.is_sufficient
@@ -75,6 +77,10 @@ class StateOutcome:
                 yield PreviewWarning(kind="replacement", text=text, environment=self.environment)
 
 
+def list_root_blocks(evaluation: Evaluation) -> set[str]:
+    return name_root_blocks(setting.subject for setting in evaluation.settings)
+
+
 def merge_state_outcomes(validation: TerraformCheck, outcomes: Sequence[StateOutcome]) -> TerraformCheck:
     findings = sort_findings(finding for outcome in outcomes for finding in outcome.findings)
     unplanned_outcomes = [outcome for outcome in outcomes if not outcome.is_planned]
@@ -88,8 +94,12 @@ def merge_state_outcomes(validation: TerraformCheck, outcomes: Sequence[StateOut
             actions.setdefault(address, set()).add(action)
     problems = (outcome.team_problem or outcome.own_problem for outcome in unplanned_outcomes)
     notes = [f"no plan: {problem}" for problem in problems if problem]
-    if not any(outcome.has_team_plan for outcome in outcomes):
+    if not outcomes or not all(outcome.has_team_plan for outcome in outcomes):
         notes += validation.notes
+    if any(outcome.origins for outcome in outcomes) and any(
+        finding.rule.startswith("team-") for finding in findings
+    ):
+        notes.append("your rule's message can quote the state; `interlock review plan.json` shows it")
     notes += sorted({f"finding: {finding.rule}" for finding in findings})
     needs_counts = len(outcomes) > 1 or bool(verdict and unplanned_outcomes)
     return TerraformCheck(

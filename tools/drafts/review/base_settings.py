@@ -30,8 +30,14 @@ _REVIEWED_PATH_KEYS = {
     "terraform": ("path", "root", "plan", "state"),
 }
 """These settings name what is reviewed. Any other path configures the review."""
-_SOURCE_SETTINGS = (("upstream",), ("registries",), ("terraform", "module_sources"))
-"""These settings list the hosts that reviewed code can make Interlock ask."""
+_SOURCE_SETTINGS = (
+    ("upstream",),
+    ("registries",),
+    ("terraform", "module_sources"),
+    ("terraform", "rules"),
+    ("terraform", "workspaces"),
+)
+"""These settings list the hosts that reviewed code can make Interlock ask, and the rules and states that judge it."""
 _OUTSIDE_HINT = "merge that file first, or give --config with files outside the clone"
 
 

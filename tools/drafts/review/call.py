@@ -109,7 +109,8 @@ def _review_manifests(
     manifests: RenderedManifests, library: KnowledgeBase, args: IacReviewArgs, context: Context
 ) -> TypedResult[ChangeReview]:
     setup = library.open_evaluation_setup()
-    setup = replace(setup, settings=setup.settings.model_copy(update={"deployed": ("**",)}))
+    layout = {"deployed": ("**",), "environments": manifests.map_environments()}
+    setup = replace(setup, settings=setup.settings.model_copy(update=layout))
     comparison = TreeComparison.from_trees(
         manifests.before, manifests.after, library.means.clean, setup=setup, is_review=True
     )

@@ -130,7 +130,9 @@ class SchemaChecker:
             old_faults = self._collect_faults([old_manifest], live)
             return [fault for fault in faults if _drop_positions(fault) not in old_faults]
         # A new object may be a moved one, or come from a template that the unit already uses.
-        relatives = (*unit.before.manifests.values(), *self._removed_manifests)
+        relatives = list(self._removed_manifests)
+        if not self._is_review or manifest.path.endswith("Chart.yaml"):
+            relatives += unit.before.manifests.values()
         old_faults = self._collect_faults((other for other in relatives if other.kind == manifest.kind), live)
         return [fault for fault in faults if _drop_positions(fault) not in old_faults]
 

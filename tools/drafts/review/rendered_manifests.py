@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
+from posixpath import dirname
+
+import yaml
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
@@ -13,11 +17,12 @@ from interlock.tools.drafts.review.trees import require_small_tree
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 
 _MAX_FILE_BYTES = 20_000_000
+_FORMS_HINT = "check that your deployer wrote YAML documents, a JSON object or a `kind: List`"
 
 
 @dataclass(frozen=True, repr=False)
 class RenderedManifests:
-    """The unredacted output before and after a change. Each folder is one declared unit."""
+    """The unredacted output before and after a change. Each top folder is one unit and one environment."""
 
     name: str
     before: Files
@@ -31,9 +36,34 @@ class RenderedManifests:
         if not any(is_manifest_file(files, path) for files in sides for path in files):
             raise BadInput(
                 f"neither {before} nor {after} holds a Kubernetes object",
-                hint="check that your deployer wrote YAML documents, a JSON object or a `kind: List`",
+                hint=_FORMS_HINT,
             )
+        for name, content in sorted(sides[0].items() ^ sides[1].items()):
+            if name.endswith((".yaml", ".yml")) and _has_other_document(content):
+                raise BadInput(f"{name} has a document that is no Kubernetes object", hint=_FORMS_HINT)
         return cls(str(after), *sides)
+
+    def map_environments(self) -> dict[str, tuple[str, ...]]:
+        folders = sorted({dirname(path) for path in (*self.before, *self.after)})
+        return {folder: (folder,) for folder in folders if folder}
+
+
+def _has_other_document(content: bytes) -> bool:
+    """Return whether a document has content, but no `kind`. The review itself reports a syntax error."""
+    depth = 0
+    lacks_kind = False
+    with suppress(yaml.YAMLError):
+        for event in yaml.parse(content, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)):
+            if isinstance(event, yaml.DocumentEndEvent) and lacks_kind:
+                return True
+            if isinstance(event, yaml.CollectionStartEvent):
+                lacks_kind |= depth == 0
+                depth += 1
+            elif isinstance(event, yaml.CollectionEndEvent):
+                depth -= 1
+            elif isinstance(event, yaml.ScalarEvent) and depth == 1 and event.value == "kind":
+                lacks_kind = False
+    return False
 
 
 def _read_output(root: Path) -> Files:
@@ -53,5 +83,13 @@ def _read_output(root: Path) -> Files:
         name: read_text_file(path, max_bytes=_MAX_FILE_BYTES, may_be_empty=True)
         for name, path in paths.items()
     }
-    # JSON is YAML, and only files that are named as YAML make a folder a unit.
-    return {re.sub(r"(\.json.*)", r"\1.yaml", name): text.encode() for name, text in texts.items()}
+    files = {_name_file(name): text.encode() for name, text in texts.items()}
+    if len(files) < len(texts):
+        raise BadInput(f"two files in {root} would get the same name", hint="use no `__` in their names")
+    return files
+
+
+def _name_file(path: str) -> str:
+    """Put an environment's files into one folder, and name JSON as YAML. Only then are they one unit."""
+    environment, separator, inner_path = re.sub(r"(\.json.*)", r"\1.yaml", path).partition("/")
+    return environment + separator + inner_path.replace("/", "__")

@@ -26,7 +26,13 @@ def open_team_plans(
     remote = repository.named.source.git
     name = GitAddress.from_text(remote.url).repository if remote else identify_clone(repository.git.root)
     wanted = PlannedCommit(name, head, pull_request)
-    return TeamPlans(workspaces, wanted, context.get_backend(ReviewBase), partial(iter_repositories, library))
+    return TeamPlans(
+        workspaces,
+        wanted,
+        context.get_backend(ReviewBase),
+        partial(iter_repositories, library),
+        clone_root=None if remote else repository.git.root,
+    )
 
 
 def iter_repositories(library: KnowledgeBase) -> Iterator[str]:

@@ -63,8 +63,19 @@ def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
         findings = [
             finding for finding in findings if (finding.rule, finding.level) != ("immutable", "review")
         ]
+    if unit.terraform.is_planned and unit.terraform.origins:
+        findings = [_weigh_deletion(finding, unit.terraform.actions) for finding in findings]
     effects = set(map(_identify_effect, findings))
     return findings + [harm for harm in unit.terraform.findings if _identify_effect(harm) not in effects]
+
+
+def _weigh_deletion(finding: ChangeFinding, actions: Mapping[str, str]) -> ChangeFinding:
+    """A pipeline can set variables that the code does not show. Its author can shape its plan, so a harm stays."""
+    is_destructive = any("delete" in action or "replace" in action for action in actions.values())
+    if finding.rule not in DESTROYING_RULES or not finding.is_harm or is_destructive:
+        return finding
+    text = f"by the code alone, while your team's plan deletes nothing: {finding.text}"
+    return finding.model_copy(update={"level": "review", "text": text})
 
 
 def list_unread_modules(evaluation: Evaluation) -> list[str]:

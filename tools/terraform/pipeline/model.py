@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+import re
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import TYPE_CHECKING, Protocol
 
 from interlock.core.clock import format_time
 
 if TYPE_CHECKING:
+    from interlock.tools.terraform.plan.document import PlanDocument
     from interlock.tools.terraform.review.model import Review
     from interlock.tools.terraform.settings import PipelineSettings
 
+_ROOT_BLOCK_PATTERN = re.compile(r"(?:module|[a-z0-9-]+_\w+)\.[\w-]+")
 UNNAMED_PRODUCER = "the settings do not name its producer, so it closes no gap"
 
 
@@ -48,6 +51,16 @@ class TeamPlan:
 
     producer: PlanProducer
     review: Review
+    root_blocks: Collection[str] = ()
+    """The resources and modules at its top level, also the unchanged ones."""
+    doubt: str = ""
+    """Why it closes no gap, whoever made it."""
+
+    def compare_with_root(self, root_blocks: Collection[str]) -> TeamPlan:
+        """Doubt a plan that has nothing in common with the code."""
+        if self.root_blocks and root_blocks and set(root_blocks).isdisjoint(self.root_blocks):
+            return replace(self, doubt="it has none of this root's resources, so it closes no gap")
+        return self
 
     @property
     def is_sufficient(self) -> bool:
@@ -55,13 +68,14 @@ class TeamPlan:
         is_partial = self.review.partial or any(
             finding.rule == "incomplete" for finding in self.review.findings
         )
-        return self.producer.is_named and not is_partial
+        return self.producer.is_named and not is_partial and not self.doubt
 
     def describe_origin(self, commit: str) -> str:
         planned_at = self.producer.planned_at
         time_text = format_time(planned_at) if planned_at else "an unknown time"
         origin = f"made of commit {commit[:10]} at {time_text} by {self.producer.title}"
-        return origin if self.producer.is_named else f"{origin}; {UNNAMED_PRODUCER}"
+        doubt = self.doubt if self.producer.is_named else UNNAMED_PRODUCER
+        return f"{origin}; {doubt}" if doubt else origin
 
 
 class Pipelines(Protocol):
@@ -72,6 +86,18 @@ class Pipelines(Protocol):
     def is_trial_merge(self, commit: str, head: str) -> bool: ...
 
     def fetch_plan_files(self, commit: PlannedCommit, settings: PipelineSettings) -> list[PlanFile]: ...
+
+
+def name_root_blocks(addresses: Iterable[str]) -> set[str]:
+    """Return `TYPE.NAME` or `module.NAME` for each address of a managed resource."""
+    matches = map(_ROOT_BLOCK_PATTERN.match, addresses)
+    return {match[0] for match in matches if match}
+
+
+def list_plan_blocks(document: PlanDocument) -> tuple[str, ...]:
+    plans = (document, *document.other_plans)
+    changes = (change for plan in plans for change in plan.root.get_children("resource_changes"))
+    return tuple(sorted(name_root_blocks(change.get_text("address") for change in changes)))
 
 
 def select_worst_plan(plans: Sequence[TeamPlan]) -> TeamPlan:

@@ -47,7 +47,9 @@ class PostedPlan(StrictModel):
     planned_at: datetime
     review: Review
     posted_by: str = ""
-    """Empty in the plans that older releases stored."""
+    """This and the next fields are empty in the plans that older releases stored."""
+    root_blocks: tuple[str, ...] = ()
+    rules_digest: str = ""
 
 
 def store_posted_plan(connection: Connection, workspace: str, plan: PostedPlan, now: datetime) -> bool:

@@ -67,10 +67,10 @@ def open_team_files(
     ):
         try:
             team_files = _locate_team_files(named_files, candidates, base_files)
-            if team_files.acceptance_path:
-                team_files = replace(
-                    team_files, newest_files=_locate_team_files(named_files, candidates, tip_files)
-                )
+            if team_files.acceptance_path or named_files.rules_folder:
+                newest_files = _locate_team_files(named_files, candidates, tip_files)
+                rules_folder = newest_files.rules_folder or team_files.rules_folder
+                team_files = replace(team_files, rules_folder=rules_folder, newest_files=newest_files)
         except UnknownBase as error:
             consequence = (
                 "only rules and acceptances that you name apply, and the change may have edited them"
