@@ -20,10 +20,12 @@ from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
 from interlock.tools.knowledge.access import build_source_access_predicate
+from interlock.tools.knowledge.change_views import ChangeArgs, ChangeFiles, ChangeOpener
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase, shipped_folder
 from interlock.tools.knowledge.settings import KnowledgeSettings, list_source_secret_values
 from interlock.tools.registry import ToolRunner
+from interlock.tools.tool import Context
 from interlock.tools.upstream.settings import UpstreamSettings, collect_upstream_secrets
 
 MAX_NOTES = 20
@@ -56,7 +58,8 @@ class KnowledgeBaseSource(Source):
         return [
             self.runtime.knowledge.limited_to(question_scope.knowledge_patterns).asked_with(
                 question_scope.get_origins
-            )
+            ),
+            ChangeOpener(_open_change),
         ]
 
     def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
@@ -192,6 +195,12 @@ class KnowledgeBaseSource(Source):
                     "ok",
                     size_summary + (f", {index_state.vectors} vectors" if index_state.vectors else ""),
                 )
+
+
+def _open_change(args: ChangeArgs, context: Context) -> ChangeFiles:
+    from interlock.tools.drafts.views.call import open_change
+
+    return open_change(args, context)
 
 
 SOURCE = KnowledgeBaseSource

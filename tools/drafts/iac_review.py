@@ -29,7 +29,10 @@ class IacReview(TypedTool[IacReviewArgs, ChangeReview]):
 
     def render_data(self, review: ChangeReview) -> str:
         diffs = (f"{file.operation} {file.path}\n{file.diff.rstrip()}" for file in review.preview.files)
-        return "\n".join([*review.iter_lines(), *diffs])
+        lines = list(review.iter_lines())
+        if review.change:
+            lines.append(f'iac_grep and iac_read show more with change="{review.change}"')
+        return "\n".join([*lines, *diffs])
 
 
 TOOL = IacReview()

@@ -14,11 +14,12 @@ from pydantic import BaseModel, Field
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import FileLocator
 from interlock.core.text.wording import format_count
+from interlock.tools.knowledge.change_views import VIEW_NAMES, ChangeArgs, ChangeFiles, open_named_change
 from interlock.tools.knowledge.file_selection import SelectedFiles, describe_unread_files, select_files
 from interlock.tools.knowledge.history_report import DeletedFile
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import NamedSource, add_source_locators
-from interlock.tools.tool import HIDDEN_TEXT_NOTE, Args, Context
+from interlock.tools.tool import HIDDEN_TEXT_NOTE, Context
 from interlock.tools.typed_tool import TypedResult, TypedTool
 
 if TYPE_CHECKING:
@@ -29,11 +30,12 @@ _MAX_EXCERPT_CHARS = 13_000
 _LARGE_FILE_BYTES = 250_000
 _MAX_LISTED_PATHS = 150
 _MAX_REMAINING_PATHS = 30
+_MAX_OVERVIEW_PATHS = 25
 _MARKER_NUMBER_PATTERN = re.compile(rb"(<(?:(?:secret|card):[a-z0-9-]+|email|iban)#)([0-9]+)")
 Glob = Annotated[str, Field(max_length=300)]
 
 
-class IacGrepArgs(Args):
+class IacGrepArgs(ChangeArgs):
     """The pattern and the files to search."""
 
     pattern: str = Field("", max_length=1000, description="exact text; empty: list the files")
@@ -99,6 +101,8 @@ class IacGrep(TypedTool[IacGrepArgs, GrepReport]):
     def read_data(self, args: IacGrepArgs, context: Context) -> TypedResult[GrepReport]:
         """Search or list the selected files."""
         pattern = _compile_pattern(args, context)
+        if change := open_named_change(args, context):
+            return _search_change(change, pattern, args, context)
         library = require_knowledge_base(context)
         selections = select_files(library, args.paths, args.exclude)
         limits = library.unread()
@@ -114,17 +118,10 @@ class IacGrep(TypedTool[IacGrepArgs, GrepReport]):
                 report.deleted_files = [deleted_file for deleted_file, _ in deletions]
                 locators += (locator for _, locator in deletions)
         else:
-            report = _list_files(
-                selections, args.limit if "limit" in args.model_fields_set else _MAX_LISTED_PATHS
-            )
+            report = _list_files(selections, _choose_row_limit(args))
             report.commit_dates = [] if args.paths else list(_iter_commit_dates(selections))
             locators = []
-        if (
-            not report.matching_lines
-            and not args.regex
-            and any(sign in args.pattern for sign in ("|", "\\", ".*", "^"))
-        ):
-            limits.append("the pattern was taken as exact text: set regex for a regular expression")
+        limits += _describe_literal_pattern(args, report)
         locators += _iter_listed_page_locators(selections, report)
         return TypedResult(
             kind="document",
@@ -139,6 +136,42 @@ class IacGrep(TypedTool[IacGrepArgs, GrepReport]):
     def render_data(self, report: GrepReport) -> str:
         """Render the totals, the lines, and the counts of what is not shown."""
         return "\n".join(_iter_report_lines(report))
+
+
+def _search_change(
+    change: ChangeFiles, pattern: LinePattern, args: IacGrepArgs, context: Context
+) -> TypedResult[GrepReport]:
+    """Without paths, search the head, or list the top of every view."""
+    locators: list[FileLocator] = []
+    if args.pattern:
+        selections = change.select_files(args.paths or ["head"], args.exclude)
+        report, locators = _search_files(selections, pattern, args, _join_spellings(args, context))
+    else:
+        selections = change.select_files(args.paths or VIEW_NAMES, args.exclude, reads_text=False)
+        report = _list_files(selections, _choose_row_limit(args))
+        if not args.paths:
+            listings = [_list_files([selection], _MAX_OVERVIEW_PATHS) for selection in selections]
+            report.counts = [row for listing in listings for row in listing.counts]
+    return TypedResult(
+        kind="document",
+        subject="",
+        data=report,
+        locators=change.complete_locators(locators),
+        limits=(*change.limits, *describe_unread_files(selections), *_describe_literal_pattern(args, report)),
+        summary=format_count(report.matching_files, "file"),
+        says_none_found=not report.matching_files,
+    )
+
+
+def _choose_row_limit(args: IacGrepArgs) -> int:
+    return args.limit if "limit" in args.model_fields_set else _MAX_LISTED_PATHS
+
+
+def _describe_literal_pattern(args: IacGrepArgs, report: GrepReport) -> list[str]:
+    has_regex_sign = any(sign in args.pattern for sign in ("|", "\\", ".*", "^"))
+    if report.matching_lines or args.regex or not has_regex_sign:
+        return []
+    return ["the pattern was taken as exact text: set regex for a regular expression"]
 
 
 def _compile_pattern(args: IacGrepArgs, context: Context) -> LinePattern:

@@ -1,4 +1,4 @@
-"""The `iac_read` tool, which reads several files in one call: as they are, at a commit, or with blame."""
+"""The `iac_read` tool, which reads several files in one call: as they are, at a commit, or in a change."""
 
 from __future__ import annotations
 
@@ -12,12 +12,13 @@ from pydantic import BaseModel, Field
 
 from interlock.core.errors import BadInput, InterlockError, NotFound
 from interlock.core.text.wording import format_count
-from interlock.tools.knowledge.file_selection import describe_unread_files, select_files
+from interlock.tools.knowledge.change_views import ChangeArgs, ChangeFiles, open_named_change
+from interlock.tools.knowledge.file_selection import SelectedFiles, describe_unread_files, select_files
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.page import format_cited_path
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import NamedSource, add_source_locators, resolve_source_path
-from interlock.tools.tool import Args, Context
+from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult, TypedTool
 
 _MAX_FILES = 20
@@ -26,7 +27,7 @@ _LINE_NUMBER_CHARS = 5
 _LINE_RANGE_PATTERN = re.compile(r":(\d{1,9})(?:-(\d{0,9}))?(?=@|$)")
 
 
-class IacReadArgs(Args):
+class IacReadArgs(ChangeArgs):
     """The files to read."""
 
     paths: list[Annotated[str, Field(min_length=1, max_length=500)]] = Field(
@@ -83,11 +84,16 @@ class IacRead(TypedTool[IacReadArgs, ReadReport]):
     def read_data(self, args: IacReadArgs, context: Context) -> TypedResult[ReadReport]:
         """Read what can be read. The call fails only if no file can be."""
         library = require_knowledge_base(context)
+        if args.change and args.blame:
+            raise BadInput("the files of a change have no blame")
+        change = open_named_change(args, context)
         files: list[_OpenFile] = []
         errors: list[InterlockError] = []
         for request in args.paths:
             try:
-                files += _open_request(library, request)
+                path = _LINE_RANGE_PATTERN.sub("", request)
+                whole_files = _open_change_files(change, path) if change else _open_files(library, path)
+                files += _select_lines(whole_files, request)
             except InterlockError as error:
                 errors.append(error)
         if not files:
@@ -99,18 +105,23 @@ class IacRead(TypedTool[IacReadArgs, ReadReport]):
         if len(files) > _MAX_FILES:
             limits.append(f"{len(files) - _MAX_FILES} more files match; iac_grep lists them")
         files = files[:_MAX_FILES]
-        limits += library.describe_old_copies(file.source.source for file in files)
+        limits += (
+            change.limits if change else library.describe_old_copies(file.source.source for file in files)
+        )
         texts = _fit_into_result(files, limits)
         locators = []
         for file, text in zip(files, texts, strict=True):
             locators.append(file.source.build_locator(file.path, text.start, text.end, file.commit))
             if args.blame:
                 _add_blame(library, file, text, limits)
+        searched_sources = library.list_named_sources() if errors else ()
         return TypedResult(
             kind="document",
             subject="",
             data=ReadReport(files=texts),
-            locators=add_source_locators(locators, library.list_named_sources() if errors else ()),
+            locators=change.complete_locators(locators)
+            if change
+            else add_source_locators(locators, searched_sources),
             limits=tuple(limits),
             summary=format_count(len(files), "file"),
         )
@@ -120,14 +131,23 @@ class IacRead(TypedTool[IacReadArgs, ReadReport]):
         return "\n".join(line for file in report.files for line in _iter_file_lines(file))
 
 
-def _open_request(library: KnowledgeBase, request: str) -> list[_OpenFile]:
-    path = _LINE_RANGE_PATTERN.sub("", request)
+def _open_files(library: KnowledgeBase, path: str) -> list[_OpenFile]:
     try:
-        files = _open_current_files(library, path)
+        return _open_current_files(library, path)
     except NotFound:
         if "@" not in path:
             raise
-        files = _open_earlier_files(library, *path.rsplit("@", 1))
+        return _open_earlier_files(library, *path.rsplit("@", 1))
+
+
+def _open_change_files(change: ChangeFiles, path: str) -> list[_OpenFile]:
+    selections = change.select_files([path])
+    files = _open_selected_files(selections)
+    change.limits += describe_unread_files(selections)
+    return files
+
+
+def _select_lines(files: list[_OpenFile], request: str) -> list[_OpenFile]:
     line_range = _LINE_RANGE_PATTERN.search(request)
     if line_range is None:
         return files
@@ -145,9 +165,10 @@ def _open_current_files(library: KnowledgeBase, path: str) -> list[_OpenFile]:
         for named, inner_path in resolve_source_path(library.list_named_sources(), path)
         if (text := library.read_redacted_files(named.source).texts.get(inner_path)) is not None
     ]
-    if exact_files:
-        return exact_files
-    selections = select_files(library, [path])
+    return exact_files or _open_selected_files(select_files(library, [path]))
+
+
+def _open_selected_files(selections: list[SelectedFiles]) -> list[_OpenFile]:
     files = [
         _OpenFile(selection.source, inner_path, _split_lines(text))
         for selection in selections

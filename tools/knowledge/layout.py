@@ -41,11 +41,13 @@ class FolderIndexes:
 
     search: Library | None = None
     code: dict[tuple[CodeFolder, ...], CodeTracker] = field(default_factory=dict)
+    changes: dict[Hashable, object] = field(default_factory=dict)
 
     def close(self) -> None:
         if self.search is not None:
             self.search.close()
         self.search = None
+        self.changes.clear()
 
     def __del__(self) -> None:
         self.close()
@@ -127,6 +129,8 @@ class LayoutTracker:
                 gaps.append(gap)
                 problems.append(gap.text)
         has_same_folders = tuple(folders) == self.latest_layout.folders
+        if not has_same_folders:  # they refer to the earlier layout, and would keep its index open
+            self.latest_layout.indexes.changes.clear()
         return SourceLayout(
             stamp=stamp,
             folders=tuple(folders),

@@ -320,6 +320,11 @@ class KnowledgeBase:
         empty_cache = RedactedFileCache(self.means.clean, self.means.rules, cache_file)
         return self._shared_state.file_caches.setdefault(source_id, empty_cache)
 
+    @property
+    def loaded_changes(self) -> dict[Hashable, object]:
+        """What reviews keep in memory until a source moves to another commit."""
+        return self._layout.indexes.changes
+
     def open_evaluation_setup(self) -> EvaluationSetup:
         """Return the settings and the upstream packages of a new evaluator."""
         from interlock.tools.rendering.basis.setup import DEFAULT_SETUP

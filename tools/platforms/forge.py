@@ -161,6 +161,11 @@ class Forge(Platform):
         raise NotImplementedError
 
 
+def is_other_repository(head_id: str, base_id: str) -> bool | None:
+    """Return None if an id is missing, as that of a deleted fork is."""
+    return head_id != base_id if head_id and base_id else None
+
+
 def decode_base64_file_content(file: JsonView) -> str:
     """Return the text of a file whose `content` is base64, as GitHub, GitLab and Gitea send it.
 

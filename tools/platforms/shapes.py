@@ -249,6 +249,9 @@ class PullRequest(StrictModel):
     url: str = ""
     number: int = 0
     title: str = ""
+    description: str = ""
+    is_fork: bool | None = None
+    """None if the forge does not say where the head comes from."""
     base_branch: str = ""
     base_commit: str = ""
     head_branch: str = ""

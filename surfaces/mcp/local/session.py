@@ -119,16 +119,21 @@ class LocalSession:
         """Open the runtime of a call. The open folders hold the agent's change, so a review needs their base."""
         from interlock.index.git.base_files import ReviewBase
 
-        if tool_name != "iac_review" or self._is_demo:
+        reads_change = tool_name in ("iac_read", "iac_grep") and args.get("change")
+        if not (tool_name == "iac_review" or reads_change) or self._is_demo:
             yield self._get_runtime(), (ReviewBase.from_target_branch(os.environ),)
             return
         from interlock.tools.drafts.review.base_settings import LocalChange, open_base_settings
+        from interlock.tools.drafts.review.change_names import ChangeName
         from interlock.tools.drafts.review.report import IacReviewArgs
 
         assert self._open_runtime
-        change = LocalChange.from_arguments(
-            validate_tool_arguments(tool_name, IacReviewArgs, args), Path.cwd()
-        )
+        if reads_change:
+            args = {"change": args["change"], "repository": args.get("repository", "")}
+        review_args = validate_tool_arguments(tool_name, IacReviewArgs, args)
+        name = ChangeName.from_arguments(review_args)
+        range_args = {"pull_request": name.pull_request, "revisions": name.revisions}
+        change = LocalChange.from_arguments(review_args.model_copy(update=range_args), Path.cwd())
         with open_base_settings(change, self._config, trusts_current_folder=False) as (settings, base):
             if not base.edited_paths:
                 yield self._get_runtime(), (base,)

@@ -145,6 +145,10 @@ class TreeComparison:
         self.units = [*self._target_units, *self._loose_units]
 
     @property
+    def tree(self) -> ChangedTree:
+        return self._tree
+
+    @property
     def old_files(self) -> Files:
         """The redacted tree before the change."""
         return self._tree.base.files

@@ -15,16 +15,17 @@ from interlock.core.settings_files import SETTINGS_FILE_NAMES
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.index.git.base_files import ReviewBase
 from interlock.tools.address_names import AddressNames
-from interlock.tools.drafts.editing.repository import open_draft_repository
 from interlock.tools.drafts.findings import ChangeChecks
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.assessment import assess_units
+from interlock.tools.drafts.review.change_names import ChangeName
 from interlock.tools.drafts.review.checks import LIVE_CHECKS
 from interlock.tools.drafts.review.checks.images import add_image_checks
 from interlock.tools.drafts.review.guesses import limit_guesses
+from interlock.tools.drafts.review.loaded_changes import load_change
 from interlock.tools.drafts.review.placement import Placement, place_units
-from interlock.tools.drafts.review.ranges import resolve_pull_request, resolve_range
+from interlock.tools.drafts.review.ranges import read_author_claim, resolve_change
 from interlock.tools.drafts.review.rendered_manifests import RenderedManifests
 from interlock.tools.drafts.review.report import (
     ChangeReview,
@@ -35,7 +36,7 @@ from interlock.tools.drafts.review.report import (
 )
 from interlock.tools.drafts.review.summary import summarize_change
 from interlock.tools.drafts.review.team_plans import open_team_plans
-from interlock.tools.drafts.review.trees import ChangedTrees, read_changed_trees
+from interlock.tools.drafts.review.trees import ChangedTrees
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
@@ -47,35 +48,20 @@ from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
 
+_MAX_CLAIM_CHARS = 4_000
+
 
 def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeReview]:
-    if args.pull_request and args.revisions:
-        raise BadInput("give a pull request or revisions, not both")
+    name = ChangeName.from_arguments(args)
     if args.code_only and args.cluster:
         raise BadInput("a review of the code alone reads no cluster", hint="leave out one of the two")
     library = require_knowledge_base(context)
     if manifests := context.get_backend(RenderedManifests):
         return _review_manifests(manifests, library, args, context)
-    repository = open_draft_repository(library, (), args.repository)
-    if repository.git is None:
-        raise BadInput(f"{repository.name} is not a Git repository with a commit", hint=repository.git_hint)
-    if args.pull_request:
-        commits = resolve_pull_request(repository, repository.git, args.pull_request, context)
-    else:
-        commits = resolve_range(repository.git, args.revisions.strip())
-    trees = read_changed_trees(repository, repository.git, commits)
-    cache = library.open_result_cache(repository.named.source)
-    comparison = TreeComparison.from_trees(
-        trees.before,
-        trees.after,
-        repository.redact,
-        cache,
-        repository.is_hidden,
-        missing_paths=trees.missing_paths,
-        old_submodules=trees.old_submodules,
-        setup=library.open_evaluation_setup(),
-        is_review=True,
-    )
+    repository, commits = resolve_change(library, name, args.repository, context)
+    change = load_change(library, repository, commits, is_review=True)
+    trees = change.trees
+    comparison = change.compare_trees()
     preview = comparison.build_preview(
         workspaces=None if args.code_only else context.get_backend(Workspaces),
         permit=build_workspace_permission_check(TerraformPlan.name, context),
@@ -83,7 +69,7 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         is_code_only=args.code_only,
         team_plans=None
         if args.code_only
-        else open_team_plans(library, repository, commits.head, args.pull_request, context),
+        else open_team_plans(library, repository, commits.head, name.pull_request, context),
     )
     preview = preview.model_copy(update={"gaps": (*trees.gaps, *preview.gaps)})
     review = ChangeReview(
@@ -93,6 +79,9 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         head=commits.head,
         preview=preview,
         edited_settings=_list_edited_settings(trees, context.get_backend(ReviewBase)),
+        change=f"#{name.pull_request} {commits.revisions}" if name.pull_request else commits.revisions,
+        author_claim=read_author_claim(repository, commits)[:_MAX_CLAIM_CHARS],
+        is_fork=commits.is_fork,
     )
     review = _complete_review(review, comparison, args, context)
     return TypedResult(

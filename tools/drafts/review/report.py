@@ -7,7 +7,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from interlock.core.drafts.preview import ChangePreview, UnitEffect
+from interlock.core.drafts.preview import ChangePreview, UnitEffect, UsedPackage
 from interlock.core.settings_files import describe_settings_edits
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import format_count, format_name_list
@@ -30,6 +30,7 @@ class IacReviewArgs(Args):
     repository: str = Field("", description="if there are several")
     cluster: str = Field("", description="empty: the one named like each environment, or the default")
     code_only: bool = Field(False, description="judge without a cluster or a plan")
+    change: str = Field("", max_length=600, description="a pull request's link")
 
 
 class ReviewCoverage(StrictModel):
@@ -92,6 +93,16 @@ class ChangeReview(ToolData):
     summary: str = ""
     coverage: ReviewCoverage = ReviewCoverage()
     units: tuple[ReviewedUnit, ...] = ()
+    change: str = ""
+    """The argument of `iac_read` and `iac_grep` that names the reviewed commits."""
+    author_claim: str = ""
+    """The start of the title and description, or of the commit messages. Nothing proves it."""
+    is_fork: bool | None = None
+    """None if no forge said where the change comes from."""
+
+    @property
+    def packages(self) -> tuple[UsedPackage, ...]:
+        return self.preview.packages
 
     @property
     def heading(self) -> str:

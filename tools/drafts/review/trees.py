@@ -41,6 +41,8 @@ class ChangedTrees:
     gaps: tuple[str, ...]
     missing_paths: tuple[MissingPath, ...] = ()
     old_submodules: tuple[MissingPath, ...] = ()
+    oversized_paths: frozenset[str] = frozenset()
+    """Shared files that one side could not read. `after` has their earlier content, if any."""
 
 
 @dataclass(repr=False)
@@ -75,12 +77,14 @@ def read_changed_trees(repository: DraftRepository, git: Repository, commits: Co
     if repository.prefix and (unread_paths or not commits.head):  # edits outside the source cannot be seen
         gaps += describe_outside_inputs(after.files, repository.prefix)
     missing_paths = _list_missing_paths(repository, after)
+    skipped_paths = {*before.unread, *after.unread} - pinned_paths
     return ChangedTrees(
         _follow_links(before),
         _follow_links(after),
         tuple(gaps),
         missing_paths,
         old_submodules=before.submodules,
+        oversized_paths=frozenset(path for path in skipped_paths if not repository.is_hidden(path)),
     )
 
 

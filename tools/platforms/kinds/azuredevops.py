@@ -200,6 +200,8 @@ class AzureDevOps(Forge):
             url=self._build_pull_request_url(repository, number),
             number=number,
             title=pull.get_text("title"),
+            description=pull.get_text("description"),
+            is_fork=bool(pull.get_value("forkSource")) if pull.get_text("sourceRefName") else None,
             base_branch=pull.get_text("targetRefName").removeprefix("refs/heads/"),
             base_commit=pull.get_text("lastMergeTargetCommit", "commitId"),
             head_branch=pull.get_text("sourceRefName").removeprefix("refs/heads/"),

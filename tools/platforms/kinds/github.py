@@ -21,6 +21,7 @@ from interlock.tools.platforms.forge import (
     Forge,
     Patch,
     decode_base64_file_content,
+    is_other_repository,
 )
 from interlock.tools.platforms.platform import SCHEDULED_NOTE, parse_time_field, quote_path_segment
 from interlock.tools.platforms.run_filter import ALL_RUNS, RunFilter
@@ -251,6 +252,10 @@ class GitHub(Forge):
             url=pull.get_text("html_url"),
             number=number,
             title=pull.get_text("title"),
+            description=pull.get_text("body"),
+            is_fork=is_other_repository(
+                pull.get_text("head", "repo", "id"), pull.get_text("base", "repo", "id")
+            ),
             base_branch=pull.get_text("base", "ref"),
             # Gitea's `base.sha` is today's head of the branch, also after the merge.
             base_commit=pull.get_text("merge_base") or pull.get_text("base", "sha"),

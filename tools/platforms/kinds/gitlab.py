@@ -17,6 +17,7 @@ from interlock.tools.platforms.forge import (
     Forge,
     Patch,
     decode_base64_file_content,
+    is_other_repository,
 )
 from interlock.tools.platforms.platform import SCHEDULED_NOTE, quote_path_segment
 from interlock.tools.platforms.run_filter import ALL_RUNS, RunFilter
@@ -147,6 +148,10 @@ class GitLab(Forge):
             url=request.get_text("web_url"),
             number=number,
             title=request.get_text("title"),
+            description=request.get_text("description"),
+            is_fork=is_other_repository(
+                request.get_text("source_project_id"), request.get_text("target_project_id")
+            ),
             base_branch=request.get_text("target_branch"),
             base_commit=request.get_text("diff_refs", "base_sha"),
             head_branch=request.get_text("source_branch"),
