@@ -115,7 +115,7 @@ def test_a_version_that_fails_to_render_is_readable_and_its_gaps_are_stated(repo
     text = search_views(open_runtime())
     assert re.search("upstream/diff/.*set a region", text)
     assert not re.search("rendered/diff/.*ConfigMap", text)
-    assert "was not fully rendered" in text
+    assert re.search("was not fully rendered.*set a region", text)
     assert "release notes of charts.invalid/till 2.0.0" in text
     assert not any("github" in request.path for request in server.requests)
 
@@ -126,7 +126,7 @@ def build_secret_files(secret):
         "shop/values.yaml": f"password: {secret}\n",
         "shop/payroll.txt": secret,
         "shop/templates/map.yaml": CONFIG_MAP
-        % '{{ .Values.password | b64enc }}{{ .Files.Get "payroll.txt" }}',
+        % '{{ print .Values.password (.Files.Get "payroll.txt") | b64enc }}',
         "prod/kustomization.yaml": "resources: [s.yaml]\nsecretGenerator: [{name: a, files: [word.txt, o.yaml]}]\n",
         "prod/s.yaml": SECRET % base64.b64encode(secret.encode()).decode(),
         "prod/word.txt": secret,
@@ -153,7 +153,8 @@ def test_no_view_differs_if_only_the_secrets_do(tmp_path, server, open_runtime):
         assert "0 matching lines" in texts[1]
         results.append(re.sub(r"#\d+", "#", "\n".join(texts)))
     assert results[0] == results[1]
-    assert "Secret-till.yaml" in results[0]
+    assert results[0].count("kind: Secret") > 4
+    assert "ConfigMap-till.yaml" in results[0]
     assert "which is private" in results[0]
 
 

@@ -66,4 +66,4 @@ def build_tree_view(change: LoadedChange, side: str) -> View:
 def build_plain_path(*names: str) -> str:
     """Join names into a path without the signs of a glob or a line range."""
     plain_path = re.sub(r"[^\w./+-]+", "-", "/".join(names))
-    return "/".join(name for name in plain_path.split("/") if name.strip("."))
+    return "/".join(name for name in plain_path.split("/") if name.strip(".-"))

@@ -42,9 +42,14 @@ class ChangeScope:
             self.gaps.append("further units: the time limit was reached")
         for unit in self.units:
             if unit.gap or unit.error or not (unit.before.is_complete and unit.after.is_complete):
-                # An evaluation that failed has no record of its packages, and its error can quote them.
-                reason = unit.after.fetch_failure or unit.before.fetch_failure or "the review says why"
-                self.gaps.append(f"{unit.label} was not fully rendered: {reason}")
+                self.gaps.append(f"{unit.label} was not fully rendered: {self._explain_failure(unit)}")
+
+    def _explain_failure(self, unit: UnitComparison) -> str:
+        """An evaluation that failed may have no record of its packages, and its error can quote them."""
+        reason = unit.after.fetch_failure or unit.before.fetch_failure
+        if not self._connected_names:
+            reason = unit.error or unit.gap
+        return reason or "the review says why"
 
     def is_connected(self, url: str) -> bool:
         """Ignore the host, because a forge serves raw files and archives under other names."""
