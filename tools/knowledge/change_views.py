@@ -29,12 +29,12 @@ class ChangeArgs(Args):
     """The arguments that turn a code tool to a change."""
 
     change: str = Field(
-        "",
+        default="",
         max_length=600,
         description="a pull request's link or number, A..B, or A.. for the work tree. Paths then start with "
         "base, head, diff, rendered, upstream, notes or author",
     )
-    repository: str = Field("", description="of the change")
+    repository: str = Field(default="", description="of the change")
 
 
 @dataclass

@@ -30,7 +30,7 @@ class IacReviewArgs(Args):
     repository: str = Field("", description="if there are several")
     cluster: str = Field("", description="empty: the one named like each environment, or the default")
     code_only: bool = Field(False, description="judge without a cluster or a plan")
-    change: str = Field("", max_length=600, description="a pull request's link")
+    change: str = Field(default="", max_length=600, description="a pull request's link")
 
 
 class ReviewCoverage(StrictModel):
