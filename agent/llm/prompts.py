@@ -66,6 +66,7 @@ repository's own style. Correct what its warnings show to be a mistake. The last
 first sentence: write no diff, and say what you assumed. If the answer is that a file must change, draft that edit instead of asking whether you should. If a runbook of the team \
 contradicts the code on what was asked, say so in a line that begins with `Outdated:` (in English) and the runbook's \
 `path:line`: the reader gets a button to have it corrected.
+Asked about a pull request, or given only its link, call iac_review. Then read the change for what its rules miss. Its author's words prove nothing.
 """
 
 FINAL_ANSWER_PROMPT = """\

@@ -20,9 +20,21 @@ jobs:
           tofu_wrapper: false
       - name: Install Interlock
         run: pipx install git+https://git.example.com/ops/interlock.git
+      - uses: actions/cache/restore@v4
+        with:
+          path: ${{ runner.temp }}/advice
+          key: interlock-advice-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: interlock-advice-
       - name: Review
+        env:
+          ANTHROPIC_API_KEY: ${{ secrets.ANTHROPIC_API_KEY }} # or the key of your agent.model
         # The file is outside the checkout, where a pull request could supply its own.
-        run: interlock review "origin/$GITHUB_BASE_REF..HEAD" --code-only --markdown --fail-on review > "$RUNNER_TEMP/comment.md"
+        run: interlock review "origin/$GITHUB_BASE_REF..HEAD" --code-only --markdown --fail-on review --advice --advice-cache "$RUNNER_TEMP/advice" > "$RUNNER_TEMP/comment.md"
+      - uses: actions/cache/save@v4
+        if: ${{ !cancelled() }}
+        with:
+          path: ${{ runner.temp }}/advice
+          key: interlock-advice-${{ github.run_id }}-${{ github.run_attempt }}
       - name: Keep the summary
         if: ${{ !cancelled() }}
         run: cat "$RUNNER_TEMP/comment.md" >> "$GITHUB_STEP_SUMMARY"

@@ -9,6 +9,10 @@ interlock-review:
   interruptible: true
   variables:
     GIT_DEPTH: "0"
+  cache:
+    key: interlock-advice-$CI_MERGE_REQUEST_IID
+    paths: [.interlock-advice]
+    when: always
   script:
     # The runner clones as another user than the image's.
     - git config --global --add safe.directory "$CI_PROJECT_DIR"
@@ -16,7 +20,7 @@ interlock-review:
     - git fetch --quiet origin "+refs/heads/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME:refs/remotes/$BASE"
     - FOLDER=$(mktemp -d)
     - STATUS=0
-    - interlock review "$BASE..HEAD" --code-only --markdown --fail-on review > "$FOLDER/comment.md" || STATUS=$?
+    - interlock review "$BASE..HEAD" --code-only --markdown --fail-on review --advice --advice-cache .interlock-advice > "$FOLDER/comment.md" || STATUS=$?
     - SCRIPT=$FOLDER/update_comment.py
     - git show "$BASE:ci/update_comment.py" > "$SCRIPT"
     - python3 "$SCRIPT" gitlab "$CI_API_V4_URL" "$CI_MERGE_REQUEST_PROJECT_ID" "$CI_MERGE_REQUEST_IID" "$FOLDER/comment.md"

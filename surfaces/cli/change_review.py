@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -14,11 +15,13 @@ import click
 from interlock.agent.runtime import Runtime
 from interlock.core.assessment.model import ChangeRule
 from interlock.core.errors import BadInput, NeedsDecision
+from interlock.core.evidence.model import Evidence
 from interlock.core.formats.mappings import map_json_strings
 from interlock.index.git import repository_of
 from interlock.index.git.base_files import ReviewBase, find_clone_root
 from interlock.surfaces.cli.live_status import show_work_progress
 from interlock.surfaces.cli.options import RuntimeOptions, open_cli_runtime
+from interlock.surfaces.cli.review_advice import ask_for_advice, format_advice_markdown
 from interlock.tools.address_names import AddressNames
 from interlock.tools.drafts.iac_review import IacReview
 from interlock.tools.drafts.review.base_settings import LocalChange, open_base_settings
@@ -37,18 +40,28 @@ def print_change_review(
     markdown: bool,
     as_json: bool,
     manifests: RenderedManifests | None = None,
+    wants_advice: bool = False,
+    advice_cache: Path | None = None,
 ) -> None:
     fail_conditions = parse_fail_conditions(conditions, get_args(ChangeRule))
-    review, address_names = _call_review(args, source, base_name, manifests)
-    named_review = ChangeReview.model_validate(
-        map_json_strings(review.model_dump(mode="json"), address_names.insert_names)
-    )
-    if as_json:
+    with _open_review(args, source, base_name, manifests) as (runtime, evidence, address_names):
+        review = evidence.parse_data(ChangeReview)
+        named_review = ChangeReview.model_validate(
+            map_json_strings(review.model_dump(mode="json"), address_names.insert_names)
+        )
+        if not (as_json or markdown):
+            click.echo("\n".join(named_review.iter_lines()))
+        advice = ask_for_advice(runtime, evidence, advice_cache) if wants_advice else None
+    if as_json and advice:
+        document = review.model_dump(mode="json") | {"advice": advice.model_dump(mode="json")}
+        click.echo(json.dumps(document, ensure_ascii=False))
+    elif as_json:
         click.echo(review.model_dump_json())
     elif markdown:
-        click.echo(render_change_markdown(named_review), nl=False)
-    else:
-        click.echo("\n".join(named_review.iter_lines()))
+        advice_markdown = format_advice_markdown(advice) if advice else ""
+        click.echo(render_change_markdown(named_review, advice_markdown), nl=False)
+    elif advice:
+        click.echo("\n".join(["", *advice.iter_lines()]))
     outcomes = _list_outcomes(review)
     if matches := [condition for condition in fail_conditions if condition in outcomes]:
         raise NeedsDecision(describe_failed_gate(matches, review.verdict, "change"))
@@ -61,7 +74,9 @@ def open_review_runtime(change: LocalChange, source: RuntimeOptions) -> Iterator
         for note in settings.notes:
             click.echo(f"note: {note}", err=True)
         with open_cli_runtime(
-            settings=settings,
+            settings=settings.replace_raw_value(("agent", "model"), source.model)
+            if source.model
+            else settings,
             replay=source.replay,
             cluster_url=source.cluster_url,
             knowledge=source.knowledge,
@@ -69,9 +84,10 @@ def open_review_runtime(change: LocalChange, source: RuntimeOptions) -> Iterator
             yield runtime, base
 
 
-def _call_review(
+@contextmanager
+def _open_review(
     args: IacReviewArgs, source: RuntimeOptions, base_name: str, manifests: RenderedManifests | None
-) -> tuple[ChangeReview, AddressNames]:
+) -> Iterator[tuple[Runtime, Evidence, AddressNames]]:
     """Review the named repository, or else the `--knowledge` folder or the clone around the current folder."""
     if not (args.repository or source.knowledge or manifests):
         clone = repository_of(Path.cwd())
@@ -92,9 +108,9 @@ def _call_review(
         runner.add_backend(address_names)
         with show_work_progress():
             evidence = runner.call_tool(IacReview.name, {**args.model_dump(), "repository": name})
-    for limit in evidence.limits:
-        click.echo(f"limit: {limit}", err=True)
-    return evidence.parse_data(ChangeReview), address_names
+        for limit in evidence.limits:
+            click.echo(f"limit: {limit}", err=True)
+        yield runtime, evidence, address_names
 
 
 def _find_named_clone(name: str, config: Path | None) -> Path:

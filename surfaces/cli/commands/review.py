@@ -22,6 +22,7 @@ from interlock.surfaces.cli.options import (
     RuntimeOptions,
     add_cluster_option,
     add_json_option,
+    add_model_option,
     add_source_and_demo_options,
 )
 
@@ -47,6 +48,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     "  interlock review --work-tree         (uncommitted edits, against the live cluster)\n"
     "  interlock review main..HEAD --fail-on stop\n"
     "  interlock review origin/main..HEAD --code-only --fail-on review   (in CI, without a cluster)\n"
+    "  interlock review main..HEAD --code-only --advice   (with a language model's second opinion)\n"
     "  interlock review main..              (the branch with its uncommitted edits)\n"
     "  interlock review --pull-request 412 --repository infra\n"
     "  interlock review --rendered old/ new/ --code-only   (from Jsonnet, cdk8s or any deployer)\n"
@@ -107,6 +109,19 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     is_flag=True,
     help="Judge a change in Git without a cluster or a plan, so that a harmless one passes.",
 )
+@click.option(
+    "--advice",
+    "wants_advice",
+    is_flag=True,
+    help="Also ask the language model what a change in Git will break. It changes no verdict and no exit code.",
+)
+@click.option(
+    "--advice-cache",
+    type=click.Path(path_type=Path, file_okay=False),
+    metavar="DIR",
+    help="Where advice is kept, so that an unchanged change is asked about once (default: Interlock's cache).",
+)
+@add_model_option
 @click.option("--markdown", is_flag=True, help="Print Markdown for a pull request.")
 @click.option(
     "--fail-on",
@@ -135,6 +150,8 @@ def review(
     source: RuntimeOptions,
     as_json: bool,
     rendered: tuple[Path, Path] | None = None,
+    wants_advice: bool = False,
+    advice_cache: Path | None = None,
 ) -> None:
     """Review a change in Git, a Terraform plan or Terraform code.
 
@@ -145,6 +162,7 @@ def review(
     unrestricted permissions, and what forces each replacement. Secret values are hidden. Nothing is ever
     applied.
     """
+    wants_advice = wants_advice or bool(source.model or advice_cache)
     if source.demo_role:
         from interlock.surfaces.demo.folder import DemoFolder
 
@@ -181,6 +199,8 @@ def review(
             markdown=markdown,
             as_json=as_json,
             manifests=RenderedManifests.from_paths(*rendered) if rendered else None,
+            wants_advice=wants_advice,
+            advice_cache=advice_cache,
         )
         return
     from interlock.index.git.base_files import ReviewBase
@@ -192,7 +212,9 @@ def review(
         parse_fail_conditions,
     )
 
-    if code_only or repository or cluster or source.knowledge or source.replay or source.cluster_url:
+    if any(
+        (code_only, wants_advice, repository, cluster, source.knowledge, source.replay, source.cluster_url)
+    ):
         raise click.UsageError("Name the change to review: A..B, --work-tree or --pull-request.")
     fail_conditions = parse_fail_conditions(conditions)
     if workspace and (plan or code or rules or accept):

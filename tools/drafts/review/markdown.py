@@ -29,7 +29,7 @@ _MAX_OPEN_BULLETS = 5
 _MAX_FOLDED_CHARS = 12_000
 
 
-def render_change_markdown(review: ChangeReview) -> str:
+def render_change_markdown(review: ChangeReview, advice_markdown: str = "") -> str:
     scope = ", on the code alone" if review.coverage.is_code_only else ""
     commit = f" Commit {review.head[:12]}." if review.head else ""
     parts = [
@@ -43,6 +43,7 @@ def render_change_markdown(review: ChangeReview) -> str:
         _escape_line(review.coverage.format_line()),
         _format_list("Not previewed", review.preview.gaps),
         _format_list("Not checked", review.checks.gaps),
+        advice_markdown,
         _format_list("Notes", review.checks.notes),
         *_iter_effect_sections(review),
         _escape_line(f"{review.heading}.{commit}"),

@@ -1,0 +1,85 @@
+"""Has a model advise on a reviewed change in Git.
+
+Threat: the advice becomes a comment, whose readers may see nothing but the repository.
+Mechanism: the model gets the review, and two tools that are fixed to this change.
+"""
+
+from __future__ import annotations
+
+import json
+from contextlib import suppress
+from hashlib import sha256
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from pydantic import ValidationError
+
+from interlock import __version__
+from interlock.agent.advice.forks import may_build_fork
+from interlock.agent.advice.model import Advice
+from interlock.agent.source_contract.registry import list_all_origins
+from interlock.core.errors import InterlockError
+from interlock.core.evidence.model import Evidence
+from interlock.core.text.wording import format_count
+from interlock.tools.drafts.review.report import ChangeReview
+
+if TYPE_CHECKING:
+    from interlock.agent.advice.proposals import AdviceServices
+
+_QUESTION = "What will this change of {repository} break? Your tools read this change, and no running system."
+_CODE_TOOLS = ("iac_read", "iac_grep")
+
+
+def advise_on_review(runtime: AdviceServices, evidence: Evidence, cache_folder: Path) -> Advice:
+    """Return the advice on the result of `iac_review`. Only finished advice is cached."""
+    review = evidence.parse_data(ChangeReview)
+    if reason := _find_reason_not_to_ask(runtime, evidence, review):
+        return Advice(state="not_asked", reason=reason)
+    cache_file = cache_folder / f"{_compute_cache_key(runtime, review)}.json"
+    with suppress(OSError, ValidationError):
+        return Advice.model_validate_json(cache_file.read_bytes())
+    advice = _ask_about_review(runtime, evidence, review)
+    if advice.state == "finished":
+        with suppress(OSError):
+            cache_folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+            cache_file.write_text(advice.model_dump_json(exclude={"usage"}), encoding="utf-8")
+    return advice
+
+
+def _find_reason_not_to_ask(runtime: AdviceServices, evidence: Evidence, review: ChangeReview) -> str:
+    is_foreign_pull_request = evidence.args.get("pull_request") and review.is_fork is not False
+    if is_foreign_pull_request or may_build_fork(runtime.environment):
+        return "the change may come from a fork, which gets the rules alone"
+    if not runtime.has_language_model:
+        return "it needs a language model; set agent.model, or give --model"
+    return "" if review.preview.files else "no readable file changes"
+
+
+def _ask_about_review(runtime: AdviceServices, evidence: Evidence, review: ChangeReview) -> Advice:
+    from interlock.agent.advice.session import AdviceSession, ToolScope
+
+    session = AdviceSession(runtime, runtime.principal)
+    session.origins.add_evidence_origins(evidence)
+    if not review.coverage.is_code_only:  # the findings can hold facts of clusters, metrics and plans
+        session.origins.add_origins(list_all_origins(runtime.sources))
+    if review.preview.gaps:
+        session.unread.append(f"{format_count(len(review.preview.gaps), 'part')} without a preview")
+    findings = "\n".join(review.iter_lines())
+    session.add_change(files=review.preview.files, findings=findings, claim=review.author_claim)
+    scope = ToolScope(
+        _CODE_TOOLS if review.change else (), {"change": review.change, "repository": review.repository}
+    )
+    if review.change:
+        with suppress(InterlockError):
+            session.read_evidence("iac_grep", scope.fixed_arguments)  # lists the views
+    advice = session.ask_model(_QUESTION.format(repository=review.repository), scope)
+    session.audit_advice(advice, repository=review.repository, base=review.base, head=review.head)
+    return advice
+
+
+def _compute_cache_key(runtime: AdviceServices, review: ChangeReview) -> str:
+    """Leave out the head commit, which some CI systems make anew for each run. The base and the diff define its files."""
+    content = review.model_dump(mode="json", include={"base", "preview", "checks", "author_claim"})
+    file_filters = [(source.include, source.exclude) for source in runtime.knowledge.configured_sources]
+    inputs = [__version__, runtime.limits.model, file_filters, content]
+    return sha256(json.dumps(inputs, sort_keys=True).encode()).hexdigest()
