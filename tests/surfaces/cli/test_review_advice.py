@@ -13,6 +13,7 @@ from tests.fakes.package_server import PackageServer, pack_chart
 from tests.support.advice import HOSTILE_TEXT, build_reply
 from tests.support.git_files import commit_files, run_git
 from tests.tools.drafts.review_shop import MANIFESTS
+from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
 REVIEW = ("review", "main..HEAD", "--code-only", "--fail-on", "review")
@@ -73,7 +74,7 @@ def test_orders_request_nothing_hide_nothing_link_nowhere_and_read_no_other_sour
         charts = {}
         for version, notes in (("1.0.0", ""), ("2.0.0", orders.get("release notes", ""))):
             archive = pack_chart("till", version, {"CHANGELOG.md": f"# {version}\n{notes}"})
-            packages.publish_chart("charts", "till", version, archive)
+            packages.publish_chart("/charts", "till", version, archive)
             dependency = {"name": "till", "version": version, "repository": f"{packages.url}/charts"}
             chart = {"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [dependency]}
             charts[version] = {"shop/Chart.yaml": json.dumps(chart), "shop/values-prod.yaml": "{}\n"}

@@ -44,6 +44,7 @@ from interlock.tools.drafts.preview.warnings import (
     iter_error_warnings,
     iter_gaps,
     iter_no_effect_warnings,
+    iter_possible_syntax_faults,
 )
 from interlock.tools.rendering.basis.model import Certainty, Evaluation
 from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup, use_setup
@@ -97,7 +98,7 @@ class TreeComparison:
         self._submodules = FetchedSubmodules(base, old_submodules, redact)
         base = self._submodules.base
         self._redact = redact
-        self.other_state_findings: Sequence[ChangeFinding] = ()
+        self.other_findings: Sequence[ChangeFinding] = ()
         self._deadline = time.monotonic() + seconds
         texts = new_texts or {file.path: file.redacted_after for file in changes}
         self._tree = ChangedTree(base, {**self._submodules.new_texts, **texts}, self._deadline)
@@ -245,9 +246,12 @@ class TreeComparison:
         changed_units = [unit for unit in self._target_units if unit.differences or unit.gap]
         effects = [self._build_effect(unit, checker, limit) for unit in changed_units]
         effects += checker.check_other_states(self._target_units)
-        self.other_state_findings = checker.other_findings
+        unread_files = self._list_unread_data_files() if accepts_inert_edits else []
+        self.other_findings = [*checker.other_findings, *iter_possible_syntax_faults(unread_files)]
+        unread_paths = {file.path for file in unread_files}
+        read_files = [file for file in self.changes if file.path not in unread_paths]
         known_units = [unit for unit in self._target_units if unit.certainty != "guessed"]
-        warnings = [*iter_error_warnings(self.changes, known_units), *checker.warnings]
+        warnings = [*iter_error_warnings(read_files, known_units), *checker.warnings]
         if environments is not None:
             warnings += iter_environment_warnings(self.changes, self._target_units, environments)
         secret_paths = {*iter_secret_source_paths(self.old_files), *iter_secret_source_paths(self.new_files)}
@@ -303,6 +307,11 @@ class TreeComparison:
         trial = self._tree.head.apply_changes({path: old_text}).evaluate_target(target)
         has_result = trial.is_complete or trial.error
         return "traced" if has_result and trial != self._tree.head.evaluate_target(target) else "guessed"
+
+    def _list_unread_data_files(self) -> list[ChangedFile]:
+        read_paths = {path for unit in self.units for path in unit.pair.changed_paths}
+        data_files = (file for file in self.changes if file.path.endswith((".yaml", ".yml", ".json")))
+        return [file for file in data_files if file.path not in read_paths]
 
     def _list_used_packages(self) -> tuple[UsedPackage, ...]:
         packages = {

@@ -15,7 +15,7 @@ from interlock.core.hcl.parser import read_code_lines
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.drafts.editing.lines import count_common_start, list_line_changes
 from interlock.tools.drafts.preview.hidden_fields import iter_hidden_differences, iter_unknown_checksums
-from interlock.tools.drafts.preview.list_shifts import drop_shifted_entries
+from interlock.tools.drafts.preview.list_shifts import align_entry_keys, drop_shifted_entries
 from interlock.tools.rendering.basis.model import Evaluation, Setting
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 
@@ -40,6 +40,7 @@ def compare_evaluations(before: Evaluation, after: Evaluation) -> list[Differenc
     new_subjects = {subject for subject, _ in new_values}
     removed_subjects = {subject for subject in old_subjects - new_subjects if not is_input(subject)}
     added_subjects = {subject for subject in new_subjects - old_subjects if not is_input(subject)}
+    align_entry_keys(old_values, new_values)
     drop_shifted_entries(old_values, new_values)
     differences = [
         Difference(subject=subject, key="", before="exists") for subject in sorted(removed_subjects)
@@ -56,8 +57,17 @@ def compare_evaluations(before: Evaluation, after: Evaluation) -> list[Differenc
     return [*differences, *iter_unknown_checksums(differences, before, after)]
 
 
+def list_renamed_fields(
+    before: Evaluation, after: Evaluation
+) -> list[tuple[tuple[str, str], tuple[str, str]]]:
+    """Return the fields that `compare_evaluations` shows under another key."""
+    return align_entry_keys(_map_values(before), _map_values(after))
+
+
 def compare_expressions(path: str, before: Files, after: Files) -> list[Difference]:
-    """Return the arguments of a Terraform file whose code differs."""
+    """Return the arguments of a Terraform file whose code differs. Code that does not parse is not absent."""
+    if any(path in files and parse_hcl_file(files[path], path) is None for files in (before, after)):
+        return []
     old_code = map_expressions(path, before)
     new_code = map_expressions(path, after)
     return [

@@ -10,12 +10,59 @@ from pydantic import JsonValue
 
 Values = dict[tuple[str, str], JsonValue]
 """The value of each subject and key."""
+_Field = tuple[str, str]
 _Entries = dict[int, dict[str, JsonValue]]
 _POSITION_PATTERN = re.compile(r"\[(\d{1,6})\]")
 _REMOVED_SUFFIX = " (removed entry)"
 _ADDED_SUFFIX = " (new entry)"
 _MAX_DEPTH = 4
 _MAX_ENTRIES = 500
+
+
+def align_entry_keys(old_values: Values, new_values: Values) -> list[tuple[_Field, _Field]]:
+    """Give an entry the key that it has on the other side, and return each renamed field in order.
+
+    Entries are keyed by position only while a name repeats, or while a Terraform block has a sibling.
+    """
+    renames: list[tuple[_Field, _Field]] = []
+    if old_values.keys() <= new_values.keys() or new_values.keys() <= old_values.keys():
+        return renames
+    for depth in (*range(_MAX_DEPTH), *range(_MAX_DEPTH)):  # a renamed list uncovers those inside it
+        for values, other_values in ((old_values, new_values), (new_values, old_values)):
+            unpaired_values = {field: values[field] for field in values if field not in other_values}
+            for (subject, prefix), entries in _collect_lists(unpaired_values, depth).items():
+                for step, entry in _match_entries((subject, prefix), entries, other_values).items():
+                    pairs = [
+                        ((subject, prefix + key), (subject, prefix + step + _drop_position(key)))
+                        for key in entry
+                    ]
+                    if not any(new_field in values for _, new_field in pairs):
+                        values.update({new_field: values.pop(field) for field, new_field in pairs})
+                        renames += pairs
+    return renames
+
+
+def _match_entries(place: _Field, entries: _Entries, other_values: Values) -> dict[str, dict[str, JsonValue]]:
+    """Return entries by their step on the other side, which is '' for a single block."""
+    subject, prefix = place
+
+    def count_equal_fields(entry: Mapping[str, JsonValue]) -> int:
+        fields = {(subject, prefix + _drop_position(key)): value for key, value in entry.items()}
+        return sum(field in other_values and other_values[field] == value for field, value in fields.items())
+
+    closest_entry = max(entries.values(), key=count_equal_fields)
+    if len(entries) > 1 and count_equal_fields(closest_entry):
+        return {"": closest_entry}
+    entries_by_step: dict[str, dict[str, JsonValue]] = {}
+    for position, entry in entries.items():
+        name = entry.get(f"[{position}].name")
+        if isinstance(name, str) and other_values.get((subject, f"{prefix}[{name}].name")) == name:
+            entries_by_step.setdefault(f"[{name}]", entry)
+    return entries_by_step
+
+
+def _drop_position(key: str) -> str:
+    return key.partition("]")[2]
 
 
 def drop_shifted_entries(old_values: Values, new_values: Values) -> None:
@@ -71,7 +118,7 @@ def _pair_equal_entries(old_entries: _Entries, new_entries: _Entries) -> dict[in
 
 
 def _describe_entry(entry: Mapping[str, JsonValue]) -> str:
-    return repr(sorted((key.partition("]")[2], repr(value)) for key, value in entry.items()))
+    return repr(sorted((_drop_position(key), repr(value)) for key, value in entry.items()))
 
 
 def _rewrite_entries(

@@ -14,7 +14,12 @@ from dataclasses import dataclass
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.drafts.preview import Difference
-from interlock.tools.drafts.preview.differences import get_block_address, is_input, remove_indexes
+from interlock.tools.drafts.preview.differences import (
+    get_block_address,
+    is_input,
+    list_renamed_fields,
+    remove_indexes,
+)
 from interlock.tools.drafts.preview.hidden_fields import CHANGED_VALUE, HIDDEN_VALUE
 from interlock.tools.drafts.preview.list_shifts import remove_entry_mark
 from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
@@ -84,10 +89,11 @@ def find_secret_fields(unit: UnitComparison) -> SecretFields:
     inputs = [setting for setting in settings if is_input(setting.subject)]
     texts = _list_traced_texts(declared_settings)
     copies = [setting for setting in settings if _has_copy(setting, texts)]
+    renames = list_renamed_fields(unit.before, unit.after)
     return SecretFields(
         holders=holders,
-        fields=_collect_fields([*declared_settings, *inputs, *_select_values_that_leave(unit)]),
-        copies=_collect_fields(copies),
+        fields=_collect_fields([*declared_settings, *inputs, *_select_values_that_leave(unit)], renames),
+        copies=_collect_fields(copies, renames),
         texts=texts,
     )
 
@@ -149,8 +155,14 @@ def _select_values_that_leave(unit: UnitComparison) -> list[Setting]:
     ]
 
 
-def _collect_fields(settings: Sequence[Setting]) -> frozenset[_Field]:
-    return frozenset(field for setting in settings for field in _iter_field_names(setting))
+def _collect_fields(
+    settings: Sequence[Setting], renames: Sequence[tuple[_Field, _Field]]
+) -> frozenset[_Field]:
+    fields = {field for setting in settings for field in _iter_field_names(setting)}
+    for field, new_field in renames:
+        if field in fields:
+            fields.add(new_field)
+    return frozenset(fields)
 
 
 def _iter_field_names(setting: Setting) -> Iterator[_Field]:

@@ -20,7 +20,7 @@ from interlock.tools.rendering.basis.unknowns import COMPUTED, format_placeholde
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.rendering.terraform.origins import Origin
 
-_CHANGED_INPUTS = "the same expression, with changed inputs"
+CHANGED_INPUTS = "the same expression, whose inputs may change"
 _UNKNOWN_TEXT = format_placeholders(COMPUTED)
 _COMPARED_CHARS = 60
 _Field = tuple[str, str]
@@ -87,7 +87,7 @@ class UnknownChanges:
             is_shown = _identify_argument(subject, key) in shown_fields
             if not is_shown and old_origin.code.split() == new_origin.code.split():
                 removal = next(compare_code(subject, key, new_origin.code, None))
-                differences.append(removal.model_copy(update={"after": _CHANGED_INPUTS}))
+                differences.append(removal.model_copy(update={"after": CHANGED_INPUTS}))
         return list(dict.fromkeys(differences))
 
     def reword_hidden_entries(self, differences: Sequence[Difference]) -> list[Difference]:

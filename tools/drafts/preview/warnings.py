@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from posixpath import basename, dirname, join
 
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.drafts.preview import PreviewWarning
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
@@ -56,6 +57,14 @@ def iter_error_warnings(
     errors = [file.find_new_syntax_error() for file in files]
     errors += _group_messages((unit.label, unit.error) for unit in units)
     return (PreviewWarning(kind="invalid", text=error) for error in errors if error)
+
+
+def iter_possible_syntax_faults(files: Sequence[ChangedFile]) -> Iterator[ChangeFinding]:
+    """A file that no unit reads may be a template in a language of its own."""
+    for file in files:
+        if error := file.find_new_syntax_error():
+            text = f"if this is no template: {error}"
+            yield ChangeFinding(rule="invalid", level="review", subject=file.path, text=text)
 
 
 def iter_environment_warnings(
@@ -333,4 +342,7 @@ def _group_messages(labelled_messages: Iterable[tuple[str, str]]) -> list[str]:
     for label, message in labelled_messages:
         if message:
             labels_by_message.setdefault(message, []).append(label)
-    return [f"{format_name_list(labels)}: {message}" for message, labels in labels_by_message.items()]
+    return [
+        f"{format_name_list(list(dict.fromkeys(labels)))}: {message}"
+        for message, labels in labels_by_message.items()
+    ]

@@ -122,7 +122,7 @@ def _complete_review(
     def run_checks(units: Sequence[UnitComparison]) -> tuple[ChangeChecks, Placement]:
         placement = place_units(units, context, cluster, reads_clusters=not args.code_only)
         checks = _check_placed_units(units, placement, context, is_code_only=args.code_only)
-        checks = checks.model_copy(update={"findings": (*checks.findings, *comparison.other_state_findings)})
+        checks = checks.model_copy(update={"findings": (*checks.findings, *comparison.other_findings)})
         return _lower_checked_removals(checks).join_role_grants(), placement
 
     checks, placement = run_checks(comparison.units)
@@ -206,6 +206,7 @@ def _count_coverage(
     return ReviewCoverage(
         is_code_only=is_code_only,
         unit_count=len(units),
+        guessed_count=sum(unit.certainty == "guessed" for unit in units),
         rendered_count=sum(not (unit.gap or unit.error) for unit in units),
         gap_count=len(preview.gaps),
         terraform_count=len(states),

@@ -38,6 +38,7 @@ class ReviewCoverage(StrictModel):
 
     is_code_only: bool = False
     unit_count: int = 0
+    guessed_count: int = 0
     rendered_count: int = 0
     gap_count: int = 0
     terraform_count: int = 0
@@ -53,6 +54,8 @@ class ReviewCoverage(StrictModel):
         has_file_gaps = self.gap_count and self.rendered_count == self.unit_count
         remainder = f", with {format_count(self.gap_count, 'gap')}" if has_file_gaps else ""
         sentences = [f"Rendered: {self.rendered_count} of {units}{remainder}."]
+        if self.guessed_count:
+            sentences.append(f"Only guessed to be deployed: {self.guessed_count}.")
         if self.terraform_count:
             remark = "" if self.planned_count == self.terraform_count else "; only a plan shows replacements"
             sentences.append(f"Planned: {self.planned_count} of {self.terraform_count}{remark}.")

@@ -7,7 +7,8 @@ from collections.abc import Iterable, Sequence
 
 from interlock.core.drafts.preview import ChangePreview, Difference, UnitEffect
 from interlock.core.text.wording import format_count, format_name_list, join_first_names
-from interlock.tools.drafts.preview.differences import is_input
+from interlock.tools.drafts.preview.differences import is_input, remove_indexes
+from interlock.tools.drafts.preview.terraform_unknowns import CHANGED_INPUTS
 from interlock.tools.drafts.review.report import ReviewedUnit, is_guessed
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT
 
@@ -92,11 +93,16 @@ def _name_place(effect: UnitEffect) -> str:
 
 
 def _describe_group(effects: Sequence[UnitEffect], *, is_known: bool) -> str:
-    differences = _collect_differences(effects)
+    all_differences = _collect_differences(effects)
+    differences = [entry for entry in all_differences if entry.after != CHANGED_INPUTS]
     is_cut = any(effect.unlisted_count for effect in effects)
     actions = _describe_actions(differences, is_cut=is_cut)
     if len(actions) > _MAX_ACTION_CHARS:
         actions = _count_actions(differences, is_cut=is_cut)
+    changed_subjects = {remove_indexes(entry.subject) for entry in differences}
+    reached_subjects = (entry.subject for entry in all_differences if entry.after == CHANGED_INPUTS)
+    if subjects := _list_distinct(subject for subject in reached_subjects if subject not in changed_subjects):
+        actions = ", and ".join(filter(None, [actions, f"may change {format_name_list(subjects)}"]))
     if not is_known:
         folders = _list_distinct(effect.folder or effect.unit for effect in effects)
         return f"if {format_name_list(folders)} {'are' if folders[1:] else 'is'} deployed, this {actions}"

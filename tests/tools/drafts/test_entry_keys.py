@@ -1,0 +1,53 @@
+"""An addition removes nothing, however it changes the keys of its neighbours."""
+
+import random
+
+import pytest
+
+from interlock.tools.drafts.preview.differences import compare_expressions
+from interlock.tools.drafts.preview.list_shifts import align_entry_keys, drop_shifted_entries
+from interlock.tools.rendering.basis.layers import iter_leaves
+from tests.support.code_reviews import compare_texts
+from tests.tools.values.conftest import programs  # noqa: F401
+
+GROUP = 'resource "aws_security_group" "db" {\n%s}\n'
+RULE = '  ingress {\n    from_port = %d\n    protocol = "tcp"\n  }\n'
+SECRET = 'resource "aws_secretsmanager_secret_version" "db" {\n  colour = "otter-heron"\n}\n'
+
+
+def test_a_further_entry_leaves_the_others_unchanged():
+    generator = random.Random(1)
+    for _ in range(100):
+        entries = [{"name": name, "value": name * 2} for name in "ABCD"[: generator.randint(1, 4)]]
+        new_entries = list(entries)
+        addition = generator.choice([*entries, {"name": "E"}, {"value": "x"}])
+        new_entries.insert(generator.randint(0, len(entries)), addition)
+        old_values, new_values = (
+            {("web", key): value for key, _, value in iter_leaves({"env": side})}
+            for side in (entries, new_entries)
+        )
+        align_entry_keys(old_values, new_values)
+        drop_shifted_entries(old_values, new_values)
+        assert old_values.items() < new_values.items()
+
+
+@pytest.mark.system
+def test_a_second_block_removes_nothing_and_shows_no_secret():
+    edited_rule = (RULE % 1521).replace("  }", '    description = "otter-heron"\n  }')
+    before = {"app/main.tf": SECRET + GROUP % (RULE % 1521)}
+    after = {"app/main.tf": SECRET + GROUP % (RULE % 2484 + edited_rule)}
+    [effect] = compare_texts(before, after).build_preview(is_code_only=True).effects
+    assert [difference.before for difference in effect.differences] == [None] * 3
+    assert "otter" not in effect.model_dump_json()
+
+
+def test_a_repaired_file_sets_no_field():
+    code = (GROUP % (RULE % 1521)).encode()
+    assert compare_expressions("main.tf", {"main.tf": code[:-3] + b"= ="}, {"main.tf": code}) == []
+
+
+def test_only_a_review_doubts_the_syntax_of_a_file_that_nothing_reads():
+    comparison = compare_texts({"ci/lib.yml": "a: 1\n"}, {"ci/lib.yml": "a: 1\n#@ def b():\na: 2\n"})
+    assert not comparison.build_preview().is_valid
+    assert comparison.build_preview(accepts_inert_edits=True).is_valid
+    assert [finding.level for finding in comparison.other_findings] == ["review"]
