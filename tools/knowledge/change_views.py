@@ -99,7 +99,7 @@ class ChangeFiles:
         return f"head/**/{inner_path}"
 
     def _read_files(self, name: str, readers: Mapping[str, FileReader], *, reads_text: bool) -> SelectedFiles:
-        contents = {path: read_text() if reads_text else b"" for path, read_text in readers.items()}
+        contents = {path: read_file() if reads_text else b"" for path, read_file in readers.items()}
         return SelectedFiles(
             source=_ViewSource(name, self.named.source, locate_lines=self.locate_lines),
             texts={path: text for path, text in contents.items() if text is not None},

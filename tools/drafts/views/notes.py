@@ -25,7 +25,7 @@ from interlock.tools.upstream.packages import FileRequest, Package, PackageUnava
 from interlock.tools.upstream.session import ChangeUpstream, UpstreamSession
 
 _NOTES_PATH_PATTERN = re.compile(
-    r"(?i)(?:^|/)(?:change|release|upgrad|migrat|breaking)[^.]*(?:\.[0-9x]+)*(?:\.(?:md|rst|txt))?$"
+    r"(?i)(?:^|/)(?:change|release|upgrad|migrat|breaking)[^.]{0,80}(?:\.[0-9x]{1,9}){0,3}(?:\.(?:md|rst|txt))?$"
 )
 _GITHUB_PATTERN = re.compile(r"(?:https://)?github\.com/([\w-]+/[\w.-]+)")
 _MAX_REPOSITORIES = 2
