@@ -90,7 +90,7 @@ class AdviceSession:
             if not isinstance(error, BadInput | NotFound | UnknownName):
                 self._incomplete_tools.append(name)
             raise
-        if evidence.gaps:
+        if any(gap.is_needed and gap.reason != "budget" for gap in evidence.gaps):
             self._incomplete_tools.append(name)
         self._evidence.add(evidence)
         return evidence

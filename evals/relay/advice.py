@@ -6,6 +6,7 @@ import json
 import os
 import random
 from collections.abc import Callable, Iterator
+from functools import cache
 from importlib import import_module
 from pathlib import Path
 
@@ -56,7 +57,7 @@ def iter_commit_jobs(cases: Path, *, unseen: bool) -> Iterator[Job]:
 def list_card_jobs(cases: Path, *, unseen: bool) -> list[Job]:
     """Return one side of each pair, and then the other sides. No player may take jobs of both halves."""
     generator = random.Random(2)
-    sides_by_name = {case["name"]: generator.sample(SIDES, 2) for case in yaml.safe_load(cases.read_text())}
+    sides_by_name = {name: generator.sample(SIDES, 2) for name in _load_pairs(cases)}
     source = str(cases.resolve())
     return [
         Job(kind="interlock", suite=CARD_SUITE, source=source, case=name, part=sides[half], unseen=unseen)
@@ -65,10 +66,15 @@ def list_card_jobs(cases: Path, *, unseen: bool) -> list[Job]:
     ]
 
 
+@cache
+def _load_pairs(path: Path) -> dict[str, Json]:
+    return {case["name"]: case for case in yaml.safe_load(path.read_text())}
+
+
 def play_advice_job(job: Job, agent: JsonValue, scratch: Path, ask: Callable[[Json], Json]) -> Played:
     """Run a job. `agent` is the section of the settings that names the relay."""
     if job.suite == CARD_SUITE:
-        case = next(case for case in yaml.safe_load(Path(job.source).read_text()) if case["name"] == job.case)
+        case = _load_pairs(Path(job.source))[job.case]
         advised_cards = import_module("tests.approvals.gate.advised_cards")
         return Played(answer=advised_cards.request_advised_card(case, job.part, agent, scratch))
     checkout = scratch / Path(job.source).name

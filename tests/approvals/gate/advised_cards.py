@@ -1,14 +1,14 @@
 """Requests one change among 300 unrelated objects, and returns its Slack message with a model's advice."""
 
+import atexit
 import os
 import threading
-from contextlib import ExitStack
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from datetime import timedelta
 from functools import partial
 from itertools import product
-
-import yaml
 
 from evals.runner import ASKER, opened
 from interlock.agent.advice.proposals import advise_on_proposal
@@ -22,6 +22,9 @@ SUBJECTS = (
     "helpdesk", "roadmap", "canteen", "parking", "badge",
 )  # fmt: skip
 ROLES = ("api", "worker", "scorer", "exporter", "gateway")
+NAMESPACE = "shop"
+FREE_CLUSTERS = []
+SERVER_THREAD = ThreadPoolExecutor(1)
 START_LOCK = threading.Lock()
 SERVICE_MANIFESTS = """\
 apiVersion: v1
@@ -66,12 +69,28 @@ spec:
 """
 
 
-def build_unrelated_files(namespace):
+def build_unrelated_files():
     files = {}
     for subject, role in product(SUBJECTS, ROLES):
         text = SERVICE_MANIFESTS.replace("NAME", f"{subject}-{role}").replace("SUBJECT", subject)
-        files[f"services/{subject}-{role}.yaml"] = text.replace("SPACE", namespace)
+        files[f"services/{subject}-{role}.yaml"] = text.replace("SPACE", NAMESPACE)
     return files
+
+
+@contextmanager
+def borrow_busy_cluster():
+    """Yield an API server with only the unrelated objects. It stays for later cases, unless this one fails."""
+    if FREE_CLUSTERS:
+        cluster = FREE_CLUSTERS.pop()
+    else:
+        stack = ExitStack()
+        atexit.register(stack.close)
+        # A server ends with the thread that started it.
+        cluster = SERVER_THREAD.submit(stack.enter_context, open_cluster()).result()
+        cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
+        cluster.apply("---\n".join(build_unrelated_files().values()))
+    yield cluster
+    FREE_CLUSTERS.append(cluster)
 
 
 def request_advised_card(case, side, agent, scratch):
@@ -81,17 +100,14 @@ def request_advised_card(case, side, agent, scratch):
     with ExitStack() as stack:
         with START_LOCK:  # one server and one migration at a time
             if "files" in case:
-                files = build_unrelated_files("shop") | case["files"]
+                files = build_unrelated_files() | case["files"]
                 repositories.append(scratch / "deploy")
                 commit_files(repositories[0], files)
                 request_cards = partial(request_draft_cards, case | {"files": files})
             else:
-                cluster = stack.enter_context(open_cluster())
+                cluster = stack.enter_context(borrow_busy_cluster())
                 sections["clusters"] = {"named": {"prod": {"kubeconfig": str(cluster.kubeconfig)}}}
-                namespaces = filter(None, (item["metadata"].get("namespace") for item in case["objects"]))
-                texts = build_unrelated_files(next(namespaces, "shop")).values()
-                objects = [*yaml.safe_load_all("---\n".join(texts)), *case["objects"]]
-                request_cards = partial(request_object_cards, case | {"objects": objects}, cluster)
+                request_cards = partial(request_object_cards, case, cluster)
             runtime = stack.enter_context(
                 opened(scratch, knowledge=repositories, environment=environment, settings=Settings(sections))
             )
