@@ -26,7 +26,10 @@ from interlock.tools.drafts.review.report import ChangeReview
 if TYPE_CHECKING:
     from interlock.agent.advice.proposals import AdviceServices
 
-_QUESTION = "What will this change of {repository} break? Your tools read this change, and no running system."
+_QUESTION = (
+    "What will this change of {repository} break? Your tools read only this change, without history or a running "
+    "system. A path starts with its view, as the list of files shows: base/ is the tree before, and head/ after."
+)
 _CODE_TOOLS = ("iac_read", "iac_grep")
 
 
