@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import random
+import shutil
 from collections.abc import Callable, Iterator
 from functools import cache
 from importlib import import_module
@@ -28,7 +29,8 @@ COMMIT_SUITE = "commit-advice"
 CARD_SUITE = "card-advice"
 _SHELL_QUESTION = (
     "Review the commit HEAD before it is deployed. What will it break? Most changes break nothing. Name at most three "
-    "concerns for which you would hold it, each with its consequence and the deciding line, or answer 'no concern'."
+    "concerns for which you would hold it, each with its consequence and the deciding line, or answer 'no concern'. "
+    "helm, kubectl and terraform work offline."
 )
 
 
@@ -80,6 +82,9 @@ def play_advice_job(job: Job, agent: JsonValue, scratch: Path, ask: Callable[[Js
     checkout = scratch / Path(job.source).name
     check_out_commit(Path(job.source), job.case, checkout, depth=5)
     if job.kind == "shell":
+        (scratch / "bin").mkdir()
+        if helm := shutil.which("helm"):
+            shutil.copy(helm, scratch / "bin")
         return Played(answer={"answer": ask_with_shell(_SHELL_QUESTION, None, scratch, ask, [checkout])})
     settings_file = scratch / "settings.yaml"
     settings_file.write_text(json.dumps({"agent": agent}))
