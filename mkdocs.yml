@@ -37,7 +37,7 @@ nav:
        operate/many-clusters.md, operate/planner.md, operate/history.md, operate/connections.md, operate/troubleshooting.md]
   - Concepts:
       [concepts/glossary.md, concepts/answers.md, concepts/reads.md, concepts/diagnosis.md, concepts/comparisons.md, concepts/timeline.md, concepts/risk.md, concepts/related-changes.md, concepts/signed-writes.md, concepts/trusted-core.md,
-       concepts/review-checks.md, concepts/redaction.md, concepts/threat-model.md, figures.md, speed.md, architecture.md, rendering.md, caches.md, dependencies.md]
+       concepts/review-checks.md, concepts/redaction.md, concepts/threat-model.md, figures.md, speed.md, architecture.md, extending.md, rendering.md, caches.md, dependencies.md]
   - Reference:
       [reference/cli.md, reference/settings.md, reference/tools.md, reference/actions.md, reference/checks.md, reference/json.md,
        reference/python.md]

@@ -17,7 +17,13 @@ _PHRASE_PATTERN = re.compile(r'`([^`]+)`|["“]([^"“”]+)["”]|(?<![*\w])[*_
 _CHAT_MESSAGE_PATTERN = re.compile(r"(?!interlock |ask |make )[A-Za-z]+ \w")
 _INVITATION_PATTERN = re.compile(r"\b(?:ask|to answer|can also type|write)\b", re.IGNORECASE)
 _NEEDS_MODEL_PATTERN = re.compile(r"(?<!without )\ba language model", re.IGNORECASE)
-_PAGES_WITHOUT_SUGGESTIONS = {*GENERATED, "docs/figures.md", "docs/speed.md", "docs/architecture.md"}
+_PAGES_WITHOUT_SUGGESTIONS = {
+    *GENERATED,
+    "docs/figures.md",
+    "docs/speed.md",
+    "docs/architecture.md",
+    "docs/extending.md",
+}
 
 
 def collect_suggestions():
