@@ -9,14 +9,15 @@ from __future__ import annotations
 
 import io
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, field
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.text.wording import parse_time_or_none
-from interlock.index.git.base_files import ReviewBase
+from interlock.index.git.base_files import ReviewBase, open_base_files
 from interlock.tools.terraform.pipeline.hcp_runs import fetch_hcp_plan_files
 from interlock.tools.terraform.pipeline.model import (
     PlanFile,
@@ -68,6 +69,19 @@ class TeamPlans:
         return (
             f"{setting} matches no source: correct it, or add that repository to `knowledge` or `platforms`"
         )
+
+    def has_target_folder(self, folder: str) -> bool:
+        """Return whether the target branch has a folder, which an older branch may lack."""
+        if self.clone_root is None:
+            return False
+        if self.base is None:
+            return (self.clone_root / folder).is_dir()
+        with (
+            suppress(InterlockError),
+            open_base_files(self.clone_root, replace(self.base, is_at_tip=True)) as files,
+        ):
+            return files.locate_path(self.clone_root / folder).is_dir()
+        return False
 
     def search_plans(self, name: str) -> PlanSearch:
         search = PlanSearch()

@@ -72,3 +72,12 @@ def test_a_top_folder_of_rendered_output_is_one_environment(interlock, tmp_path,
     assert json.loads(interlock(*arguments).out)["verdict"] == verdict
     (tmp_path / "out/new" / new_path).write_text(f"{json.dumps(CLAIM)}\n---\n{json.dumps([CLAIM])}")
     assert "is no Kubernetes object" in interlock(*arguments).err
+
+
+def test_deeper_folders_that_repeat_an_object_are_environments(interlock, tmp_path):
+    paths = ("old/sites/oslo/a.json", "old/sites/ohio/a.json", "new/sites/ohio/a.json")
+    commit_files(tmp_path / "out", dict.fromkeys(paths, json.dumps(CLAIM)))
+    assert (
+        "[data-lost, sites/oslo]"
+        in interlock("review", "--rendered", "out/old", "out/new", "--code-only").out
+    )

@@ -50,7 +50,7 @@ def test_a_harmful_plan_always_stops(review_change, edit, folder):
     assert review_change(edit, HARMFUL_PLAN, prod_folder=folder) == "stop"
 
 
-@pytest.mark.parametrize(("edit", "folder"), [(LOCK, "tf/app"), (EDIT, "tf/ap")])
+@pytest.mark.parametrize(("edit", "folder"), [(LOCK, "tf/app"), (EDIT, "tf/ap"), (EDIT, "")])
 def test_a_missing_plan_never_passes(review_change, edit, folder):
     assert review_change(edit, None, prod_folder=folder) == "incomplete"
 
@@ -71,3 +71,7 @@ def test_a_deletion_that_no_plan_shows_needs_a_person(review_change):
 def test_an_acceptance_applies_to_a_workspace_without_code(review_change):
     files = {path: text.replace("public", "data-lost") for path, text in build_acceptance().items()}
     assert review_change(EDIT, HARMFUL_PLAN, base_files=files) == "review"
+
+
+def test_a_root_that_only_the_target_branch_has_needs_no_plan(review_change):
+    assert review_change(EDIT, None, prod_folder="dns", later_files={"dns/main.tf": CODE % "c"}) == "pass"

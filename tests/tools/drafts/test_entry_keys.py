@@ -51,3 +51,15 @@ def test_only_a_review_doubts_the_syntax_of_a_file_that_nothing_reads():
     assert not comparison.build_preview().is_valid
     assert comparison.build_preview(accepts_inert_edits=True).is_valid
     assert [finding.level for finding in comparison.other_findings] == ["review"]
+
+
+@pytest.mark.system
+def test_a_module_beyond_the_limit_is_not_removed():
+    calls = [f'module "m{number:02}" {{\n  source = "./group"\n}}\n' for number in range(42)]
+    module = {"app/group/main.tf": GROUP % (RULE % 1521)}
+    comparison = compare_texts(
+        module | {"app/main.tf": "".join(calls[1:])}, module | {"app/main.tf": "".join(calls)}
+    )
+    [unit] = comparison.units
+    assert unit.gap and unit.differences
+    assert not any(difference.before for difference in unit.differences)

@@ -171,30 +171,37 @@ class TerraformChecker:
             if not is_open or (place.repository and not is_own):
                 continue
             if has_new_lock:
-                yield self._require_team_plan(place, "only a `pipeline` can plan a new lock file")
-            elif is_own and changes_terraform and self._lacks_root(place):
-                setting = f"terraform.workspaces.{place.name}.pipeline.folder"
-                yield self._require_team_plan(
-                    place, f"{setting} names no root: correct it, or update the branch"
-                )
+                yield self._require_team_plan(place, "a new lock file needs your pipeline's plan")
+            elif changes_terraform and self._lacks_root(place, units):
+                setting = f"`path` or `pipeline.folder` of the workspace {place.name}"
+                yield self._require_team_plan(place, f"{setting} names no root: correct it")
             elif untraced_paths or (changes_terraform and not is_own):
-                yield from self._iter_unexpected_harms(place, place.folder or _UNKNOWN_ROOT)
+                yield from self._iter_unexpected_harms(place, _name_root(place))
 
-    def _lacks_root(self, place: StatePlace) -> bool:
-        """Return whether the folder of a pipeline's workspace is unset or misspelled."""
-        if self.workspaces.get_code_folder(place.name):
+    def _lacks_root(self, place: StatePlace, units: Sequence[UnitComparison]) -> bool:
+        """Return whether the folder of a pipeline's workspace is unset, misspelled or only a child module."""
+        settings = self.workspaces.settings.workspaces[place.name]
+        if not self.team_plans or not (settings.has_commit_plans or (settings.posted_by and settings.path)):
             return False
         if place.folder is None:
             return True
+
+        def is_code_of_folder(path: str) -> bool:
+            return dirname(path) == place.folder and path.endswith(_ROOT_SUFFIXES)
+
         sides = (self.tree.base, self.tree.head)
-        paths = (path for side in sides for path in list_folder_files(side.files, place.folder))
-        return not any(dirname(path) == place.folder and path.endswith(_ROOT_SUFFIXES) for path in paths)
+        paths = [path for side in sides for path in list_folder_files(side.files, place.folder)]
+        if not any(map(is_code_of_folder, paths)):
+            return bool(paths) or not self.team_plans.has_target_folder(place.folder)
+        roots = [unit.pair.target for unit in units if isinstance(unit.pair.target, TerraformRoot)]
+        callers = {root.folder for root in roots if any(map(is_code_of_folder, root.paths))}
+        return bool(callers) and place.folder not in callers
 
     def _require_team_plan(self, place: StatePlace, problem: str) -> UnitEffect:
         outcome = StateOutcome(place.name, place.name)
         self._read_team_plans(outcome)
         check = self._merge_outcomes(TerraformCheck(notes=(problem,)), [outcome])
-        return self._build_state_effect(place, place.folder or _UNKNOWN_ROOT, check)
+        return self._build_state_effect(place, _name_root(place), check)
 
     def _iter_unexpected_harms(self, place: StatePlace, unit_name: str) -> Iterator[UnitEffect]:
         """Use the team's plan of a state that needs none, if it has findings or cannot be read."""
@@ -332,6 +339,10 @@ class TerraformChecker:
         return ChangeRunner(
             self.tree, self.changes, self.workspaces, self.permit, self.redact, is_review=is_review
         )
+
+
+def _name_root(place: StatePlace) -> str:
+    return _UNKNOWN_ROOT if place.folder is None else place.folder or "."
 
 
 def _resolve_variable_files(place: StatePlace, target: Target) -> set[str]:

@@ -48,9 +48,9 @@ class ModuleComparison:
         cls, tree: ChangedTree, before: Evaluation, after: Evaluation, pair: TargetPair
     ) -> ModuleComparison:
         """Evaluate the callers again while outputs that they use change."""
-        comparison = cls(before, after)
         if not before.is_complete or not after.is_complete:
-            return comparison
+            return cls(_drop_skipped_modules(before, after), _drop_skipped_modules(after, before))
+        comparison = cls(before, after)
         comparison._add_changed_modules(tree)
         reason = f"outputs are followed through at most {_MAX_ROUNDS} modules"
         for round_number in count():
@@ -228,6 +228,19 @@ def _evaluate_call(evaluator: Evaluator, call: RemoteCall | None, outputs: Remot
         return Evaluation()
     target = RemoteModule.from_call(call)
     return _apply_outputs(evaluator, target, evaluator.evaluate_target(target), outputs)
+
+
+def _drop_skipped_modules(evaluation: Evaluation, other_side: Evaluation) -> Evaluation:
+    """A module that the other side could not evaluate was neither added nor removed."""
+    if not isinstance(other_side, ModuleEvaluation) or not other_side.skipped_prefixes:
+        return evaluation
+    other_subjects = {setting.subject for setting in other_side.settings}
+    settings = (
+        setting
+        for setting in evaluation.settings
+        if setting.subject in other_subjects or not setting.subject.startswith(other_side.skipped_prefixes)
+    )
+    return replace(evaluation, settings=tuple(settings))
 
 
 def _apply_outputs(

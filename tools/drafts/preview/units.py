@@ -196,6 +196,8 @@ def _report_incomplete_sides(unit: UnitComparison) -> None:
             notes = [note for note in evaluation.notes if note not in pair.target.notes]
             unit.gap = "; ".join(notes) or "not all inputs are known"
     if pair.before and pair.after and before.is_complete != after.is_complete:
+        if before.error and not pair.before.is_remote:
+            unit.gap += " (before the change)"
         # What only one side evaluated was not added or removed.
         unit.differences = [
             difference for difference in unit.differences if difference.before and difference.after
@@ -282,6 +284,7 @@ def _compare_terraform(
         unit.before = modules.before
         unit.after = modules.after
         unit.differences = compare_evaluations(unit.before, unit.after)
+        _report_incomplete_sides(unit)
     unit.moves = list(iter_moves(tree.head.files, unit.pair.after.paths if unit.pair.after else ()))
     if isinstance(unit.after, ModuleEvaluation):
         unit.moves += unit.after.moves

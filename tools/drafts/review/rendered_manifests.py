@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from posixpath import dirname
 
@@ -14,6 +15,8 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.text_file import read_text_file
 from interlock.tools.drafts.review.trees import require_small_tree
+from interlock.tools.rendering.basis.environments import find_environment_word
+from interlock.tools.rendering.basis.manifests import parse_manifests
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 
 _MAX_FILE_BYTES = 20_000_000
@@ -22,7 +25,7 @@ _FORMS_HINT = "check that your deployer wrote YAML documents, a JSON object or a
 
 @dataclass(frozen=True, repr=False)
 class RenderedManifests:
-    """The unredacted output before and after a change. Each top folder is one unit and one environment."""
+    """The unredacted output before and after a change. Each folder is one unit and one environment."""
 
     name: str
     before: Files
@@ -41,7 +44,8 @@ class RenderedManifests:
         for name, content in sorted(sides[0].items() ^ sides[1].items()):
             if name.endswith((".yaml", ".yml")) and _has_other_document(content):
                 raise BadInput(f"{name} has a document that is no Kubernetes object", hint=_FORMS_HINT)
-        return cls(str(after), *sides)
+        depth = max(map(_find_environment_depth, sides))
+        return cls(str(after), *(_join_environment_files(files, depth) for files in sides))
 
     def map_environments(self) -> dict[str, tuple[str, ...]]:
         folders = sorted({dirname(path) for path in (*self.before, *self.after)})
@@ -83,13 +87,34 @@ def _read_output(root: Path) -> Files:
         name: read_text_file(path, max_bytes=_MAX_FILE_BYTES, may_be_empty=True)
         for name, path in paths.items()
     }
-    files = {_name_file(name): text.encode() for name, text in texts.items()}
-    if len(files) < len(texts):
-        raise BadInput(f"two files in {root} would get the same name", hint="use no `__` in their names")
-    return files
+    # JSON is YAML, and only files that are named as YAML make a folder a unit.
+    return {re.sub(r"(\.json.*)", r"\1.yaml", name): text.encode() for name, text in texts.items()}
 
 
-def _name_file(path: str) -> str:
-    """Put an environment's files into one folder, and name JSON as YAML. Only then are they one unit."""
-    environment, separator, inner_path = re.sub(r"(\.json.*)", r"\1.yaml", path).partition("/")
-    return environment + separator + inner_path.replace("/", "__")
+def _find_environment_depth(files: Files) -> int:
+    """Return the fewest leading folders that tell the copies of an object apart, and hold an environment's name."""
+    depth = 1
+    folders_by_object: dict[tuple[str, str, str], set[tuple[str, ...]]] = {}
+    for path in filter(partial(is_manifest_file, files), files):
+        folders = tuple(path.split("/")[:-1])
+        named_depths = (number for number, name in enumerate(folders, start=1) if find_environment_word(name))
+        depth = max(depth, next(named_depths, 1))
+        for manifest in parse_manifests(path, files[path].decode())[0] if folders else ():
+            folders_by_object.setdefault((manifest.kind, manifest.namespace, manifest.name), set()).add(
+                folders
+            )
+    for places in folders_by_object.values():
+        while len({folders[:depth] for folders in places}) < len(places):
+            depth += 1
+    return depth
+
+
+def _join_environment_files(files: Files, depth: int) -> Files:
+    """Put each environment's files into one folder, because only then are they checked together."""
+    joined_files = {}
+    for path, content in files.items():
+        *folders, inner_path = path.split("/", depth)
+        joined_files["/".join([*folders, inner_path.replace("/", "__")])] = content
+    if len(joined_files) < len(files):
+        raise BadInput("two rendered files would get the same name", hint="use no `__` in their names")
+    return joined_files

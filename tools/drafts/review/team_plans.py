@@ -31,7 +31,7 @@ def open_team_plans(
         wanted,
         context.get_backend(ReviewBase),
         partial(iter_repositories, library),
-        clone_root=None if remote else repository.git.root,
+        clone_root=repository.git.root,
     )
 
 

@@ -35,6 +35,7 @@ from interlock.tools.drafts.review.terraform_upgrades import iter_upgrade_findin
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.basis.unknowns import restore_personal_markers, restore_secret_markers
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
+from interlock.tools.terraform.pipeline.model import name_root_blocks
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
 from interlock.tools.terraform.review.rules.table import RULES
@@ -71,10 +72,11 @@ def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
 
 def _weigh_deletion(finding: ChangeFinding, actions: Mapping[str, str]) -> ChangeFinding:
     """A pipeline can set variables that the code does not show. Its author can shape its plan, so a harm stays."""
-    is_destructive = any("delete" in action or "replace" in action for action in actions.values())
+    addresses = (address for address, action in actions.items() if "delete" in action or "replace" in action)
+    is_destructive = name_root_blocks([finding.subject]) <= name_root_blocks(addresses)
     if finding.rule not in DESTROYING_RULES or not finding.is_harm or is_destructive:
         return finding
-    text = f"by the code alone, while your team's plan deletes nothing: {finding.text}"
+    text = f"by the code alone, while your team's plan does not delete it: {finding.text}"
     return finding.model_copy(update={"level": "review", "text": text})
 
 

@@ -87,6 +87,8 @@ class ModuleEvaluation(Evaluation):
     chart_calls: Mapping[str, ChartCall] = field(default_factory=dict)
     provider_scopes: Mapping[str, str] = field(default_factory=dict)
     used_outputs: frozenset[str] = frozenset()
+    skipped_prefixes: tuple[str, ...] = ()
+    """The local module calls that could not be evaluated."""
     has_masked_values: bool = False
     """Whether a value that the code gives is unknown only because it is marked as sensitive."""
 
@@ -107,6 +109,7 @@ class _Run:
     faults: list[CodeFault] = field(default_factory=list)
     remote_calls: dict[str, RemoteCall] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
+    skipped_prefixes: list[str] = field(default_factory=list)
     skipped_folders_by_reason: dict[str, list[str]] = field(default_factory=dict)
     results: dict[object, list[Setting]] = field(default_factory=dict)
     is_complete: bool = True
@@ -152,6 +155,7 @@ def evaluate_root_module(
         chart_calls={name: call for name, call in run.chart_calls.items() if f"{name}." in prefixes},
         provider_scopes=run.provider_scopes,
         used_outputs=frozenset(run.used_outputs),
+        skipped_prefixes=tuple(run.skipped_prefixes),
         has_masked_values=run.has_masked_values,
     )
 
@@ -405,6 +409,7 @@ class _ModuleInstance:
                 ).compute_settings()
             except BadInput as error:
                 run.skipped_folders_by_reason.setdefault(error.message, []).append(folder)
+                run.skipped_prefixes.append(prefix)
                 run.is_complete = False
         return run.results[call]
 

@@ -51,14 +51,14 @@ class TeamPlan:
 
     producer: PlanProducer
     review: Review
-    root_blocks: Collection[str] = ()
+    root_blocks: Collection[str] | None = None
     """The resources and modules at its top level, also the unchanged ones."""
     doubt: str = ""
     """Why it closes no gap, whoever made it."""
 
     def compare_with_root(self, root_blocks: Collection[str]) -> TeamPlan:
         """Doubt a plan that has nothing in common with the code."""
-        if self.root_blocks and root_blocks and set(root_blocks).isdisjoint(self.root_blocks):
+        if self.root_blocks is not None and root_blocks and set(root_blocks).isdisjoint(self.root_blocks):
             return replace(self, doubt="it has none of this root's resources, so it closes no gap")
         return self
 

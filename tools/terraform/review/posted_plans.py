@@ -48,7 +48,7 @@ class PostedPlan(StrictModel):
     review: Review
     posted_by: str = ""
     """This and the next fields are empty in the plans that older releases stored."""
-    root_blocks: tuple[str, ...] = ()
+    root_blocks: tuple[str, ...] | None = None
     rules_digest: str = ""
 
 
