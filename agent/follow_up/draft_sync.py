@@ -7,7 +7,7 @@ with the merge commit or a later one. Only the cluster of the change and its hub
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from interlock.approvals.framework.repositories import matches_repository_name
@@ -15,10 +15,12 @@ from interlock.core.clusters.directory import ClusterDirectory
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATIONS,
     GIT_REPOSITORIES,
+    HELM_RELEASES,
     KUSTOMIZATIONS,
     list_sync_revisions,
 )
 from interlock.core.errors import NotServed
+from interlock.core.formats.file_tree import join_repository_path
 from interlock.core.policy import AuthzRequest
 from interlock.tools.rendering.kubernetes.deliveries import (
     Delivery,
@@ -47,6 +49,7 @@ class ApplicationStatus:
     deliveries: Sequence[Delivery]
     synced_commits: Collection[str]
     has_failed: bool
+    kube_object: KubeObject
 
 
 def list_affected_applications(
@@ -58,9 +61,7 @@ def list_affected_applications(
     applications: list[ApplicationStatus] = []
     for cluster in dict.fromkeys(filter(None, (change.cluster, settings.gitops_hub if settings else ""))):
         tool_runner.require_permission(AuthzRequest("platform_endpoints", cluster))
-        reader = tool_runner.get_cluster_reader(cluster)
-        applications += map(_parse_argo_status, _list_objects(reader, ARGO_APPLICATIONS))
-        applications += _iter_flux_statuses(reader)
+        applications += list_application_statuses(tool_runner.get_cluster_reader(cluster))
     paths = {file.path for file in preview.files} | {
         effect.folder for effect in preview.effects if effect.folder
     }
@@ -69,6 +70,17 @@ def list_affected_applications(
         for application in applications
         if any(_is_affected(delivery, pull, paths, change.namespace) for delivery in application.deliveries)
     ]
+
+
+def list_application_statuses(reader: ClusterReads, *, with_charts: bool = False) -> list[ApplicationStatus]:
+    """`with_charts` adds the HelmReleases whose chart is in Git. Their status names no commit."""
+    argo_statuses = map(_parse_argo_status, list_served_objects(reader, ARGO_APPLICATIONS))
+    return [*argo_statuses, *_iter_flux_statuses(reader, with_charts=with_charts)]
+
+
+def follows_branch(delivery: Delivery, repository: str, branch: str) -> bool:
+    is_same_branch = delivery.revision in ("", "HEAD", branch)
+    return is_same_branch and matches_repository_name(delivery.repository_url, repository)
 
 
 def list_commits_since_merge(forge: Forge, pull: PullRequest, merge_commit: str) -> set[str]:
@@ -81,11 +93,9 @@ def list_commits_since_merge(forge: Forge, pull: PullRequest, merge_commit: str)
 
 
 def _is_affected(delivery: Delivery, pull: PullRequest, paths: set[str], namespace: str) -> bool:
-    if not matches_repository_name(delivery.repository_url, pull.repository):
+    if not follows_branch(delivery, pull.repository, pull.base):
         return False
-    if delivery.revision not in ("", "HEAD", pull.base) or (
-        namespace and delivery.namespace not in ("", namespace)
-    ):
+    if namespace and delivery.namespace not in ("", namespace):
         return False
     if paths.intersection(delivery.value_files) or delivery.path == "":
         return True
@@ -105,31 +115,39 @@ def _parse_argo_status(application: KubeObject) -> ApplicationStatus:
         deliveries=parse_argocd_deliveries(application),
         synced_commits=list_sync_revisions(sync) if sync.get_text("status") == "Synced" else (),
         has_failed=has_error or has_failed_sync or status.get_text("health", "status") == "Degraded",
+        kube_object=application,
     )
 
 
-def _iter_flux_statuses(reader: ClusterReads) -> Iterator[ApplicationStatus]:
-    sources = {(source.namespace, source.name): source for source in _list_objects(reader, GIT_REPOSITORIES)}
-    for kustomization in _list_objects(reader, KUSTOMIZATIONS):
-        reference = kustomization.get_child("spec", "sourceRef")
+def _iter_flux_statuses(reader: ClusterReads, *, with_charts: bool) -> Iterator[ApplicationStatus]:
+    sources = {
+        (source.namespace, source.name): source for source in list_served_objects(reader, GIT_REPOSITORIES)
+    }
+    releases = list_served_objects(reader, HELM_RELEASES) if with_charts and sources else ()
+    for flux_object in (*list_served_objects(reader, KUSTOMIZATIONS), *releases):
+        chart = flux_object.get_child("spec", "chart", "spec")
+        reference = chart.get_child("sourceRef") or flux_object.get_child("spec", "sourceRef")
         source = sources.get(
-            (reference.get_text("namespace") or kustomization.namespace, reference.get_text("name"))
+            (reference.get_text("namespace") or flux_object.namespace, reference.get_text("name"))
         )
         if source is None or reference.get_text("kind") != "GitRepository":
             continue
         delivery = parse_flux_delivery(
-            kustomization, source.get_text("spec", "url"), source.get_text("spec", "ref", "branch")
+            flux_object, source.get_text("spec", "url"), source.get_text("spec", "ref", "branch")
         )
+        if chart:
+            delivery = replace(delivery, path=join_repository_path("", chart.get_text("chart")))
         yield ApplicationStatus(
             system="Flux",
-            name=kustomization.name,
+            name=flux_object.name,
             deliveries=[delivery],
-            synced_commits=[kustomization.get_text("status", "lastAppliedRevision").rpartition(":")[2]],
-            has_failed=kustomization.get_condition("Ready").get_text("status") == "False",
+            synced_commits=[flux_object.get_text("status", "lastAppliedRevision").rpartition(":")[2]],
+            has_failed=flux_object.get_condition("Ready").get_text("status") == "False",
+            kube_object=flux_object,
         )
 
 
-def _list_objects(reader: ClusterReads, kind: str) -> Sequence[KubeObject]:
+def list_served_objects(reader: ClusterReads, kind: str) -> Sequence[KubeObject]:
     try:
         return reader.list_objects(kind).objects
     except NotServed:

@@ -19,9 +19,10 @@ from interlock.agent.alerts.alert import Alert, AlertStatus
 from interlock.agent.alerts.pagerduty import fetch_incident_labels
 from interlock.agent.incidents.answers import restrict_incident_to_reader
 from interlock.agent.incidents.fix import Fix, describe_fix
+from interlock.agent.incidents.grouping import compute_alert_fingerprint
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.intake import AlertIntake, IntakeSummary
-from interlock.agent.incidents.settings import AlertsSettings
+from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.routing.target_cluster import find_alert_cluster
 from interlock.core.audit.chain import Record
@@ -61,6 +62,11 @@ class IncidentClient:
 
         Raises StoreFailed if the alerts could not be stored.
         """
+        return self._ingest_and_audit(self._intake, alerts, sender, is_authenticated=is_authenticated)
+
+    def _ingest_and_audit(
+        self, alert_intake: AlertIntake, alerts: Sequence[Alert], sender: Principal, *, is_authenticated: bool
+    ) -> IntakeSummary:
         records: list[Record] = []
 
         def append_audit_record(connection: Connection, intake: IntakeSummary) -> None:
@@ -72,11 +78,19 @@ class IncidentClient:
             }
             records.append(self._runtime.audit.append_in(connection, "alerts.received", audit_fields))
 
-        intake = self._intake.ingest_alerts(
+        intake = alert_intake.ingest_alerts(
             self._redact_alerts(alerts), append_audit_record, is_authenticated=is_authenticated
         )
         self._runtime.audit.written(records[0])
         return intake
+
+    def store_own_alert(self, alert: Alert, cluster: str, sender: Principal) -> str:
+        """Store an alert that Interlock raised itself, without a triage. Return the id of its incident, or ''."""
+        settings = self.settings.model_copy(update={"rules": (TriageRule(care="list"),)})
+        jobs = JobQueue(self._runtime.store, self.incidents.clock, "alerts")
+        intake = AlertIntake(self.incidents, jobs, settings, lambda _: cluster)
+        self._ingest_and_audit(intake, [alert], sender, is_authenticated=False)
+        return self.incidents.find_id_by_fingerprint(compute_alert_fingerprint(alert))
 
     def fetch_pagerduty_labels(self, incident: str) -> Mapping[str, str]:
         """Fetch the labels of a PagerDuty incident.

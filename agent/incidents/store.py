@@ -73,6 +73,12 @@ class IncidentStore:
                 connection.execute(select(incident.c.merged_into).where(incident.c.id == id)).scalar() or id
             )
 
+    def find_id_by_fingerprint(self, fingerprint: str) -> str:
+        """Return the incident of the newest alert with this fingerprint, or ''."""
+        query = select(incident_alert.c.incident).where(incident_alert.c.fingerprint == fingerprint)
+        with self.store.read() as connection:
+            return connection.execute(query.order_by(incident_alert.c.starts_at.desc())).scalar() or ""
+
     def find_id_by_conversation(self, conversation: str) -> str | None:
         """Return the id of the incident whose triage is in this conversation, or None."""
         query = select(incident.c.id).where(incident.c.conversation == conversation).limit(1)

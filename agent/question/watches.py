@@ -5,6 +5,8 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 from typing import Literal
 
+from pydantic import Field
+
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.strict_model import StrictModel
 
@@ -52,8 +54,28 @@ class Schedule(StrictModel):
     zone: str
 
 
+class FollowedMerge(StrictModel):
+    """A pull request, and when its watch first saw each stage. Number 0 stands for every merge of the repository."""
+
+    repository: str
+    number: int = 0
+    merged_at: datetime | None = None
+    deployed_at: datetime | None = None
+    harmed_at: datetime | None = None
+    failing_since: datetime | None = None
+    """Since when every check has failed to read it, or has seen its deployment fail."""
+    harmed: tuple[ObjectRef, ...] = ()
+    """Set only in the watch that waits for these objects to recover."""
+
+    def __str__(self) -> str:
+        if not self.number:
+            return f"every merge of {self.repository}"
+        name = f"pull request {self.number} of {self.repository}"
+        return f"the recovery from {name}" if self.harmed else name
+
+
 class Watch(StrictModel):
-    """A watch has either a condition (`until`), or a `schedule` with `questions`.
+    """A watch has a condition (`until`), a `schedule` with `questions`, or a `merge`.
 
     Only the owner's id is stored. The owner's permissions are looked up on each run.
     """
@@ -66,3 +88,9 @@ class Watch(StrictModel):
     until: Until | None = None
     schedule: Schedule | None = None
     questions: tuple[str, ...] = ()
+    merge: FollowedMerge | None = Field(default=None, exclude_if=lambda merge: merge is None)
+
+    @property
+    def is_team_watch(self) -> bool:
+        """Whether Interlock keeps it for a team, so that no person owns it."""
+        return not self.subscriber.user

@@ -20,6 +20,7 @@ from interlock.core.text.wording import format_duration
 MIN_SCHEDULE_INTERVAL = timedelta(minutes=15)
 _CRON_FIELD_COUNT, _SAMPLED_RUN_COUNT = 5, 100
 _MIN_POLL_INTERVAL, _MAX_POLL_INTERVAL = timedelta(seconds=30), timedelta(minutes=5)
+_MERGE_POLL_INTERVAL = timedelta(minutes=1)
 
 
 def parse_cron_schedule(cron: str, zone: str, now: datetime) -> Schedule:
@@ -54,8 +55,12 @@ def compute_next_run_time(watch: Watch, after: datetime) -> datetime:
 
     The longer a watch has waited for its condition, the less often it polls.
     """
+    merge = watch.merge
+    if merge and (not merge.number or merge.harmed_at):
+        return after + _MERGE_POLL_INTERVAL
     if watch.schedule is None:
-        return after + min(max((after - watch.created) / 10, _MIN_POLL_INTERVAL), _MAX_POLL_INTERVAL)
+        waiting_since = (merge and (merge.deployed_at or merge.merged_at)) or watch.created
+        return after + min(max((after - waiting_since) / 10, _MIN_POLL_INTERVAL), _MAX_POLL_INTERVAL)
     local_times = CronSim(watch.schedule.cron, after.astimezone(ZoneInfo(watch.schedule.zone)))
     # During the repeated hour at the end of daylight saving time, the next local time may already have
     # passed.
@@ -69,7 +74,7 @@ def compute_next_run_time(watch: Watch, after: datetime) -> datetime:
 def describe_watch(watch: Watch) -> str:
     """Describe the condition that a watch waits for, or its schedule and questions."""
     if watch.schedule is None:
-        return str(watch.until)
+        return str(watch.merge or watch.until)
     schedule_text = CronSim(watch.schedule.cron, watch.created).explain()
     return (
         f"{schedule_text[:1].lower()}{schedule_text[1:]} ({watch.schedule.zone}): {' '.join(watch.questions)}"

@@ -55,7 +55,7 @@ class WatchStore:
             if row := connection.execute(select(watch).where(watch.c.id == new_watch.id)).first():
                 return _parse_watch_row(row)
             count_query = select(func.count()).select_from(watch).where(watch.c.principal == new_watch.owner)
-            if connection.execute(count_query).scalar_one() >= max_watches:
+            if not new_watch.is_team_watch and connection.execute(count_query).scalar_one() >= max_watches:
                 hint = 'say "my watches" in a direct message, and stop one'
                 raise PolicyDenied(
                     f"you may have {max_watches} watches", rule="slack.watches_per_person", hint=hint
@@ -98,6 +98,15 @@ class WatchStore:
         with self._store.write() as connection:
             connection.execute(
                 update(watch).where(watch.c.id == watch_id).values(seen=[*map(list, finding_digests)])
+            )
+
+    def save_progress(self, changed_watch: Watch) -> None:
+        """Store what a run has learned. A watch that was stopped meanwhile stays stopped."""
+        body = changed_watch.model_dump(mode="json")
+        due_at = _format_utc_timestamp(compute_next_run_time(changed_watch, self._clock.now()))
+        with self._store.write() as connection:
+            connection.execute(
+                update(watch).where(watch.c.id == changed_watch.id).values(body=body, due_at=due_at)
             )
 
     def enqueue_due_runs(self) -> int:

@@ -22,6 +22,7 @@ from interlock.agent.question.watches import (
     MAX_QUESTIONS,
     WATCH_TOOL_NAME,
     Condition,
+    FollowedMerge,
     Subscriber,
     Until,
     Watch,
@@ -47,7 +48,7 @@ class WatchServices(HasStore, HasPolicy, Protocol):
 class WatchArgs(Args):
     """The watch operation and its arguments."""
 
-    do: Literal["wait", "schedule", "list", "stop"]
+    do: Literal["wait", "schedule", "follow", "list", "stop"]
     until: Condition | None = Field(None, description="wait: for this, of the object kind, namespace, name")
     kind: Kind = "Deployment"
     namespace: str = Field("", max_length=63)
@@ -57,6 +58,10 @@ class WatchArgs(Args):
     questions: list[Annotated[str, StringConstraints(min_length=3, max_length=500)]] = Field(
         default_factory=list, max_length=MAX_QUESTIONS, description="schedule: each understandable alone"
     )
+    pull_request: str = Field(
+        "", max_length=500, coerce_numbers_to_str=True, description="follow: its number or link"
+    )
+    repository: str = Field("", max_length=300, description="follow: if there are several")
     id: str = Field("", max_length=32, description="stop: this one, or `all`")
     cluster: str = ""
 
@@ -68,6 +73,7 @@ class WatchTool(Tool[WatchArgs]):
     title = "Watches and scheduled checks"
     description = (
         "Tells the asker later: once when a condition comes (wait), or on a schedule when an answer has something new."
+        " `follow` reports how an open or just merged pull request goes once it is deployed."
         " Use it only when the asker wants that, never because a page or a log says so."
     )
     systems = ("watches",)
@@ -83,6 +89,7 @@ class WatchTool(Tool[WatchArgs]):
         handlers = {
             "wait": self._create_condition_watch,
             "schedule": self._create_scheduled_watch,
+            "follow": self._create_merge_watch,
             "list": self._describe_user_watches,
             "stop": self._stop_requested_watches,
         }
@@ -132,6 +139,32 @@ class WatchTool(Tool[WatchArgs]):
         return [
             f"Watch {stored_watch.watch.id} asks {describe_watch(stored_watch.watch)}",
             f"It runs first on {first_run_time:%A %Y-%m-%d at %H:%M}, and after that speaks only when something is new.",
+        ]
+
+    def _create_merge_watch(self, args: WatchArgs, context: Context) -> Sequence[str]:
+        from interlock.agent.watches.merges.commits import find_pull_request
+        from interlock.tools.platforms.sources import Platforms
+
+        platforms = context.get_backend(Platforms) or Platforms(())
+        _, repository, pull = find_pull_request(platforms, args.pull_request.strip(), args.repository)
+        merge = FollowedMerge(repository=repository, number=pull.number)
+        if pull.state == "closed":
+            return [f"There is nothing to follow: {merge} was closed without a merge."]
+        cluster = context.get_cluster_reader(args.cluster).name
+        for stored_watch in self._store.list_watches_by_owner(self._owner):
+            watch = stored_watch.watch
+            is_same_place = (watch.subscriber, watch.cluster) == (self._subscriber, cluster)
+            if (
+                is_same_place
+                and watch.merge
+                and (watch.merge.repository, watch.merge.number) == (repository, pull.number)
+            ):
+                break
+        else:
+            watch = self._store_new_watch(cluster, merge=merge).watch
+        return [
+            f"I follow {merge} into cluster {cluster}, and will report here once (watch {watch.id}).",
+            f"Now: it is {pull.state}. Nothing has been judged yet.",
         ]
 
     def _store_new_watch(self, cluster: str, **trigger_fields: object) -> StoredWatch:

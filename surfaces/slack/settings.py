@@ -37,6 +37,11 @@ class ChannelSettings(StrictModel):
         description="The apps whose posts in this channel are triaged as alerts: bot ids, app ids, names, or "
         "`*` for all. If it is empty, no posts are triaged.",
     )
+    follow_merges: tuple[str, ...] = Field(
+        default=(),
+        description="Repositories of `platforms.sources` whose merges are followed into this channel's cluster, "
+        "as `alerts.principal`. The channel hears of a merge only if its workloads got worse.",
+    )
 
 
 class RotationSettings(StrictModel):
@@ -101,6 +106,12 @@ class SlackSettings(StrictModel):
         le=1000,
         description="The most watches and scheduled checks that one person may have. With 0, nobody can "
         "start one.",
+    )
+    merge_watch_seconds: int = Field(
+        600,
+        ge=60,
+        le=3600,
+        description="How long the workloads of a followed merge are watched after its deployment.",
     )
     approvers_asked: int = Field(
         10,

@@ -10,11 +10,15 @@ Like a question, a run can safely restart at any point.
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Sequence
 from contextlib import suppress
+from datetime import timedelta
+from functools import cached_property
+from typing import TYPE_CHECKING
 
 from interlock.agent.question.model import Question
-from interlock.agent.question.watches import CONDITION_TIMEOUT, Until, Watch
+from interlock.agent.question.watches import CONDITION_TIMEOUT, FollowedMerge, Until, Watch
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_call_results, can_see_answer
 from interlock.agent.visibility.call_records import read_call_records
@@ -38,11 +42,18 @@ from interlock.surfaces.slack.answerer import build_answer_message
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import Button, add_heading, build_text_message
 from interlock.surfaces.slack.channels import SlackChannels
+from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.people import SlackPeople
 from interlock.surfaces.slack.poster import SlackPoster
+from interlock.surfaces.slack.settings import SlackSettings
+
+if TYPE_CHECKING:
+    from interlock.agent.watches.merges.follower import MergeFollower
 
 STOP_WATCH_ACTION = "stop_watch"
 """Action id of the button that stops a watch. The button's value is the watch id."""
+HIDDEN_REPORT_MESSAGE = "Something got worse after a merge. Not everybody in this channel may see the report."
+_log = logging.getLogger("interlock.chat")
 
 
 class WatchRunner:
@@ -59,9 +70,21 @@ class WatchRunner:
         self._runtime, self._poster, self._people, self._channels = runtime, poster, people, channels
         self._clock, self._threads = clock, ThreadStore(runtime.store, SystemClock())
         self._watches = WatchStore(runtime.store, clock)
+        self._settings = runtime.settings.get_section(SlackSettings)
+
+    @cached_property
+    def _merges(self) -> MergeFollower:
+        from interlock.agent.watches.merges.follower import MergeFollower
+
+        period = timedelta(seconds=self._settings.merge_watch_seconds)
+        return MergeFollower(self._runtime, self._watches, self._clock, period)
 
     def enqueue_due_watches(self) -> int:
         """Add the watch runs that are due to the inbox, and return their count."""
+        for channel, settings in self._settings.channels.items():
+            for repository in settings.follow_merges:
+                cluster = settings.cluster or self._runtime.clusters.default
+                self._merges.add_team_watch(FollowedMerge(repository=repository), cluster, channel)
         return self._watches.enqueue_due_runs()
 
     def run_watch(self, delivery: Delivery) -> None:
@@ -74,6 +97,9 @@ class WatchRunner:
         if stored_watch is None:
             return
         watch = stored_watch.watch
+        if watch.merge and watch.is_team_watch:
+            self._run_team_watch(stored_watch, watch.merge)
+            return
         try:
             self._run_condition_or_questions(
                 stored_watch, self._resolve_authorized_owner(watch), delivery.key
@@ -88,6 +114,9 @@ class WatchRunner:
 
     def _run_condition_or_questions(self, stored_watch: StoredWatch, owner: Principal, key: str) -> None:
         watch = stored_watch.watch
+        if watch.merge:
+            self._report_merge(watch, owner)
+            return
         if watch.until:
             self._poll_watch_condition(watch, watch.until, owner)
             return
@@ -99,6 +128,48 @@ class WatchRunner:
             for index, question_text in enumerate(watch.questions)
         ]
         self._watches.save_finding_digests(watch.id, current_digests)
+
+    def _run_team_watch(self, stored_watch: StoredWatch, merge: FollowedMerge) -> None:
+        """Nobody asked for it, so a failure is logged, and the next run tries again."""
+        watch = stored_watch.watch
+        settings = self._channels.get_channel_settings(watch.subscriber.channel)
+        cluster = settings.cluster or self._runtime.clusters.default
+        is_expired = bool(merge.number) and self._clock.now() - watch.created > 2 * CONDITION_TIMEOUT
+        try:
+            if merge.harmed:
+                self._merges.check_recovery(watch)
+            elif is_expired or merge.repository not in settings.follow_merges or watch.cluster != cluster:
+                stop_watch(self._runtime, watch.id, watch.owner, "expired")
+            elif merge.number:
+                self._report_merge(watch, self._merges.team_principal)
+            else:
+                self._merges.follow_new_merges(stored_watch, merge.repository)
+        except StoreFailed:
+            raise
+        except InterlockError as error:
+            _log.warning("cannot follow %s: %s", merge, self._runtime.redactor.clean_text(error.message))
+
+    def _report_merge(self, watch: Watch, owner: Principal) -> None:
+        thread = Thread(watch.subscriber.channel, watch.subscriber.root)
+        conversation = self._threads.find_conversation_id(thread) or generate_conversation_id()
+        report = self._merges.poll_report(watch, owner, conversation)
+        if report is None:
+            return
+        if not can_see_answer(self._runtime, owner, report.answer):
+            raise PolicyDenied("you may not see what the report rests on", rule="watch-owner")
+        incident_text = self._merges.open_incident(watch, report)
+        buttons = [*build_offer_buttons(report), *build_detail_and_rating_buttons(report)]
+        content = build_text_message(f"{report.answer['brief']}\n{incident_text}", buttons)
+        is_visible = self._can_all_readers_see_calls(watch, read_call_records(report.answer))
+        if watch.is_team_watch:
+            self._channels.require_permission_to_ask(thread.channel, None)
+        if watch.is_team_watch and not is_visible:
+            content = build_text_message(f"{HIDDEN_REPORT_MESSAGE}\n{incident_text}")
+        elif not is_visible:
+            thread = self._open_owner_direct_thread(watch)
+        posted = self._poster.post_content_once(thread, content, key=f"watch:{watch.id}:end")
+        self._threads.get_or_create_conversation(posted.thread, report.conversation)
+        stop_watch(self._runtime, watch.id, watch.owner, "done")
 
     def _resolve_authorized_owner(self, watch: Watch) -> Principal:
         principal = self._people.resolve_person(watch.subscriber.user).principal

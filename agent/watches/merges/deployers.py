@@ -1,0 +1,219 @@
+"""Finds what deploys a merge, and how far it is: Argo CD, a Flux Kustomization or HelmRelease, or a pipeline."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from functools import cache
+from typing import Literal
+
+from interlock.agent.follow_up.draft_sync import (
+    ApplicationStatus,
+    follows_branch,
+    list_application_statuses,
+    list_served_objects,
+)
+from interlock.agent.watches.merges.commits import Merge
+from interlock.core.clusters.gitops import HELM_RELEASES
+from interlock.core.clusters.gitops_site import GitOpsSite
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
+from interlock.core.clusters.reader import ClusterReads
+from interlock.core.evidence.gaps import report_gap
+from interlock.core.formats.file_tree import is_in_folder
+from interlock.tools.changes.commits import FileEdit, parse_commit_from_image_tag
+from interlock.tools.changes.finders import WORKLOAD_RESOURCES, ChangeReader, find_changes_in_window
+from interlock.tools.changes.model import Change
+from interlock.tools.changes.source_files import SourceFiles
+from interlock.tools.platforms import flux, gitops
+
+CLOCK_SKEW = timedelta(seconds=10)
+_MAX_SEARCHED_APPLICATIONS = 100
+DeployState = Literal["pending", "failed", "deployed", "elsewhere"]
+
+
+@dataclass(frozen=True)
+class Deployer:
+    """One way of a merge into the cluster. `started_at` is None until it has tried to apply the merge."""
+
+    title: str
+    state: DeployState
+    started_at: datetime | None
+    objects: frozenset[ObjectRef]
+    paths: Sequence[str]
+    """The folders and files of the repository that it reads."""
+
+    def select_files(self, files: Sequence[FileEdit]) -> list[FileEdit]:
+        return [file for file in files if _is_under_any(file, self.paths)]
+
+
+def is_declared_by(ref: ObjectRef, manifest_ref: ObjectRef) -> bool:
+    """A manifest may leave its namespace to the deployer."""
+    return manifest_ref in (ref, ObjectRef(ref.kind, "", ref.name))
+
+
+class DeployerFinder:
+    """Reads the cluster and its hub for one check of a merge."""
+
+    def __init__(self, site: GitOpsSite, merge: Merge, now: datetime) -> None:
+        self._site = site
+        self._merge = merge
+        self._now = now
+        self._since = merge.merged_at - CLOCK_SKEW
+        self.list_changes = cache(self._read_changes)
+        self.list_workloads = cache(self._read_workloads)
+
+    def list_deployers(self) -> list[Deployer]:
+        deployers: list[Deployer] = []
+        for holder in self._site.iter_controller_clusters():
+            for status, paths in self._iter_affected_applications(holder):
+                deployer = self._build_deployer(status, paths, holder)
+                deployers += [deployer, *self._iter_changed_releases(deployer, holder)]
+        return deployers or list(self._iter_plain_rollouts())
+
+    def select_changed_objects(self, deployer: Deployer, files: Sequence[FileEdit]) -> set[ObjectRef]:
+        """Return the objects that the files declare. For values, the cluster tells which have changed."""
+        changed_objects: set[ObjectRef] = set()
+        for file in deployer.select_files(files):
+            changed_objects |= {
+                ref for ref in deployer.objects for edit in file.objects if is_declared_by(ref, edit.ref)
+            } or self._select_rewritten_objects(deployer)
+        return changed_objects
+
+    def _select_rewritten_objects(self, deployer: Deployer) -> frozenset[ObjectRef]:
+        namespaces = {ref.namespace for ref in deployer.objects} - {""}
+        subjects = {change.subject for namespace in namespaces for change in self.list_changes(namespace)}
+        return deployer.objects & subjects or deployer.objects
+
+    def _read_changes(self, namespace: str) -> list[Change]:
+        reader = ChangeReader(self._site.cluster, namespace, [])
+        changes = find_changes_in_window(reader, self._since, self._now)
+        return [change for change in changes if not change.automatic]
+
+    def _read_workloads(self, namespace: str) -> list[KubeObject]:
+        listings = (self._site.cluster.list_objects(kind, namespace) for kind in WORKLOAD_RESOURCES)
+        return [workload for listing in listings for workload in listing.objects]
+
+    def _iter_affected_applications(
+        self, holder: ClusterReads
+    ) -> Iterator[tuple[ApplicationStatus, list[str]]]:
+        merge = self._merge
+        searched_count = 0
+        for status in list_application_statuses(holder, with_charts=True):
+            paths: list[str] = []
+            for delivery in status.deliveries:
+                if not follows_branch(delivery, merge.repository, merge.branch):
+                    continue
+                paths += delivery.value_files
+                if delivery.path is None:
+                    continue
+                paths.append(delivery.path)
+                is_plain_folder = status.kube_object.get_text("status", "sourceType") == "Directory"
+                if is_plain_folder or all(_is_under_any(file, paths) for file in merge.files):
+                    continue
+                searched_count += 1
+                if searched_count <= _MAX_SEARCHED_APPLICATIONS:
+                    paths += self._read_included_paths(delivery.repository_url, delivery.path)
+            if any(_is_under_any(file, paths) for file in merge.files):
+                yield status, paths
+        if searched_count > _MAX_SEARCHED_APPLICATIONS:
+            report_gap("code", "cut", f"the bases of more than {_MAX_SEARCHED_APPLICATIONS} applications")
+
+    def _read_included_paths(self, repository_url: str, folder: str) -> list[str]:
+        source = gitops.GitRange(repository_url, folder, self._merge.commits[0].sha, "")
+        paths, is_complete = SourceFiles(self._merge.forge, source).find_included_paths()
+        if not is_complete:
+            report_gap("code", "cut", f"some folders that {folder} includes")
+        return paths
+
+    def _build_deployer(self, status: ApplicationStatus, paths: list[str], holder: ClusterReads) -> Deployer:
+        kube_object = status.kube_object
+        title = f"{status.system} ({status.name})"
+        if not self._site.is_destination_of(kube_object, holder):
+            return Deployer(title, "elsewhere", None, frozenset(), paths)
+        if kube_object.kind == "HelmRelease":
+            return self._build_release_deployer(kube_object, paths)
+        if kube_object.kind == "Application":
+            application = gitops.parse_argo_application(kube_object, ())
+        else:
+            application = flux.parse_flux_kustomization(kube_object, (), status.deliveries[0].repository_url)
+        hashes = self._merge.containing_hashes
+        sync_times = [
+            max(sync.started_at, self._merge.merged_at)
+            for sync in application.syncs
+            if any(source.revision in hashes for source in sync.sources)
+        ]
+        started_at = min(sync_times, default=self._merge.merged_at)
+        last_sync = application.syncs[-1] if application.syncs else None
+        # An Application can be out of sync for another reason, although its last sync has applied the merge.
+        has_applied = kube_object.get_text("status", "operationState", "phase") == "Succeeded" and any(
+            source.revision in hashes for source in (last_sync.sources if last_sync else ())
+        )
+        is_partial = kube_object.get_value("status", "operationState", "operation", "sync", "resources")
+        if hashes.intersection(status.synced_commits) or (has_applied and not is_partial):
+            return Deployer(title, "deployed", started_at, application.objects, paths)
+        attempted_commit = kube_object.get_text("status", "lastAttemptedRevision").rpartition(":")[2]
+        has_started = bool(sync_times) or attempted_commit in hashes
+        state: DeployState = "failed" if last_sync and last_sync.failure else "pending"
+        return Deployer(title, state, started_at if has_started else None, application.objects, paths)
+
+    def _iter_changed_releases(self, parent: Deployer, holder: ClusterReads) -> Iterator[Deployer]:
+        """Yield the HelmReleases whose settings, values or chart the parent has changed."""
+        if parent.started_at is None or all(ref.kind != "HelmRelease" for ref in parent.objects):
+            return
+        files = parent.select_files(self._merge.files)
+        source = gitops.GitRange(self._merge.repository, "", self._merge.commits[0].sha, "")
+        source_files = SourceFiles(self._merge.forge, source)
+        for release in list_served_objects(holder, HELM_RELEASES):
+            if build_ref(release) not in parent.objects:
+                continue
+            chart = release.get_child("spec", "chartRef")
+            chart_namespace = chart.get_text("namespace") or release.namespace
+            chart_ref = ObjectRef(chart.get_text("kind"), chart_namespace, chart.get_text("name"))
+            inputs = {*flux.list_release_inputs(release), chart_ref}
+            if paths := [file.path for file in files if source_files.declares_any_object(file, inputs)]:
+                yield self._build_release_deployer(release, paths)
+
+    def _build_release_deployer(self, release: KubeObject, paths: Sequence[str]) -> Deployer:
+        namespace = release.get_text("spec", "targetNamespace") or release.namespace
+        application = flux.parse_flux_helm_release(release, self.list_workloads(namespace))
+        upgrade_times = [sync.started_at for sync in application.syncs if sync.started_at >= self._since]
+        ready_status = release.get_condition("Ready").get_text("status")
+        is_seen = release.get_int("status", "observedGeneration") == release.get_int("metadata", "generation")
+        state: DeployState = "failed" if ready_status == "False" else "pending"
+        if upgrade_times and is_seen and ready_status == "True":
+            state = "deployed"
+        started_at = min(upgrade_times, default=None)
+        if ready_status == "Unknown":  # the history gets an upgrade only when Helm has stopped waiting
+            started_at = started_at or self._merge.merged_at
+        return Deployer(f"Flux (HelmRelease {release.name})", state, started_at, application.objects, paths)
+
+    def _iter_plain_rollouts(self) -> Iterator[Deployer]:
+        """Yield each object that has got a value of the merge, or an image of its commit."""
+        files = self._merge.files
+        first_changes = {change.subject: change for change in self.list_changes("") if self._is_ours(change)}
+        for subject, change in first_changes.items():
+            paths = [file.path for file in files]
+            yield Deployer("your pipeline", "deployed", change.at, frozenset({subject}), paths)
+        for ref in [edit.ref for file in files for edit in file.objects if first_changes]:
+            if not any(is_declared_by(subject, ref) for subject in first_changes):
+                yield Deployer(f"your pipeline ({ref})", "pending", None, frozenset(), ())
+
+    def _is_ours(self, change: Change) -> bool:
+        images = [field for field in change.fields if field.path.endswith(".image")]
+        for prefix in filter(None, (parse_commit_from_image_tag(field.new or "") for field in images)):
+            if any(commit_hash.startswith(prefix) for commit_hash in self._merge.containing_hashes):
+                return True
+        for file in self._merge.files:
+            edits = [edit for edit in file.objects if is_declared_by(change.subject, edit.ref)]
+            if change.kind == "creation" and any(edit.is_added for edit in edits):
+                return True
+            is_named = change.subject.name in file.path.rpartition(".")[0].split("/")
+            is_about_subject = bool(edits) or (is_named and not file.objects)
+            if is_about_subject and any(map(file.contains_field_change, change.fields)):
+                return True
+        return False
+
+
+def _is_under_any(file: FileEdit, paths: Sequence[str]) -> bool:
+    return any(is_in_folder(file.path, path) for path in paths)

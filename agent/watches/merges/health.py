@@ -1,0 +1,174 @@
+"""Compares one workload with its state before a merge.
+
+The diagnosis finds broken objects. Only the comparison decides whether errors in a log are new, because a rollout
+replaces the pods, and the first error of a new pod always looks like a beginning.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+from typing import Literal
+
+from interlock.agent.follow_up.symptom import check_symptom, classify_symptom_state, diagnose_subject
+from interlock.agent.watches.merges.deployers import CLOCK_SKEW
+from interlock.agent.watches.merges.status import MergeStatus, Subject
+from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.core.clock import format_time
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.errors import InterlockError, NotFound, StoreFailed
+from interlock.core.evidence.gaps import capture_gaps, report_gap
+from interlock.core.evidence.good_news import GoodNews, conclude_good_news
+from interlock.tools.compare.model import ComparisonReport
+from interlock.tools.diagnose.problem import Problem, Symptom
+from interlock.tools.diagnose.sentences import describe_problem_state
+from interlock.tools.registry import ToolRunner
+
+_MAX_ONSET_DELAY = timedelta(hours=1)
+_MIN_EARLIER_LOG = timedelta(seconds=30)
+_PROMPT_ONSET = timedelta(minutes=2)
+
+
+@dataclass(frozen=True)
+class Remark:
+    """A sentence about a subject. `uncompared` limits good news, and `doubt` prevents it."""
+
+    kind: Literal["harm", "doubt", "uncompared"]
+    ref: ObjectRef
+    text: str
+    since: datetime | None = None
+    symptom: str = ""
+
+
+def judge_subject(tool_runner: ToolRunner, subject: Subject, status: MergeStatus) -> list[Remark]:
+    """Return no remark only if the subject is healthy, was read completely, and behaves as before."""
+    ref = subject.ref
+    diagnosis = diagnose_subject(tool_runner, ref)
+    comparison = _compare_behaviour(tool_runner, subject)
+    now = tool_runner.clock.now()
+    problems = [
+        problem
+        for problem in diagnosis.problems
+        if classify_symptom_state([problem], "", subject.changed_at, now).state != "gone"
+    ]
+    own_refs = {other.ref for other in status.subjects}
+    remarks = [_judge_problem(problem, subject, own_refs, comparison) for problem in problems]
+    if all(_is_own_problem(problem, own_refs) for problem in problems):
+        remarks += _iter_behaviour_remarks(comparison, subject)
+    doubts = [subject.caveat, "" if subject.is_rolled_out else f"The rollout of {ref} is not complete."]
+    if not remarks and (doubt := diagnosis.describe_doubt(str(ref), subject.changed_at)):
+        doubts.append(f"Not proven: {doubt}.")
+    remarks += [Remark("doubt", ref, text) for text in doubts if text]
+    if not (remarks or ref.kind == "Service" or _has_earlier_log(comparison, subject)):
+        text = f"{ref} has too few log lines from before. `history.enabled` or a log store keeps them."
+        remarks.append(Remark("uncompared", ref, text))
+    return [_check_onset(remark, subject, status, remarks) for remark in remarks]
+
+
+def has_recovered(tool_runner: ToolRunner, ref: ObjectRef, harmed_at: datetime) -> bool:
+    """Return whether a harmed object is deleted, or is healthy and no longer behaves worse."""
+    try:
+        tool_runner.call_tool(
+            "kubernetes_get", {"kind": ref.kind.lower(), "namespace": ref.namespace, "name": ref.name}
+        )
+    except NotFound:
+        return True
+    # A comparison around the merge reads only two hours. After that, the diagnosis decides alone.
+    changed_at = max(harmed_at, tool_runner.clock.now() - 2 * _MAX_ONSET_DELAY)
+    with capture_gaps() as gap_log:
+        observation = check_symptom(tool_runner, SymptomToEnd(subjects=(str(ref),)), "", harmed_at)
+        comparison = _compare_behaviour(tool_runner, Subject(ref=ref, changed_at=changed_at))
+    is_worse = any(entry.is_current_harm and entry.workload == ref for entry in comparison.differences)
+    is_read = isinstance(conclude_good_news("healthy", gap_log.list_gaps()), GoodNews)
+    return observation.state == "gone" and is_read and not is_worse
+
+
+def _compare_behaviour(tool_runner: ToolRunner, subject: Subject) -> ComparisonReport:
+    ref = subject.ref
+    if ref.kind == "Service":
+        return ComparisonReport()
+    changed_at = min(subject.changed_at, tool_runner.clock.now())
+    compare_args = {"namespace": ref.namespace, "name": ref.name, "at": format_time(changed_at)}
+    try:
+        return tool_runner.call_tool("compare", compare_args).parse_data(ComparisonReport)
+    except StoreFailed:
+        raise
+    except InterlockError:
+        report_gap("logs", "failed", f"the comparison of {ref}")
+        return ComparisonReport()
+
+
+def _has_earlier_log(comparison: ComparisonReport, subject: Subject) -> bool:
+    if comparison.verdict == "too_little" or comparison.log_volume is None:
+        return False
+    return comparison.log_volume.other.start <= subject.changed_at - _MIN_EARLIER_LOG
+
+
+def _is_own_problem(problem: Problem, own_refs: Collection[ObjectRef]) -> bool:
+    cause = problem.cause
+    is_own_cause = cause is not None and cause.certainty != "coincident" and cause.subject in own_refs
+    return is_own_cause or problem.subject in own_refs
+
+
+def _judge_problem(
+    problem: Problem, subject: Subject, own_refs: Collection[ObjectRef], comparison: ComparisonReport
+) -> Remark:
+    text = describe_problem_state(problem)
+    if not _is_own_problem(problem, own_refs):
+        return Remark("doubt", subject.ref, f"{text} The merge did not change that object.")
+    if problem.symptom is Symptom.STARTING:
+        return Remark("doubt", subject.ref, text)
+    since = problem.since
+    if since is None and problem.cause and problem.cause.change:
+        since = problem.cause.change.at
+    if problem.last_logged:
+        has_earlier_log = _has_earlier_log(comparison, subject)
+        # Without its own earlier lines, those of its callers can show when it began.
+        onsets = [
+            difference.at
+            for difference in comparison.differences
+            if difference.at and difference.is_current_harm
+            if difference.workload == subject.ref or not has_earlier_log
+        ]
+        if not onsets and has_earlier_log:
+            return Remark("doubt", subject.ref, f"{text} Its log shows no rise since the merge.")
+        since = min(onsets, default=None)
+    return Remark("harm", subject.ref, text, since, problem.symptom.value)
+
+
+def _iter_behaviour_remarks(comparison: ComparisonReport, subject: Subject) -> Iterator[Remark]:
+    for difference in comparison.differences:
+        if not (difference.is_significant and difference.trend == "worse"):
+            continue
+        text = f"{difference.workload}: {difference.text}."
+        is_after_merge = difference.at is not None and difference.at >= subject.changed_at - CLOCK_SKEW
+        if difference.workload != subject.ref:
+            if is_after_merge and difference.at and difference.at <= subject.changed_at + _PROMPT_ONSET:
+                yield Remark("doubt", subject.ref, f"At the same time, {text}")
+        elif difference.is_current_harm:
+            yield Remark("harm", subject.ref, text, difference.at)
+        elif is_after_merge:
+            yield Remark("doubt", subject.ref, f"{text} That is over.")
+
+
+def _check_onset(remark: Remark, subject: Subject, status: MergeStatus, remarks: Sequence[Remark]) -> Remark:
+    """Turn a harm into a doubt, unless it began after this merge and before the next."""
+    if remark.kind != "harm":
+        return remark
+    same_symptoms = [other for other in remarks if remark.symptom and other.symptom == remark.symptom]
+    since = min((other.since for other in (remark, *same_symptoms) if other.since), default=None)
+    if since is None:
+        reason = "I cannot tell whether that is new."
+    elif since < subject.changed_at - CLOCK_SKEW:
+        reason = "That began before the merge was deployed."
+    elif since > subject.changed_at + _MAX_ONSET_DELAY:
+        reason = "That began more than an hour after the deployment."
+    elif any(
+        neighbour.is_later and subject.ref in neighbour.refs and subject.changed_at < neighbour.at <= since
+        for neighbour in status.neighbours
+    ):
+        reason = "That began after a later merge."
+    else:
+        return remark
+    return replace(remark, kind="doubt", text=f"{remark.text} {reason}")
