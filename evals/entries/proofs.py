@@ -58,6 +58,13 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-merge-watches",
+        "In the lab, three harmful merges are reported with a revert and three harmless ones raise no alarm",
+        "evals.lab.merge_watches.proof",
+        servers=True,
+    ),
+    Entry(
+        "proof",
         "lab-model-quality",
         "In the lab, whether a model tells stale data, a changed schema, a moved alias and a deployment apart",
         "evals.lab.model_quality.proof",

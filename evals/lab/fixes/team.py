@@ -126,6 +126,7 @@ def start_team(
                 "bot_token": slack.app.bot_token,
                 "app_token": slack.app.app_token,
                 "api_url": slack.api_url,
+                **settings.get("slack", {}),
             },
             "identity": {
                 "oidc": {"issuer": provider.issuer, "audience": "interlock", "client_id": "interlock"},

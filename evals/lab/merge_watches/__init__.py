@@ -1,0 +1,1 @@
+"""Merges by a person, followed on a real cluster."""
