@@ -61,12 +61,12 @@ class MergeWorld(MemoryKube):
         fault="",
         *,
         is_deployed=True,
-        has_later_merge=False,
+        later_sync=0,
         has_bystander=False,
         onset=4,
     ):
-        """`fault` is `crash` or `errors`, and began `onset` minutes ago."""
-        self.history = self.commits[deployer == "helm"][: 3 if has_later_merge else 2]
+        """`fault` is `crash` or `errors`, and began `onset` minutes ago. So did a `later_sync`, of pull request 8."""
+        self.history = self.commits[deployer == "helm"][: 3 if later_sync else 2]
         self.pull_state = "merged"
         self.failing_path = "\0"
         self.error_onset = onset if fault == "errors" else -1
@@ -79,16 +79,22 @@ class MergeWorld(MemoryKube):
         } if deployer == "helm" else {}  # fmt: skip
         if has_bystander:
             cluster.workload("mail", "shop", 1, age=5, before={}, restarts=[3], **crashing(minutes=4))
-        self._add_deployer(cluster, deployer, is_deployed)
+        self._add_deployer(cluster, deployer, is_deployed, later_sync)
         self._objects = group_objects_by_plural(cluster)
 
-    def _add_deployer(self, cluster, deployer, is_deployed):
+    def _add_deployer(self, cluster, deployer, is_deployed, later_sync):
         revision = self.history[-1 if is_deployed or deployer == "helm" else 0]["sha"]
         names = ("api", "mail")
         if deployer == "argo":
             resources = [{"kind": "Deployment", "namespace": "shop", "name": name} for name in names]
             status = {"sync": {"status": "Synced", "revision": revision}, "resources": resources}
             spec = {"source": {"repoURL": CLONE_URL, "path": "apps/shop"}}
+            status["history"] = [
+                spec | {"revision": commit["sha"], "deployStartedAt": ago(age), "deployedAt": ago(age)}
+                for commit, age in zip(
+                    self.history, (900, 5, later_sync) if is_deployed else (900,), strict=False
+                )
+            ]
             cluster.add("Application", "applications", "shop", "cd", {"spec": spec, "status": status})
         if deployer in ("flux", "helm"):
             kind = "HelmRelease" if deployer == "helm" else "Deployment"

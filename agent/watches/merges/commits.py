@@ -10,6 +10,7 @@ from itertools import takewhile
 
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.evidence.gaps import report_gap
+from interlock.core.formats.pull_request_links import parse_pull_request_link
 from interlock.tools.changes.commits import MAX_COMMITS, FileEdit, attach_pull_request, read_commit_edits
 from interlock.tools.platforms.forge import Forge
 from interlock.tools.platforms.shapes import Commit, PullRequest
@@ -18,9 +19,6 @@ from interlock.tools.platforms.sources import Platforms
 MAX_BRANCH_COMMITS = 100
 _NEIGHBOUR_PERIOD = timedelta(minutes=10)
 _NUMBER_PATTERN = re.compile(r"[#!]?([1-9]\d{0,8})")
-_LINK_PATTERN = re.compile(
-    r"(https?://\S+/(?:pulls?|merge_requests|pullrequest)/([1-9]\d{0,8}))(?:[/?#]\S*)?"
-)
 
 
 @dataclass(frozen=True)
@@ -60,23 +58,23 @@ def list_forge_repositories(platforms: Platforms, name: str) -> list[tuple[Forge
 def find_pull_request(platforms: Platforms, reference: str, name: str) -> tuple[Forge, str, PullRequest]:
     """Read a pull request by its number or link. A link only selects among the configured repositories."""
     repositories = list_forge_repositories(platforms, name)
-    link = _LINK_PATTERN.fullmatch(reference)
-    number = _NUMBER_PATTERN.fullmatch(link[2] if link else reference)
+    link = parse_pull_request_link(reference)
+    number = _NUMBER_PATTERN.fullmatch(str(link.number) if link else reference)
     if number is None:
         raise BadInput("give the number or the link of a pull request")
     if link:
-        address = link[1].rsplit("/", 2)[0].removesuffix("/-")
         repositories = [
             (forge, repository)
             for forge, repository in repositories
-            if forge.find_repository_by_clone_url(address) == repository
+            if link.address.matches_repository(repository)
         ]
     if len(repositories) > 1:
         raise BadInput("several repositories are connected", hint="name one, or give the link")
     if repositories:
         forge, repository = repositories[0]
         pull = platforms.query_platform(forge, lambda _: forge.fetch_pull_request(repository, int(number[1])))
-        if not link or pull.url.lower() == link[1].lower():
+        own_link = parse_pull_request_link(pull.url)
+        if not link or (own_link and link.matches_clone_url(own_link.address.web_url)):
             return forge, repository, pull
     raise BadInput("this link leads to no repository that you may read", hint="see platforms.sources")
 
@@ -84,6 +82,8 @@ def find_pull_request(platforms: Platforms, reference: str, name: str) -> tuple[
 def read_merge(forge: Forge, repository: str, pull: PullRequest) -> Merge:
     """Raises NotServed if the merge is not among the newest commits of its branch."""
     history = forge.fetch_commits(repository, pull.base_branch, "", MAX_BRANCH_COMMITS)
+    # The timeline shares the cache of these commits, and finds their forge by its name.
+    history = [commit.model_copy(update={"source": forge.name}) for commit in history]
     hashes = [commit.sha for commit in history]
     if pull.commit not in hashes:
         raise NotServed(f"its commit is not among the last {MAX_BRANCH_COMMITS} of {pull.base_branch}")

@@ -28,6 +28,7 @@ from interlock.tools.changes.source_files import SourceFiles
 from interlock.tools.platforms import flux, gitops
 
 CLOCK_SKEW = timedelta(seconds=10)
+_SYNC_DURATION = timedelta(minutes=5)
 _MAX_SEARCHED_APPLICATIONS = 100
 DeployState = Literal["pending", "failed", "deployed", "elsewhere"]
 
@@ -42,6 +43,8 @@ class Deployer:
     objects: frozenset[ObjectRef]
     paths: Sequence[str]
     """The folders and files of the repository that it reads."""
+    syncs: Sequence[tuple[datetime, str]] = ()
+    """The start and the commit of each recorded sync since the merge."""
 
     def select_files(self, files: Sequence[FileEdit]) -> list[FileEdit]:
         return [file for file in files if _is_under_any(file, self.paths)]
@@ -75,15 +78,29 @@ class DeployerFinder:
         """Return the objects that the files declare. For values, the cluster tells which have changed."""
         changed_objects: set[ObjectRef] = set()
         for file in deployer.select_files(files):
-            changed_objects |= {
+            declared_objects = {
                 ref for ref in deployer.objects for edit in file.objects if is_declared_by(ref, edit.ref)
-            } or self._select_rewritten_objects(deployer)
+            }
+            changed_objects |= declared_objects or self._select_rewritten_objects(deployer, file)
         return changed_objects
 
-    def _select_rewritten_objects(self, deployer: Deployer) -> frozenset[ObjectRef]:
+    def _select_rewritten_objects(self, deployer: Deployer, file: FileEdit) -> set[ObjectRef]:
+        """Return the objects that changed with the file. Without such a change, any may have."""
         namespaces = {ref.namespace for ref in deployer.objects} - {""}
-        subjects = {change.subject for namespace in namespaces for change in self.list_changes(namespace)}
-        return deployer.objects & subjects or deployer.objects
+        changes = [change for namespace in namespaces for change in self.list_changes(namespace)]
+        changes = [change for change in changes if change.subject in deployer.objects]
+        value_times = [
+            change.at
+            for change in changes
+            if change.at and any(map(file.contains_field_change, change.fields))
+        ]
+        if value_times:
+            changes = [
+                change
+                for change in changes
+                if change.at and abs(change.at - min(value_times)) <= _SYNC_DURATION
+            ]
+        return {change.subject for change in changes} or set(deployer.objects)
 
     def _read_changes(self, namespace: str) -> list[Change]:
         reader = ChangeReader(self._site.cluster, namespace, [])
@@ -138,12 +155,13 @@ class DeployerFinder:
         else:
             application = flux.parse_flux_kustomization(kube_object, (), status.deliveries[0].repository_url)
         hashes = self._merge.containing_hashes
-        sync_times = [
-            max(sync.started_at, self._merge.merged_at)
+        syncs = [
+            (max(sync.started_at, self._merge.merged_at), source.revision)
             for sync in application.syncs
-            if any(source.revision in hashes for source in sync.sources)
+            for source in sync.sources
+            if source.revision in hashes
         ]
-        started_at = min(sync_times, default=self._merge.merged_at)
+        started_at = min((at for at, _ in syncs), default=self._merge.merged_at)
         last_sync = application.syncs[-1] if application.syncs else None
         # An Application can be out of sync for another reason, although its last sync has applied the merge.
         has_applied = kube_object.get_text("status", "operationState", "phase") == "Succeeded" and any(
@@ -151,9 +169,9 @@ class DeployerFinder:
         )
         is_partial = kube_object.get_value("status", "operationState", "operation", "sync", "resources")
         if hashes.intersection(status.synced_commits) or (has_applied and not is_partial):
-            return Deployer(title, "deployed", started_at, application.objects, paths)
+            return Deployer(title, "deployed", started_at, application.objects, paths, syncs=syncs)
         attempted_commit = kube_object.get_text("status", "lastAttemptedRevision").rpartition(":")[2]
-        has_started = bool(sync_times) or attempted_commit in hashes
+        has_started = bool(syncs) or attempted_commit in hashes
         state: DeployState = "failed" if last_sync and last_sync.failure else "pending"
         return Deployer(title, state, started_at if has_started else None, application.objects, paths)
 

@@ -167,6 +167,7 @@ def _check_onset(remark: Remark, subject: Subject, status: MergeStatus, remarks:
     elif any(
         neighbour.is_later and subject.ref in neighbour.refs and subject.changed_at < neighbour.at <= since
         for neighbour in status.neighbours
+        if neighbour.at
     ):
         reason = "That began after a later merge."
     else:

@@ -38,10 +38,10 @@ class Subject(ToolData):
 
 
 class Neighbour(ToolData):
-    """Another commit that changes some of the same subjects."""
+    """Another commit that changes some of the same subjects. `at` is None until it is deployed."""
 
     title: str
-    at: datetime
+    at: datetime | None
     is_later: bool
     refs: tuple[ObjectRef, ...]
 
@@ -98,7 +98,7 @@ class ReadMergeStatus(TypedTool[MergeStatusArgs, MergeStatus]):
         lines = [f"{status.state}: {status.title} {status.revisions}"]
         lines += [f"{title}: {state}" for title, state in status.deployers]
         lines += [f"{subject.ref} changed at {subject.changed_at}" for subject in status.subjects]
-        lines += [f"{neighbour.title} at {neighbour.at}" for neighbour in status.neighbours]
+        lines += [f"also changed by {neighbour.title}" for neighbour in status.neighbours]
         return "\n".join([*lines, *status.caveats])
 
 
@@ -195,15 +195,22 @@ def _describe_caveat(
 def _iter_neighbours(
     finder: DeployerFinder, deployers: Sequence[Deployer], merge: Merge, refs: set[ObjectRef]
 ) -> Iterator[Neighbour]:
-    for commit in (*merge.later_commits, *merge.earlier_commits):
+    for position, commit in enumerate((*merge.later_commits, *merge.earlier_commits)):
         files = read_changed_files(merge.forge, [commit])
         if shared_refs := refs.intersection(_map_subjects(finder, deployers, files)):
             origin = attach_pull_request(merge.forge, commit)
+            deployed_at = origin.merged_at or commit.at
+            syncs = [
+                sync for deployer in deployers if deployer.select_files(files) for sync in deployer.syncs
+            ]
+            if syncs and commit in merge.later_commits:
+                hashes = {later.sha for later in merge.later_commits[: position + 1]}
+                deployed_at = min((at for at, revision in syncs if revision in hashes), default=None)
             yield Neighbour(
                 title=f"pull request {origin.pull_request}"
                 if origin.pull_request
                 else f"commit {commit.sha[:10]}",
-                at=origin.merged_at or commit.at or merge.merged_at,
+                at=deployed_at,
                 is_later=commit in merge.later_commits,
                 refs=tuple(sorted(shared_refs)),
             )

@@ -62,7 +62,7 @@ def check_merge(tool_runner: ToolRunner, watch: Watch, period: timedelta, now: d
         raise
     except InterlockError as error:
         failing_since = merge.failing_since or now
-        if now - failing_since < _FAILURE_TIMEOUT:
+        if watch.is_team_watch or now - failing_since < _FAILURE_TIMEOUT:
             return MergeCheck(merge.model_copy(update={"failing_since": failing_since}))
         return MergeCheck(merge, "unproven", [f"It could not be read: {error.message}."])
     status = evidence.parse_data(MergeStatus)

@@ -41,6 +41,7 @@ def follow_merge(runtime, minutes=25 * 60):
     return check
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("deployer", DEPLOYERS)
 @pytest.mark.parametrize(("fault", "verdict"), [("", "unchanged"), ("crash", "worse")])
 def test_neither_the_deployer_nor_an_unrelated_failure_changes_the_verdict(
@@ -52,12 +53,14 @@ def test_neither_the_deployer_nor_an_unrelated_failure_changes_the_verdict(
     assert "mail" not in str(check.details)
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize("deployer", DEPLOYERS)
 def test_a_merge_that_is_not_deployed_gets_neither_praise_nor_blame(world, runtime, deployer):
     world.arrange(deployer, "crash", is_deployed=False)
     assert follow_merge(runtime).verdict in ("not_deployed", "unproven")
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize("path", ["/pulls/", ".diff", "/applications", "/deployments", "/pods", "/log"])
 def test_a_failing_source_gives_no_good_news(world, runtime, path):
     world.arrange(fault="errors")
@@ -65,14 +68,16 @@ def test_a_failing_source_gives_no_good_news(world, runtime, path):
     assert follow_merge(runtime).verdict in ("unproven", "worse")
 
 
+@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize(
     ("situation", "verdict", "text"),
     [
         ({"fault": "errors"}, "worse", "status=500"),
         ({"fault": "errors", "onset": 60}, "unproven", "no rise since the merge"),
         ({"fault": "errors", "onset": 9}, "unproven", "began before the merge"),
-        ({"has_later_merge": True}, "unproven", "on top of it, for the same workloads: pull request 8"),
-        ({"fault": "errors", "has_later_merge": True}, "unproven", "began after a later merge"),
+        ({"later_sync": 4.4}, "unproven", "on top of it, for the same workloads: pull request 8"),
+        ({"fault": "errors", "later_sync": 4.4}, "unproven", "began after a later merge"),
+        ({"fault": "errors", "later_sync": 1}, "worse", "Check pull request 8 too"),
     ],
 )
 def test_only_harm_that_began_with_the_merge_counts(world, runtime, situation, verdict, text):
@@ -82,6 +87,7 @@ def test_only_harm_that_began_with_the_merge_counts(world, runtime, situation, v
     assert text in str(check.details)
 
 
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(("fault", "minutes"), [("", 9), ("crash", 0.5)])
 def test_a_state_must_last_before_it_is_reported(world, runtime, fault, minutes):
     world.arrange(fault=fault)
