@@ -20,6 +20,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, NotFound, StoreFailed
 from interlock.core.evidence.gaps import capture_gaps, report_gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
+from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.compare.model import ComparisonReport
 from interlock.tools.diagnose.problem import Problem, Symptom
 from interlock.tools.diagnose.sentences import describe_problem_state
@@ -141,7 +142,7 @@ def _iter_behaviour_remarks(comparison: ComparisonReport, subject: Subject) -> I
     for difference in comparison.differences:
         if not (difference.is_significant and difference.trend == "worse"):
             continue
-        text = f"{difference.workload}: {difference.text}."
+        text = f"{difference.workload}, “{shorten_with_ellipsis(difference.topic, 100)}”: {difference.text}."
         is_after_merge = difference.at is not None and difference.at >= subject.changed_at - CLOCK_SKEW
         if difference.workload != subject.ref:
             if is_after_merge and difference.at and difference.at <= subject.changed_at + _PROMPT_ONSET:

@@ -17,8 +17,6 @@ from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import Turn, generate_conversation_id
 
-_ALERT_NAME = "WorseAfterMerge"
-
 
 def build_alerts_principal(runtime: IncidentServices) -> Principal:
     principal_id = runtime.settings.get_section(AlertsSettings).principal
@@ -51,11 +49,11 @@ def _build_alert(watch: Watch) -> Alert:
     """It names no pull request, because whoever may read the namespace sees an alert."""
     assert watch.merge
     ref = watch.merge.harmed[0]
-    labels = {"alertname": _ALERT_NAME, "severity": "warning", "namespace": ref.namespace}
+    name = f"{ref} got worse after a merge"  # alerts with one name would be grouped as a storm
+    labels = {"alertname": name, "severity": "warning", "namespace": ref.namespace}
     return Alert(
-        name=_ALERT_NAME,
+        name=name,
         status="firing",
         labels={**labels, ref.kind.lower(): ref.name},
-        annotations={"summary": f"{ref} got worse after a merge"},
         fingerprint=watch.id,
     )

@@ -139,7 +139,7 @@ def _run_cases(stage: MergeStage) -> list[Figure]:
         ],
         "nothing is requested before a press": [is_nothing_requested],
         "approved reverts that restore the file": exact_reverts,
-        "every incident resolves after the reverts": [_wait_for_recovery(pages)],
+        "every incident resolves after the reverts": [_wait_for_recovery(pages, len(harmful_cases))],
         "the team's channel hears of nothing else": [
             sum(message["channel"] == TEAM_CHANNEL for message in slack.messages) == len(harmful_cases)
         ],
@@ -204,15 +204,15 @@ def _revert_case(stage: MergeStage, case: MergeCase, number: str) -> bool:
     until(lambda: stage.gitops.api("GET", "pulls?state=open"), _PATIENCE_SECONDS)
     (pull,) = stage.gitops.api("GET", "pulls?state=open")
     stage.merge_pull_request(pull["number"])
-    stage.sync_applications()
+    stage.gitops.sync(case.shop)
     return stage.gitops.read(case.path) == old_text
 
 
-def _wait_for_recovery(pages: Pages) -> bool:
+def _wait_for_recovery(pages: Pages, incident_count: int) -> bool:
     deadline = time.monotonic() + _PATIENCE_SECONDS
     while time.monotonic() < deadline:
         states = re.findall(r'"state": ?"(\w+)"', pages.read_page("ben", "/api/v1/incidents"))
-        if set(states) == {"resolved"}:
+        if states == ["resolved"] * incident_count:
             return True
         time.sleep(15)
     return False
