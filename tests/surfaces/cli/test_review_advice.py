@@ -119,3 +119,14 @@ def test_a_failing_model_changes_no_exit_code_and_is_asked_again(interlock, clon
         results = [interlock(*REVIEW, "--advice") for _ in range(2)]
     assert len(model.requests) == 2
     assert all(result.code == 0 and "Second opinion: did not finish" in result.out for result in results)
+
+
+def test_the_model_reads_the_evaluated_lists_of_terraform(interlock, clone):
+    code = 'resource "aws_vpc_dhcp_options" "main" {\n  domain_name_servers = [upper("%s")]\n}\n'
+    commit_files(clone, {"net/main.tf": code % "first"})
+    commit_change(clone, {"net/main.tf": code % "second"})
+    replies = iter(
+        [Reply(calls=(ToolCall.of("iac_read", paths=["rendered/head/**"]),)), Reply(build_reply("- SECOND"))]
+    )
+    with serve_model(clone, lambda _: next(replies)):
+        assert "Second opinion: 1 concern\n" in interlock(*REVIEW, "--advice").out

@@ -90,5 +90,8 @@ def _hide_secret_fields(subject: str, manifest: Manifest, secret_fields: SecretF
 
 
 def _format_document(document: object) -> bytes:
-    text = yaml.dump(document, Dumper=_BlockDumper, sort_keys=False, allow_unicode=True, width=sys.maxsize)
+    plain_document = json.loads(json.dumps(document, default=str))  # YAML refuses our subclasses of list
+    text = yaml.dump(
+        plain_document, Dumper=_BlockDumper, sort_keys=False, allow_unicode=True, width=sys.maxsize
+    )
     return format_placeholders(text).encode()
