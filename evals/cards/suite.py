@@ -44,6 +44,7 @@ def main(folder: Path, cases: Path, made_by: str, *, unseen: bool) -> None:
     """
     folder.mkdir(parents=True, exist_ok=True)
     if (folder / "jobs").exists():
+        current_result().model = "a language model behind a loopback relay"
         (folder / "cards.json").write_text(json.dumps(read_advised_cards(JobFolder(folder))))
     if not (folder / "cards.json").exists():
         import_module("tests.approvals.gate.slack_cards").write_cards(cases, folder / "cards.json")

@@ -56,6 +56,7 @@ def main(folder: Path) -> None:
     for number, job in jobs.items():
         arms[job.kind].append((job, results[number], Grade.model_validate(grades[number])))
     current_result().unseen = all(job.unseen for job in jobs.values())
+    current_result().model = "a language model behind a loopback relay"
     current_result().commit = arms["interlock"][0][1].commit
     report([*_count_faults(arms), *_measure_costs(arms)])
 
