@@ -13,7 +13,7 @@ from pydantic import AfterValidator, Field
 from interlock.agent.spend import Usage
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.invisible_chars import escape_invisible_chars
-from interlock.core.text.wording import format_count, shorten_with_ellipsis
+from interlock.core.text.wording import format_count, join_first_names, shorten_with_ellipsis
 
 MAX_CONCERNS = 3
 MAX_TEXT_LENGTH = 500
@@ -68,7 +68,7 @@ class Advice(StrictModel):
         caveat = (
             ADVICE_CAVEAT if self.concerns else "A language model found none. That is no proof of safety."
         )
-        return f"{caveat} Not read: {'; '.join(self.unread)}." if self.unread else caveat
+        return f"{caveat} Not read: {join_first_names(self.unread)}." if self.unread else caveat
 
     def iter_lines(self) -> Iterator[str]:
         yield self.heading

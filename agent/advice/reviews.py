@@ -18,7 +18,6 @@ from interlock import __version__
 from interlock.agent.advice.forks import may_build_fork
 from interlock.agent.advice.model import Advice
 from interlock.agent.source_contract.registry import list_all_origins
-from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import format_count
 from interlock.tools.drafts.review.report import ChangeReview
@@ -73,8 +72,10 @@ def _ask_about_review(runtime: AdviceServices, evidence: Evidence, review: Chang
         _CODE_TOOLS if review.change else (), {"change": review.change, "repository": review.repository}
     )
     if review.change:
-        with suppress(InterlockError):
-            session.read_evidence("iac_grep", scope.fixed_arguments)  # lists the views
+        listing = session.tool_runner.call_tool("iac_grep", scope.fixed_arguments)
+        session.add_evidence(listing)
+        if not review.preview.gaps:  # otherwise the listing mostly repeats them
+            session.unread += [gap.text for gap in listing.gaps]
     advice = session.ask_model(_QUESTION.format(repository=review.repository), scope)
     session.audit_advice(advice, repository=review.repository, base=review.base, head=review.head)
     return advice

@@ -82,6 +82,9 @@ class AdviceSession:
         if claim.strip():
             self._add_passages("the author's claim", {"the author's unproven words": claim})
 
+    def add_evidence(self, evidence: Evidence) -> None:
+        self._evidence.add(evidence)
+
     def read_evidence(self, name: str, args: Mapping[str, JsonValue]) -> Evidence:
         """Call a tool, and keep its result for the model. A wrong name or argument leaves nothing unread."""
         try:
