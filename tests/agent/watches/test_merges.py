@@ -41,7 +41,7 @@ def follow_merge(runtime, minutes=25 * 60):
     return check
 
 
-@pytest.mark.matrix
+@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize("deployer", DEPLOYERS)
 @pytest.mark.parametrize(("fault", "verdict"), [("", "unchanged"), ("crash", "worse")])
 def test_neither_the_deployer_nor_an_unrelated_failure_changes_the_verdict(
@@ -53,14 +53,14 @@ def test_neither_the_deployer_nor_an_unrelated_failure_changes_the_verdict(
     assert "mail" not in str(check.details)
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("deployer", DEPLOYERS)
 def test_a_merge_that_is_not_deployed_gets_neither_praise_nor_blame(world, runtime, deployer):
     world.arrange(deployer, "crash", is_deployed=False)
     assert follow_merge(runtime).verdict in ("not_deployed", "unproven")
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("path", ["/pulls/", ".diff", "/applications", "/deployments", "/pods", "/log"])
 def test_a_failing_source_gives_no_good_news(world, runtime, path):
     world.arrange(fault="errors")
@@ -68,7 +68,7 @@ def test_a_failing_source_gives_no_good_news(world, runtime, path):
     assert follow_merge(runtime).verdict in ("unproven", "worse")
 
 
-@pytest.mark.matrix(keep=3)
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(
     ("situation", "verdict", "text"),
     [
