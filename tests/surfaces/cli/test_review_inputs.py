@@ -81,3 +81,16 @@ def test_deeper_folders_that_repeat_an_object_are_environments(interlock, tmp_pa
         "[data-lost, sites/oslo]"
         in interlock("review", "--rendered", "out/old", "out/new", "--code-only").out
     )
+
+
+@pytest.mark.parametrize(
+    ("paths", "verdict"),
+    [
+        (("old/clusters/paris/a.json", "new/clusters/milan/a.json"), "stop"),
+        (("old/prod.json", "old/staging.json", "new/staging.json"), "incomplete"),
+    ],
+)
+def test_a_claim_that_leaves_a_place_never_passes(interlock, tmp_path, paths, verdict):
+    commit_files(tmp_path / "out", dict.fromkeys(paths, json.dumps(CLAIM)))
+    result = interlock("review", "--rendered", "out/old", "out/new", "--code-only", "--json")
+    assert json.loads(result.out)["verdict"] == verdict

@@ -15,7 +15,7 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.text_file import read_text_file
 from interlock.tools.drafts.review.trees import require_small_tree
-from interlock.tools.rendering.basis.environments import find_environment_word
+from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
 from interlock.tools.rendering.basis.manifests import parse_manifests
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 
@@ -97,7 +97,8 @@ def _find_environment_depth(files: Files) -> int:
     folders_by_object: dict[tuple[str, str, str], set[tuple[str, ...]]] = {}
     for path in filter(partial(is_manifest_file, files), files):
         folders = tuple(path.split("/")[:-1])
-        named_depths = (number for number, name in enumerate(folders, start=1) if find_environment_word(name))
+        environments = (split_environment("/".join(folders[:end]))[0] for end in range(1, len(folders) + 1))
+        named_depths = (end for end, name in enumerate(environments, start=1) if name != DEFAULT_ENVIRONMENT)
         depth = max(depth, next(named_depths, 1))
         for manifest in parse_manifests(path, files[path].decode())[0] if folders else ():
             folders_by_object.setdefault((manifest.kind, manifest.namespace, manifest.name), set()).add(

@@ -69,6 +69,8 @@ def iter_placement_gaps(unit: UnitComparison) -> Iterator[str]:
     for ref, versions in new_versions.items():
         if len(versions) > 1 and versions != old_versions.get(ref):
             yield f"which {ref.kind} {ref.name} is deployed: {unit.label} declares it {len(versions)} times"
+        elif len(versions) < len(old_versions.get(ref, ())):
+            yield f"whether {ref.kind} {ref.name} is deleted somewhere: {unit.label} loses one of its copies"
     for (kind, name), namespace in _infer_namespaces(unit).items():
         yield f"whether {kind} {name} moves to another namespace, which would delete it: only one version names {namespace}"
 
