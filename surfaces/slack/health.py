@@ -36,8 +36,31 @@ def check_slack_health(runtime: Runtime) -> Iterator[Health]:
         yield _check_people_configured(runtime)
         yield _describe_heard_replies(runtime, settings)
         yield from _check_alert_channel(runtime)
+        yield from _check_followed_merges(runtime, settings)
     except InterlockError as error:
         yield Health(CHECK_NAME, "fail", error.message, error.hint or "")
+
+
+def _check_followed_merges(runtime: Runtime, settings: SlackSettings) -> Iterator[Health]:
+    names = sorted({name for channel in settings.channels.values() for name in channel.follow_merges})
+    if not names:
+        return
+    from interlock.agent.watches.merges.commits import list_forge_repositories
+    from interlock.agent.watches.merges.incident import build_alerts_principal
+    from interlock.core.history.settings import HistorySettings
+    from interlock.tools.platforms.sources import Platforms
+
+    platforms = (runtime.platforms or Platforms(())).seen_by(runtime.policy, build_alerts_principal(runtime))
+    for name in names:
+        try:
+            list_forge_repositories(platforms, name)
+        except InterlockError as error:
+            yield Health(CHECK_NAME, "fail", f"follow_merges: {error.message}", error.hint or "")
+    if not runtime.settings.get_section(HistorySettings).enabled and not runtime.settings.get_raw_value(
+        "logs"
+    ):
+        detail = "follow_merges can miss new errors, because a rollout deletes the earlier logs"
+        yield Health(CHECK_NAME, "warn", detail, "set history.enabled, or connect a log store")
 
 
 def _check_bot_token_and_scopes(api: SlackApi, settings: SlackSettings) -> Iterator[Health]:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from functools import cache
+from posixpath import basename
 from typing import Literal
 
 from interlock.agent.follow_up.draft_sync import (
@@ -20,6 +21,7 @@ from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.evidence.gaps import report_gap
+from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.formats.file_tree import is_in_folder
 from interlock.tools.changes.commits import FileEdit, parse_commit_from_image_tag
 from interlock.tools.changes.finders import WORKLOAD_RESOURCES, ChangeReader, find_changes_in_window
@@ -29,6 +31,9 @@ from interlock.tools.platforms import flux, gitops
 
 CLOCK_SKEW = timedelta(seconds=10)
 _SYNC_DURATION = timedelta(minutes=5)
+_SETTLING_TIME = timedelta(minutes=1)
+_PIPELINE_TITLE = "your pipeline"
+_REVISION_KEY = "deployment.kubernetes.io/revision"
 _MAX_SEARCHED_APPLICATIONS = 100
 DeployState = Literal["pending", "failed", "deployed", "elsewhere"]
 
@@ -45,6 +50,12 @@ class Deployer:
     """The folders and files of the repository that it reads."""
     syncs: Sequence[tuple[datetime, str]] = ()
     """The start and the commit of each recorded sync since the merge."""
+    is_guessed: bool = False
+    """Whether only a name and a value suggest that it deployed this merge."""
+    reports_failure: bool = False
+    unsynced_objects: frozenset[ObjectRef] = frozenset()
+    release: ObjectRef | None = None
+    """The HelmRelease, unless it has failed since before the merge."""
 
     def select_files(self, files: Sequence[FileEdit]) -> list[FileEdit]:
         return [file for file in files if _is_under_any(file, self.paths)]
@@ -83,6 +94,44 @@ class DeployerFinder:
             }
             changed_objects |= declared_objects or self._select_rewritten_objects(deployer, file)
         return changed_objects
+
+    def has_traced_change(self, deployer: Deployer, files: Sequence[FileEdit], ref: ObjectRef) -> bool:
+        """Return whether more than its timing ties the change of an object to the files."""
+        if deployer.is_guessed or deployer.release or deployer.title == _PIPELINE_TITLE:
+            return not deployer.is_guessed
+        changes = self.list_changes(ref.namespace) if ref.namespace else []
+        fields = [field for change in changes if change.subject == ref for field in change.fields]
+        return any(
+            any(is_declared_by(ref, edit.ref) for edit in file.objects)
+            or any(map(file.contains_field_change, fields))
+            or (fields and basename(file.path) == CHART_FILE_NAME)
+            for file in deployer.select_files(files)
+        )
+
+    def was_failing(self, workload: KubeObject, changed_at: datetime) -> bool:
+        """Ask a Deployment's records, because a rollout first deletes the pods that already fail."""
+        if workload.kind != "Deployment":
+            return False
+        settled_at = changed_at - _SETTLING_TIME
+        available = workload.get_condition("Available")
+        if available.get_text("status") == "False":
+            return (available.get_time("lastTransitionTime") or changed_at) < settled_at
+        replica_sets = [
+            replica_set
+            for replica_set in self._site.cluster.list_objects("replicasets", workload.namespace).objects
+            if any(
+                owner.get_text("name") == workload.name
+                for owner in replica_set.get_children("metadata", "ownerReferences")
+            )
+        ]
+        replica_sets.sort(
+            key=lambda entry: entry.get_text("metadata", "annotations", _REVISION_KEY).zfill(12)
+        )
+        if not any(older.get_int("spec", "replicas") for older in replica_sets[:-2]):
+            return False
+        previous = replica_sets[-2]
+        created_at = previous.get_time("metadata", "creationTimestamp") or changed_at
+        return created_at < settled_at and not previous.get_int("status", "readyReplicas")
 
     def _select_rewritten_objects(self, deployer: Deployer, file: FileEdit) -> set[ObjectRef]:
         """Return the objects that changed with the file. Without such a change, any may have."""
@@ -169,7 +218,13 @@ class DeployerFinder:
         )
         is_partial = kube_object.get_value("status", "operationState", "operation", "sync", "resources")
         if hashes.intersection(status.synced_commits) or (has_applied and not is_partial):
-            return Deployer(title, "deployed", started_at, application.objects, paths, syncs=syncs)
+            unsynced_objects = frozenset(
+                ObjectRef(entry.get_text("kind"), entry.get_text("namespace"), entry.get_text("name"))
+                for entry in kube_object.get_children("status", "resources")
+                if not status.synced_commits and entry.get_text("status") != "Synced"
+            )
+            deployer = Deployer(title, "deployed", started_at, application.objects, paths, syncs=syncs)
+            return replace(deployer, reports_failure=status.has_failed, unsynced_objects=unsynced_objects)
         attempted_commit = kube_object.get_text("status", "lastAttemptedRevision").rpartition(":")[2]
         has_started = bool(syncs) or attempted_commit in hashes
         state: DeployState = "failed" if last_sync and last_sync.failure else "pending"
@@ -204,7 +259,11 @@ class DeployerFinder:
         started_at = min(upgrade_times, default=None)
         if ready_status == "Unknown":  # the history gets an upgrade only when Helm has stopped waiting
             started_at = started_at or self._merge.merged_at
-        return Deployer(f"Flux (HelmRelease {release.name})", state, started_at, application.objects, paths)
+        transition_at = release.get_condition("Ready").get_time("lastTransitionTime")
+        has_failed_before = state == "failed" and transition_at is not None and transition_at < self._since
+        ref = None if has_failed_before else build_ref(release)
+        title = f"Flux (HelmRelease {release.name})"
+        return Deployer(title, state, started_at, application.objects, paths, release=ref)
 
     def _iter_plain_rollouts(self) -> Iterator[Deployer]:
         """Yield each object that has got a value of the merge, or an image of its commit."""
@@ -212,16 +271,26 @@ class DeployerFinder:
         first_changes = {change.subject: change for change in self.list_changes("") if self._is_ours(change)}
         for subject, change in first_changes.items():
             paths = [file.path for file in files]
-            yield Deployer("your pipeline", "deployed", change.at, frozenset({subject}), paths)
+            is_declared = any(edit.ref == subject for file in files for edit in file.objects)
+            is_placed = is_declared or any(subject.namespace in path.split("/") for path in paths)
+            is_guessed = not (is_placed or self._has_own_image(change))
+            yield Deployer(
+                _PIPELINE_TITLE, "deployed", change.at, frozenset({subject}), paths, is_guessed=is_guessed
+            )
         for ref in [edit.ref for file in files for edit in file.objects if first_changes]:
             if not any(is_declared_by(subject, ref) for subject in first_changes):
                 yield Deployer(f"your pipeline ({ref})", "pending", None, frozenset(), ())
 
-    def _is_ours(self, change: Change) -> bool:
+    def _has_own_image(self, change: Change) -> bool:
         images = [field for field in change.fields if field.path.endswith(".image")]
         for prefix in filter(None, (parse_commit_from_image_tag(field.new or "") for field in images)):
             if any(commit_hash.startswith(prefix) for commit_hash in self._merge.containing_hashes):
                 return True
+        return False
+
+    def _is_ours(self, change: Change) -> bool:
+        if self._has_own_image(change):
+            return True
         for file in self._merge.files:
             edits = [edit for edit in file.objects if is_declared_by(change.subject, edit.ref)]
             if change.kind == "creation" and any(edit.is_added for edit in edits):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import datetime, timedelta
 from hashlib import sha256
 from typing import Protocol
 
@@ -37,6 +37,7 @@ from interlock.agent.watches.store import StoredWatch, WatchStore
 from interlock.agent.watches.tool import stop_watch
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import Clock
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
@@ -117,7 +118,9 @@ class MergeFollower:
         evidence: list[Evidence] = []
         tools = {ReadMergeStatus.name: ReadMergeStatus()}
         tool_runner = runtime.calls(owner, "", evidence.append, cluster=watch.cluster, more=tools)
-        check = check_merge(tool_runner, watch, self.period, self.clock.now())
+        check = check_merge(
+            tool_runner, watch, self.period, self.clock.now(), self._list_open_harms(watch.cluster)
+        )
         if check.verdict is None:
             self.watches.save_progress(watch.model_copy(update={"merge": check.merge}))
         elif watch.is_team_watch and check.verdict != "worse":
@@ -152,10 +155,24 @@ class MergeFollower:
             resolve_merge_incident(self.runtime, watch, self.clock.now())
             stop_watch(self.runtime, watch.id, watch.owner, "done")
 
+    def _list_open_harms(self, cluster: str) -> list[tuple[ObjectRef, datetime]]:
+        watches = (stored.watch for stored in self.watches.list_watches_by_owner(self.team_principal.id))
+        return [
+            (ref, watch.created)
+            for watch in watches
+            if watch.merge and watch.cluster == cluster
+            for ref in watch.merge.harmed
+        ]
+
     def _write_report(self, check: MergeCheck, tool_runner: ToolRunner) -> tuple[list[str], list[Offer]]:
         lines = check.list_report_lines()
         if not check.harms:
             return lines, []
+        if all(harm.other_cause for harm in check.harms):
+            return [
+                *lines,
+                f"I offer no revert, because {check.harms[0].other_cause}. Ask me for the cause.",
+            ], []
         try:
             offer = self._offer_revert(check, tool_runner)
         except StoreFailed:

@@ -16,10 +16,11 @@ from interlock.agent.watches.merges.deployers import CLOCK_SKEW
 from interlock.agent.watches.merges.status import MergeStatus, Subject
 from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import InterlockError, NotFound, StoreFailed
 from interlock.core.evidence.gaps import capture_gaps, report_gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.compare.model import ComparisonReport
 from interlock.tools.diagnose.problem import Problem, Symptom
@@ -40,6 +41,8 @@ class Remark:
     text: str
     since: datetime | None = None
     symptom: str = ""
+    other_cause: str = ""
+    """Why a harm may not be this merge's."""
 
 
 def judge_subject(tool_runner: ToolRunner, subject: Subject, status: MergeStatus) -> list[Remark]:
@@ -53,7 +56,7 @@ def judge_subject(tool_runner: ToolRunner, subject: Subject, status: MergeStatus
         for problem in diagnosis.problems
         if classify_symptom_state([problem], "", subject.changed_at, now).state != "gone"
     ]
-    own_refs = {other.ref for other in status.subjects}
+    own_refs = {other.ref for other in status.subjects}.union(status.failed_releases)
     remarks = [_judge_problem(problem, subject, own_refs, comparison) for problem in problems]
     if all(_is_own_problem(problem, own_refs) for problem in problems):
         remarks += _iter_behaviour_remarks(comparison, subject)
@@ -64,17 +67,31 @@ def judge_subject(tool_runner: ToolRunner, subject: Subject, status: MergeStatus
     if not (remarks or ref.kind == "Service" or _has_earlier_log(comparison, subject)):
         text = f"{ref} has too few log lines from before. `history.enabled` or a log store keeps them."
         remarks.append(Remark("uncompared", ref, text))
-    return [_check_onset(remark, subject, status, remarks) for remark in remarks]
+    other_cause = _describe_other_cause(subject, status, comparison)
+    return [
+        replace(_check_onset(remark, subject, status, remarks), other_cause=other_cause) for remark in remarks
+    ]
+
+
+def _describe_other_cause(subject: Subject, status: MergeStatus, comparison: ComparisonReport) -> str:
+    if not subject.is_traced:
+        return f"only its timing ties {subject.ref} to this merge"
+    for difference in comparison.differences:
+        if difference.is_current_harm and difference.workload in status.other_changed_refs:
+            return f"something else changed {difference.workload}, which got worse too"
+    return ""
 
 
 def has_recovered(tool_runner: ToolRunner, ref: ObjectRef, harmed_at: datetime) -> bool:
     """Return whether a harmed object is deleted, or is healthy and no longer behaves worse."""
     try:
-        tool_runner.call_tool(
+        evidence = tool_runner.call_tool(
             "kubernetes_get", {"kind": ref.kind.lower(), "namespace": ref.namespace, "name": ref.name}
         )
     except NotFound:
         return True
+    if ref.kind == "HelmRelease":
+        return KubeObject(view_json(evidence.data).raw).get_condition("Ready").get_text("status") == "True"
     # A comparison around the merge reads only two hours. After that, the diagnosis decides alone.
     changed_at = max(harmed_at, tool_runner.clock.now() - 2 * _MAX_ONSET_DELAY)
     with capture_gaps() as gap_log:
@@ -159,7 +176,9 @@ def _check_onset(remark: Remark, subject: Subject, status: MergeStatus, remarks:
         return remark
     same_symptoms = [other for other in remarks if remark.symptom and other.symptom == remark.symptom]
     since = min((other.since for other in (remark, *same_symptoms) if other.since), default=None)
-    if since is None:
+    if remark.symptom and subject.was_failing:
+        reason = "It was already failing before the merge."
+    elif since is None:
         reason = "I cannot tell whether that is new."
     elif since < subject.changed_at - CLOCK_SKEW:
         reason = "That began before the merge was deployed."

@@ -12,7 +12,7 @@ from interlock.approvals.framework.repositories import matches_repository_name
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.drafts.model import Draft
 from interlock.core.errors import NotFound, NotServed
-from interlock.tools.drafts.editing.repository import DraftRepository
+from interlock.tools.drafts.editing.repository import iter_draft_repositories
 from interlock.tools.drafts.report import DRAFT_TOOL, DraftConversation, DraftReport
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -66,11 +66,7 @@ def offer_revert(
 
 
 def _find_source_name(library: KnowledgeBase | None, repository: str) -> str:
-    for named in library.list_named_sources() if library else ():
-        if library is None or named.source.remote:
-            continue
-        for clone in ("", *named.list_nested_clones()):
-            candidate = DraftRepository(library, named, clone)
-            if matches_repository_name(candidate.find_address(), repository):
-                return candidate.name
+    for candidate in iter_draft_repositories(library):
+        if matches_repository_name(candidate.find_address(), repository):
+            return candidate.name
     raise NotFound(f"no readable knowledge source holds {repository}")

@@ -35,6 +35,9 @@ class Subject(ToolData):
     changed_at: datetime
     caveat: str = ""
     is_rolled_out: bool = True
+    is_traced: bool = True
+    """Whether more than its timing ties its change to the merge."""
+    was_failing: bool = False
 
 
 class Neighbour(ToolData):
@@ -58,6 +61,9 @@ class MergeStatus(ToolData):
     subjects: tuple[Subject, ...] = ()
     neighbours: tuple[Neighbour, ...] = ()
     caveats: tuple[str, ...] = ()
+    failed_releases: tuple[ObjectRef, ...] = ()
+    other_changed_refs: tuple[ObjectRef, ...] = ()
+    """What else has changed in the subjects' namespaces since the merge."""
 
     def name_deployers(self, *states: DeployState) -> list[str]:
         return sorted({title for title, state in self.deployers if state in states})
@@ -105,6 +111,10 @@ class ReadMergeStatus(TypedTool[MergeStatusArgs, MergeStatus]):
 def _read_deployment(finder: DeployerFinder, merge: Merge) -> MergeStatus:
     deployers = finder.list_deployers() if merge.files else []
     subjects = _map_subjects(finder, deployers, merge.files)
+    changes = (change for name in {ref.namespace for ref in subjects} for change in finder.list_changes(name))
+    failed_releases = (
+        deployer.release for deployer in deployers if deployer.state == "failed" and deployer.started_at
+    )
     return MergeStatus(
         merged_at=merge.merged_at,
         revisions=f"{merge.commits[-1].sha[:12]}^..{merge.commits[0].sha[:12]}",
@@ -112,8 +122,26 @@ def _read_deployment(finder: DeployerFinder, merge: Merge) -> MergeStatus:
         deployers=tuple((deployer.title, deployer.state) for deployer in deployers),
         subjects=tuple(subjects[ref] for ref in sorted(subjects)),
         neighbours=tuple(_iter_neighbours(finder, deployers, merge, set(subjects)) if subjects else ()),
-        caveats=tuple(_iter_unfollowed_parts(deployers, merge.files)),
+        caveats=(
+            *_iter_deployer_doubts(finder, deployers, merge.files),
+            *_iter_unfollowed_parts(deployers, merge.files),
+        ),
+        failed_releases=tuple(filter(None, failed_releases)),
+        other_changed_refs=tuple(sorted({change.subject for change in changes}.difference(subjects))),
     )
+
+
+def _iter_deployer_doubts(
+    finder: DeployerFinder, deployers: Sequence[Deployer], files: Sequence[FileEdit]
+) -> Iterator[str]:
+    for deployer in deployers:
+        if deployer.reports_failure:
+            yield f"{deployer.title} reports a failure."
+        if deployer.is_guessed:
+            yield f"Only a name and a value suggest that {min(deployer.objects)} runs this merge."
+        if deployer.unsynced_objects:
+            for ref in sorted(deployer.unsynced_objects & finder.select_changed_objects(deployer, files)):
+                yield f"{ref} is out of sync, so it may not run this merge."
 
 
 def _iter_unfollowed_parts(deployers: Sequence[Deployer], files: Sequence[FileEdit]) -> Iterator[str]:
@@ -130,14 +158,15 @@ def _iter_unfollowed_parts(deployers: Sequence[Deployer], files: Sequence[FileEd
 def _map_subjects(
     finder: DeployerFinder, deployers: Sequence[Deployer], files: Sequence[FileEdit]
 ) -> dict[ObjectRef, Subject]:
-    subjects = {}
+    subjects: dict[ObjectRef, Subject] = {}
     for deployer in deployers:
         if deployer.started_at is None:
             continue
         changed_objects = finder.select_changed_objects(deployer, files)
         for ref in sorted(changed_objects):
+            is_traced = finder.has_traced_change(deployer, files, ref)
             if ref.kind == "Service":
-                subjects[ref] = Subject(ref=ref, changed_at=deployer.started_at)
+                subjects[ref] = Subject(ref=ref, changed_at=deployer.started_at, is_traced=is_traced)
             for workload in _list_dependent_workloads(finder, deployer, ref):
                 workload_ref = build_ref(workload)
                 is_rolled_out = (
@@ -148,6 +177,8 @@ def _map_subjects(
                     changed_at=deployer.started_at,
                     caveat=_describe_caveat(finder, workload, changed_objects, deployer.started_at),
                     is_rolled_out=is_rolled_out,
+                    is_traced=is_traced or (workload_ref in subjects and subjects[workload_ref].is_traced),
+                    was_failing=not is_rolled_out and finder.was_failing(workload, deployer.started_at),
                 )
     return subjects
 

@@ -9,7 +9,8 @@ from typing import Literal
 
 from interlock.agent.question.watches import CONDITION_TIMEOUT, FollowedMerge, Watch
 from interlock.agent.watches.merges.health import Remark, judge_subject
-from interlock.agent.watches.merges.status import MergeStatus, ReadMergeStatus
+from interlock.agent.watches.merges.status import MergeStatus, ReadMergeStatus, Subject
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
 from interlock.core.evidence.gaps import Gap, capture_gaps
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
@@ -50,8 +51,17 @@ class MergeCheck:
         return [_HEADLINES[self.verdict].format(self.merge), *details]
 
 
-def check_merge(tool_runner: ToolRunner, watch: Watch, period: timedelta, now: datetime) -> MergeCheck:
-    """`period` is how long deployed workloads are watched. Raises PolicyDenied and StoreFailed."""
+def check_merge(
+    tool_runner: ToolRunner,
+    watch: Watch,
+    period: timedelta,
+    now: datetime,
+    open_harms: Sequence[tuple[ObjectRef, datetime]] = (),
+) -> MergeCheck:
+    """`period` is how long deployed workloads are watched. Raises PolicyDenied and StoreFailed.
+
+    `open_harms` are the objects that have not recovered from a merge, with the time of its report.
+    """
     merge = watch.merge
     assert merge
     try:
@@ -74,8 +84,10 @@ def check_merge(tool_runner: ToolRunner, watch: Watch, period: timedelta, now: d
         )
     with capture_gaps() as gap_log:
         subjects = sorted(status.subjects, key=lambda subject: subject.is_rolled_out)[:_MAX_SUBJECTS]
+        subjects = [_mark_earlier_harm(subject, open_harms) for subject in subjects]
         remarks = [remark for subject in subjects for remark in judge_subject(tool_runner, subject, status)]
     harms = [remark for remark in remarks if remark.kind == "harm"]
+    harms += [Remark("harm", ref, f"The upgrade of {ref} has failed.") for ref in status.failed_releases]
     merge = _record_stages(merge, status, now, is_harmed=bool(harms))
     deployment_lines = list(_iter_deployment_lines(status, watch.cluster))
     if harms and now - (merge.harmed_at or now) >= _MIN_HARM_DURATION:
@@ -88,6 +100,11 @@ def check_merge(tool_runner: ToolRunner, watch: Watch, period: timedelta, now: d
         return MergeCheck(merge)
     verdict, details = _conclude_without_harm(merge, status, remarks, unread, now)
     return MergeCheck(merge, verdict, [*deployment_lines, *details])
+
+
+def _mark_earlier_harm(subject: Subject, open_harms: Sequence[tuple[ObjectRef, datetime]]) -> Subject:
+    was_harmed = any(ref == subject.ref and at < subject.changed_at for ref, at in open_harms)
+    return subject.model_copy(update={"was_failing": subject.was_failing or was_harmed})
 
 
 def _conclude_without_harm(

@@ -10,6 +10,7 @@ from interlock.agent.watches.merges.status import ReadMergeStatus
 from interlock.agent.watches.merges.verdict import check_merge
 from interlock.core.errors import BadInput
 from tests.fakes.memory_kube import ANA, open_runtime_with
+from tests.fakes.small_cluster import ago
 from tests.support.merges import DEPLOYERS, LINK, REPOSITORY, open_merge_world
 
 pytestmark = pytest.mark.system
@@ -50,6 +51,7 @@ def test_neither_the_deployer_nor_an_unrelated_failure_changes_the_verdict(
     world.arrange(deployer, fault, has_bystander=True)
     check = follow_merge(runtime)
     assert check.verdict == verdict, check
+    assert not any(harm.other_cause for harm in check.harms)
     assert "mail" not in str(check.details)
 
 
@@ -102,3 +104,43 @@ def test_a_link_must_be_that_of_a_connected_pull_request(world, runtime):
     for reference in ("", "0", LINK.replace("git.", "other."), LINK.replace("team", "other")):
         with pytest.raises(BadInput):
             find_pull_request(platforms, reference, "")
+
+
+def read_objects(world, plural):
+    return world._objects[plural]
+
+
+@pytest.mark.matrix(keep=1)
+@pytest.mark.parametrize(
+    "status",
+    [
+        {"operationState": {"phase": "Failed"}},
+        {"operationState": {"phase": "Succeeded"}, "sync": {"status": "OutOfSync"}},
+    ],
+)
+def test_the_news_is_no_better_than_that_of_the_deployer(world, runtime, status):
+    world.arrange()
+    read_objects(world, "applications")[0]["status"] |= status
+    assert follow_merge(runtime).verdict == "unproven"
+
+
+def test_a_failed_upgrade_is_a_harm(world, runtime):
+    world.arrange("helm")
+    read_objects(world, "helmreleases")[0]["status"]["conditions"][0]["status"] = "False"
+    assert [harm.ref.kind for harm in follow_merge(runtime).harms] == ["HelmRelease"]
+
+
+def test_a_workload_that_was_unavailable_before_blames_no_merge(world, runtime):
+    world.arrange(fault="crash")
+    condition = {"type": "Available", "status": "False", "lastTransitionTime": ago(30)}
+    read_objects(world, "deployments")[0]["status"]["conditions"] = [condition]
+    assert follow_merge(runtime).verdict == "unproven"
+
+
+def test_timing_alone_blames_no_merge(world, runtime):
+    world.arrange(has_bystander=True)
+    path = "apps/shop/OWNERS"
+    diff = f"diff --git a/{path} b/{path}\n--- a/{path}\n+++ b/{path}\n@@ -1,1 +1,1 @@\n-ops\n+shop\n"
+    world.history[1] = world.history[1] | {"diff": diff}
+    [harm] = follow_merge(runtime).harms
+    assert "only its timing" in harm.other_cause

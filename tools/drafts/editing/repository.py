@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 import stat
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
 from posixpath import join
@@ -157,6 +157,12 @@ class DraftRepository:
                 f"{path} leads through a symbolic link", hint=f"edit {real_path or 'the real file'}"
             )
         return file
+
+
+def iter_draft_repositories(library: KnowledgeBase | None) -> Iterator[DraftRepository]:
+    for named in library.list_named_sources() if library else ():
+        if library and not named.source.remote:
+            yield from (DraftRepository(library, named, clone) for clone in ("", *named.list_nested_clones()))
 
 
 def open_draft_repository(library: KnowledgeBase, paths: Sequence[str], name: str) -> DraftRepository:
