@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import json
+import re
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
+from itertools import islice
 from string import punctuation
 
-from pydantic import Field, ValidationError
+from pydantic import Field
 
 from interlock.agent.advice.model import MAX_CONCERNS, Concern
 from interlock.agent.answers.evidence_list import EvidenceList
@@ -16,6 +20,8 @@ from interlock.core.strict_model import LazyModel
 from interlock.core.text.wording import format_count
 
 _MIN_QUOTATION_LENGTH = 4
+_MAX_OBJECTS = 50
+_OBJECT_START_PATTERN = re.compile(r'\{\s*"')
 
 
 class _ClaimedConcern(LazyModel):
@@ -48,10 +54,9 @@ class ConcernChecker:
 
     def check_reply(self, text: str, *, min_count: int = 0) -> CheckedConcerns:
         """Check a reply. A corrected reply must keep the `min_count` concerns of the first one."""
-        try:
-            reply = _Reply.model_validate_json(text[text.find("{") : text.rfind("}") + 1])
-        except ValidationError:
-            return CheckedConcerns(problem="the reply was not the JSON that was asked for")
+        reply = max(_iter_replies(text), key=lambda reply: len(reply.concerns), default=None)
+        if reply is None:  # it may hold a concern, which a correction must not drop
+            return CheckedConcerns(problem="the reply was not the JSON that was asked for", claimed_count=1)
         claims = reply.concerns[:MAX_CONCERNS]
         concerns = tuple(filter(None, map(self._verify_concern, claims)))
         missing_count = max(len(claims), min_count) - len(concerns)
@@ -82,7 +87,7 @@ class ConcernChecker:
                 return name
         # The code tools print a file's path before its lines.
         text = _join_words(evidence.full_text)
-        leading_text = text[: text.index(quotation) + len(quotation)]
+        leading_text = text[: text.rindex(quotation) + len(quotation)]
         paths = [locator.path for locator in evidence.locators if isinstance(locator, FileLocator)]
         printed_paths = [path for path in paths if path.strip(".*/") and path in leading_text]
         if printed_paths:
@@ -90,11 +95,24 @@ class ConcernChecker:
         return evidence.subject or f"the result of {evidence.tool}"
 
 
+def _iter_replies(text: str) -> Iterator[_Reply]:
+    """Yield each JSON object that lists concerns, whatever prose surrounds it."""
+    for start in islice(_OBJECT_START_PATTERN.finditer(text), _MAX_OBJECTS):
+        with suppress(ValueError, RecursionError):
+            _, end = json.JSONDecoder().raw_decode(text, start.start())
+            yield _Reply.model_validate_json(text[start.start() : end])
+
+
 def _contains_quotation(evidence: Evidence, quotation: str) -> bool:
-    """A result can repeat the model's own arguments, which prove nothing."""
-    own_texts = [*evidence.echoes, *iter_json_strings(evidence.args)]
-    if any(quotation.strip(punctuation + " ") in _join_words(text) for text in own_texts):
+    """The model's own words prove nothing. A heading that repeats them counts only from its start."""
+    if any(quotation.strip(punctuation + " ") in _join_words(echo) for echo in evidence.echoes):
         return False
+    heading, _, body = evidence.full_text.partition("\n")
+    arguments = [text for text in iter_json_strings(evidence.args) if text]
+    if any("\n" in text and text in evidence.full_text for text in arguments):
+        return False
+    if any(text in heading for text in arguments):
+        return _join_words(heading).startswith(quotation) or quotation in _join_words(body)
     return quotation in _join_words(evidence.full_text)
 
 

@@ -21,8 +21,7 @@ Your last message is only this JSON, with at most three concerns, worst first, o
 {"concerns": [{"consequence": "...", "evidence": "E3", "quotation": "...", "from_memory": ""}]}
 - consequence: one or two plain sentences, under 350 characters: what breaks and where, then why. No links, and no \
 statement that anything is safe.
-- quotation: the deciding text, copied exactly from one line of that evidence, under 200 characters. Code looks it up. \
-Quote more than your own search words.
+- quotation: the deciding text, copied exactly from one line of that evidence, under 200 characters. Code looks it up.
 - from_memory: a fact that the concern needs and that no evidence shows, such as how a product behaves. Otherwise empty.
 """
 

@@ -40,8 +40,10 @@ class AdviceServices(TurnServices, Protocol):
     def has_language_model(self) -> bool: ...
 
 
-def advise_on_proposal(runtime: AdviceServices, requester: Principal, change: Change, card: Card) -> Advice:
-    """Ask the model, and store its advice. `card` must be the view that every reader of the change gets."""
+def advise_on_proposal(
+    runtime: AdviceServices, requester: Principal, change: Change, card: Card, *, stores_failure: bool = False
+) -> Advice:
+    """Ask the model, and store its advice if it answers. `card` must be the view that every reader gets."""
     cluster = change.cluster if change.cluster in runtime.clusters.names else ""
     session = AdviceSession(runtime, requester, cluster)
     _add_card(runtime, session, change, card)
@@ -51,7 +53,8 @@ def advise_on_proposal(runtime: AdviceServices, requester: Principal, change: Ch
         session.unread.append(f"cluster {change.cluster}, which is not connected for reads")
     advice = session.ask_model(_QUESTION, ToolScope(load_tool_summaries().keys() - _UNUSED_TOOLS))
     record = _build_record(runtime, {"advice": advice.model_dump(mode="json")}, session.list_call_records())
-    store_advice(runtime, change, session.conversation, record)
+    if stores_failure or not session.has_model_failed:
+        store_advice(runtime, change, session.conversation, record)
     session.audit_advice(advice, change=change.id, digest=change.digest)
     return advice
 
@@ -73,7 +76,7 @@ def _add_card(runtime: AdviceServices, session: AdviceSession, change: Change, c
 def _add_surroundings(runtime: AdviceServices, session: AdviceSession, change: Change) -> None:
     records: list[JsonValue] = [
         _build_record(runtime, {"title": title, "text": evidence.full_text}, evidence.list_call_records())
-        for title, evidence in read_surroundings(change, session.read_evidence).items()
+        for title, evidence in read_surroundings(change, session).items()
     ]
     store_surroundings(runtime, change, session.conversation, records)
 

@@ -20,6 +20,7 @@ from interlock.agent.advice.model import Advice
 from interlock.agent.source_contract.registry import list_all_origins
 from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import format_count
+from interlock.index.git.base_files import ReviewBase, open_base_files
 from interlock.tools.drafts.review.report import ChangeReview
 
 if TYPE_CHECKING:
@@ -39,13 +40,20 @@ def advise_on_review(runtime: AdviceServices, evidence: Evidence, cache_folder: 
         return Advice(state="not_asked", reason=reason)
     cache_file = cache_folder / f"{_compute_cache_key(runtime, review)}.json"
     with suppress(OSError, ValidationError):
-        return Advice.model_validate_json(cache_file.read_bytes())
+        if cache_file.is_file() and not _is_tracked(cache_file.resolve()):
+            return Advice.model_validate_json(cache_file.read_bytes())
     advice = _ask_about_review(runtime, evidence, review)
-    if advice.state == "finished":
+    if advice.state == "finished" and not cache_file.is_symlink():
         with suppress(OSError):
             cache_folder.mkdir(mode=0o700, parents=True, exist_ok=True)
             cache_file.write_text(advice.model_dump_json(exclude={"usage"}), encoding="utf-8")
     return advice
+
+
+def _is_tracked(path: Path) -> bool:
+    """GitLab keeps a cache inside the checkout, where a change could supply its own advice."""
+    with open_base_files(path.parent, ReviewBase(("HEAD",))) as files:
+        return files.is_in_clone(path) and files.is_tracked(path)
 
 
 def _find_reason_not_to_ask(runtime: AdviceServices, evidence: Evidence, review: ChangeReview) -> str:
@@ -82,8 +90,8 @@ def _ask_about_review(runtime: AdviceServices, evidence: Evidence, review: Chang
 
 
 def _compute_cache_key(runtime: AdviceServices, review: ChangeReview) -> str:
-    """Leave out the head commit, which some CI systems make anew for each run. The base and the diff define its files."""
-    content = review.model_dump(mode="json", include={"base", "preview", "checks", "author_claim"})
+    """Leave out the commits, because CI systems merge a pull request with its target anew for each run."""
+    content = review.model_dump(mode="json", include={"repository", "preview", "checks", "author_claim"})
     file_filters = [(source.include, source.exclude) for source in runtime.knowledge.configured_sources]
     inputs = [__version__, runtime.limits.model, file_filters, content]
     return sha256(json.dumps(inputs, sort_keys=True).encode()).hexdigest()

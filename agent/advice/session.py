@@ -60,6 +60,9 @@ class AdviceSession:
         self._evidence = EvidenceList()
         self._passages: dict[str, Mapping[str, str]] = {}
         self._incomplete_tools: list[str] = []
+        self._tried_count = 0
+        self._has_read = False
+        self.has_model_failed = False
         self._spend = Spend(runtime.limits)
         self.conversation = generate_conversation_id()
         self.unread: list[str] = []
@@ -76,8 +79,8 @@ class AdviceSession:
 
     def add_change(self, *, files: Sequence[FileDiff], findings: str, claim: str) -> None:
         diffs = {f"the diff of {file.path}": f"{file.operation}\n{file.diff}" for file in files}
-        if diffs and self._add_passages("the diff", diffs, _MAX_DIFF_BYTES).omitted_bytes:
-            self.unread.append("possibly the middle of the long diff")
+        if diffs:
+            self._add_passages("the diff", diffs, _MAX_DIFF_BYTES)
         self._add_passages("the effects, and what the rules found", {"the preview": findings})
         if claim.strip():
             self._add_passages("the author's claim", {"the author's unproven words": claim})
@@ -118,6 +121,7 @@ class AdviceSession:
         answer = self._run_agent(calls, question, scope)
         checked_concerns = self._check_answer(calls, answer)
         reason = self._spend.stop_reason or checked_concerns.problem
+        self.has_model_failed = answer.failed
         if answer.failed:
             reason = fallbacks.notices[-1]
         return Advice(
@@ -142,7 +146,7 @@ class AdviceSession:
 
     def _add_passages(
         self, subject: str, passages: Mapping[str, str], max_bytes: int = _MAX_PART_BYTES
-    ) -> Evidence:
+    ) -> None:
         quotes = [Quote("question", name, text) for name, text in passages.items()]
         tool = ChatRead("question", quotes, subject)
         evidence = self.tool_runner.store_user_input_as_evidence(tool, tool.result)
@@ -157,7 +161,6 @@ class AdviceSession:
         )
         self._passages[evidence.id] = passages
         self._evidence.add(evidence)
-        return evidence
 
     def _run_agent(self, calls: ModelCalls, question: str, scope: ToolScope) -> ModelAnswer:
         offering = build_tool_offering(self._runtime.sources, self.tool_runner)
@@ -186,9 +189,12 @@ class AdviceSession:
         return answer
 
     def _call_in_scope(self, scope: ToolScope, name: str, args: Mapping[str, JsonValue]) -> Evidence:
+        self._tried_count += 1
         if name not in scope.names:
             raise BadInput(f"{name} is not available for advice")
-        return self.read_evidence(name, {**args, **scope.fixed_arguments})
+        evidence = self.read_evidence(name, {**args, **scope.fixed_arguments})
+        self._has_read = True
+        return evidence
 
     def _check_answer(self, calls: ModelCalls, answer: ModelAnswer) -> CheckedConcerns:
         checker = ConcernChecker(self._evidence, self._passages, self._runtime.redactor.clean_text)
@@ -203,7 +209,13 @@ class AdviceSession:
         return second_check if is_better else first_check
 
     def _list_unread_parts(self) -> tuple[str, ...]:
-        if not self._incomplete_tools:
-            return tuple(self.unread)
-        results = format_count(len(self._incomplete_tools), "result")
-        return (*self.unread, f"all or part of {results} of {', '.join(sorted(set(self._incomplete_tools)))}")
+        parts = list(self.unread)
+        for _, evidence in self._evidence.list_with_display_ids():
+            if evidence.omitted_bytes:
+                parts.append(f"possibly the middle of {evidence.subject or 'a long result'}")
+        if self._incomplete_tools:
+            results = format_count(len(self._incomplete_tools), "result")
+            parts.append(f"all or part of {results} of {', '.join(sorted(set(self._incomplete_tools)))}")
+        elif self._tried_count and not self._has_read:
+            parts.append("everything that the model asked for")
+        return tuple(dict.fromkeys(parts))

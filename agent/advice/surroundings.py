@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from itertools import islice
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.advice.session import AdviceSession
 from interlock.agent.answers.offers import unwrap_pull_request_action
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.request_steps import list_request_steps
@@ -16,6 +17,10 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef, get_scale_tar
 from interlock.core.clusters.pod_template import get_pod_spec, list_pod_spec_references
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
+from interlock.tools.drafts.editing.repository import iter_draft_repositories
+from interlock.tools.knowledge.iac_read import ReadReport
+from interlock.tools.knowledge.library import KnowledgeBase
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
@@ -24,18 +29,35 @@ _MAX_READS = 12
 _Read = Callable[[str, Mapping[str, JsonValue]], Evidence]
 
 
-def read_surroundings(change: Change, read_evidence: _Read) -> dict[str, Evidence]:
-    """Return the evidence by its title. `read_evidence` keeps the account of the reads that fail."""
-    return dict(islice(_iter_surroundings(change, read_evidence), _MAX_READS))
-
-
-def _iter_surroundings(change: Change, read_evidence: _Read) -> Iterator[tuple[str, Evidence]]:
+def read_surroundings(change: Change, session: AdviceSession) -> dict[str, Evidence]:
+    """Return the evidence by its title, and tell the session what is left out."""
+    entries = _iter_objects(change, session.read_evidence)
     if change.card and change.card.preview:
-        for file in change.card.preview.files[:_MAX_READS]:
-            with suppress(InterlockError):
-                if file.operation != "add":
-                    yield file.path, read_evidence("iac_read", {"paths": [file.path]})
-        return
+        paths = [file.path for file in change.card.preview.files if file.operation != "add"]
+        entries = _iter_files(JsonView(change.args).get_text("draft", "repository"), paths, session)
+    first_entries = list(islice(entries, _MAX_READS))
+    if len(first_entries) == _MAX_READS:
+        session.unread.append(f"possibly the objects or files after the first {_MAX_READS}")
+    return dict(first_entries)
+
+
+def _iter_files(address: str, paths: Sequence[str], session: AdviceSession) -> Iterator[tuple[str, Evidence]]:
+    repositories = iter_draft_repositories(session.tool_runner.get_backend(KnowledgeBase))
+    names = [repository.name for repository in repositories if repository.find_address() == address]
+    if not names:
+        session.unread.append("the rest of the repository, which the requester has not connected")
+    for path in paths if names else ():
+        try:
+            evidence = session.read_evidence("iac_read", {"paths": [f"{names[0]}/{path}"]})
+        except InterlockError:
+            session.unread.append(f"the rest of {path}")
+            continue
+        if any(file.end < file.total_lines for file in evidence.parse_data(ReadReport).files):
+            session.unread.append(f"possibly the end of {path}")
+        yield path, evidence
+
+
+def _iter_objects(change: Change, read_evidence: _Read) -> Iterator[tuple[str, Evidence]]:
     targets = list(dict.fromkeys(_iter_targets(change)))
     refs = list(targets)
     for ref in refs:  # the list grows by the references of each object

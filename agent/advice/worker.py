@@ -15,6 +15,7 @@ from interlock.agent.advice.model import Advice
 from interlock.agent.advice.proposals import AdviceServices, advise_on_proposal
 from interlock.agent.advice.stored import ADVICE_KEY_PREFIX, has_stored_advice, store_advice
 from interlock.approvals.state.follow_ups import FollowUpStore
+from interlock.core.errors import Unreachable
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
 from interlock.core.store import tables
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
 
 _JOB_KIND = "advise"
 _LEASE_DURATION = timedelta(seconds=20)
-_MAX_ATTEMPTS = 2
+_MAX_ATTEMPTS = 4
 _THREAD_COUNT = 3
 _POLL_SECONDS = 1.0
 
@@ -87,7 +88,13 @@ class AdviceWorker:
             if change.state != "PROPOSED":
                 return
             if change.card and job.attempts < _MAX_ATTEMPTS:
-                advise_on_proposal(self._runtime, self._resolve_requester(change), change, change.card)
+                is_last_attempt = job.attempts == _MAX_ATTEMPTS - 1
+                requester = self._resolve_requester(change)
+                advice = advise_on_proposal(
+                    self._runtime, requester, change, change.card, stores_failure=is_last_attempt
+                )
+                if not has_stored_advice(self._runtime, change):
+                    raise Unreachable(advice.reason)
             else:
                 advice = Advice(state="unfinished", reason="it failed repeatedly; see the service's log")
                 store_advice(

@@ -93,9 +93,12 @@ class ChangeFiles:
 
     def _add_view_name(self, path: str) -> str:
         inner_path = f"{path}/".removeprefix("./").removeprefix(f"{self.named.name}/").strip("/")
-        for candidate in (path, inner_path):
-            if candidate.partition("/")[0] in VIEW_NAMES:
-                return candidate
+        if path.partition("/")[0] in VIEW_NAMES:
+            return path
+        folder = inner_path.partition("/")[0]
+        if folder in VIEW_NAMES:  # the repository's own folder of that name comes first
+            is_own = any(file.startswith(f"{folder}/") for file in self.open_view("head").files)
+            return f"head/{inner_path}" if is_own else inner_path
         return f"head/**/{inner_path}"
 
     def _read_files(self, name: str, readers: Mapping[str, FileReader], *, reads_text: bool) -> SelectedFiles:

@@ -23,7 +23,9 @@ def check_reply(reply, **options):
     return ConcernChecker(evidence, {}, Redactor().clean_text).check_reply(reply, **options)
 
 
-@pytest.mark.parametrize("quotation", ["replicas: 1", "debug: true", '"debug: true"', "0", ""])
+@pytest.mark.parametrize(
+    "quotation", ["replicas: 1", "debug: true", '"debug: true"', 'match "debug: true"', "0", ""]
+)
 def test_an_invented_or_echoed_quotation_is_a_problem(quotation):
     result = check_reply(build_reply(quotation, "replicas: 0"))
     assert [concern.quotation for concern in result.concerns] == ["replicas: 0"]
@@ -31,11 +33,12 @@ def test_an_invented_or_echoed_quotation_is_a_problem(quotation):
 
 
 def test_a_correction_that_drops_its_concern_is_no_all_clear():
-    assert check_reply(build_reply(), min_count=1).problem
+    for first_reply in (build_reply("invented"), "The heap is too large."):
+        assert check_reply(build_reply(), min_count=check_reply(first_reply).claimed_count).problem
 
 
 def test_a_fenced_reply_gives_at_most_three_concerns():
-    result = check_reply(f"Here:\n```json\n{build_reply(*['host: db.prod'] * 5)}\n```")
+    result = check_reply(f"See {{{{ .Values }}}}:\n```json\n{build_reply(*['host: db.prod'] * 5)}\n```")
     assert (len(result.concerns), result.problem) == (3, "")
 
 

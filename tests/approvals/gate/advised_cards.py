@@ -15,7 +15,8 @@ from interlock.agent.advice.proposals import advise_on_proposal
 from interlock.core.clock import format_stored_time
 from interlock.core.settings import Settings
 from tests.approvals.gate.slack_cards import open_cluster, request_draft_cards, request_object_cards
-from tests.support.git_files import commit_files
+from tests.fakes.forges import REPOSITORY
+from tests.support.git_files import commit_files, run_git
 
 SUBJECTS = (
     "voucher", "giftcard", "survey", "careers", "newsletter", "referral", "cashback", "branding", "glossary", "webinar",
@@ -103,6 +104,7 @@ def request_advised_card(case, side, agent, scratch):
                 files = build_unrelated_files() | case["files"]
                 repositories.append(scratch / "deploy")
                 commit_files(repositories[0], files)
+                run_git(repositories[0], "remote", "add", "origin", f"http://git.example/{REPOSITORY}.git")
                 request_cards = partial(request_draft_cards, case | {"files": files})
             else:
                 cluster = stack.enter_context(borrow_busy_cluster())

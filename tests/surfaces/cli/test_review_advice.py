@@ -130,3 +130,16 @@ def test_the_model_reads_the_evaluated_lists_of_terraform(interlock, clone):
     )
     with serve_model(clone, lambda _: next(replies)):
         assert "Second opinion: 1 concern\n" in interlock(*REVIEW, "--advice").out
+
+
+def test_advice_that_git_tracks_is_not_used(interlock, clone):
+    commit_change(clone, {"prod/api.yaml": MANIFESTS.replace("api:1", "api:2")})
+    run_git(clone, "tag", "reviewed")
+    with serve_model(clone, lambda _: Reply(build_reply())) as model:
+        arguments = ("review", "main..reviewed", "--code-only", "--advice-cache", "kept")
+        interlock(*arguments)
+        interlock(*arguments)
+        assert len(model.requests) == 1
+        commit_files(clone, {})
+        interlock(*arguments)
+    assert len(model.requests) == 2

@@ -1,13 +1,13 @@
 """A review is never better than the team's plans of its commit, whichever file changes and however old the branch is."""
 
 import json
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from interlock.index.git import repository_of
 from tests.support.git_files import commit_files, run_git
-from tests.surfaces.cli.test_review_base import build_acceptance
-from tests.tools.drafts.test_team_plans import CODE, HARMFUL_PLAN, HARMLESS_PLAN
+from tests.support.team_plans import CODE, HARMFUL_PLAN, HARMLESS_PLAN
 
 pytestmark = pytest.mark.system
 EDIT = {"tf/app/main.tf": CODE % "b"}
@@ -69,7 +69,9 @@ def test_a_deletion_that_no_plan_shows_needs_a_person(review_change):
 
 
 def test_an_acceptance_applies_to_a_workspace_without_code(review_change):
-    files = {path: text.replace("public", "data-lost") for path, text in build_acceptance().items()}
+    expiry = datetime.now(UTC).date() + timedelta(days=30)
+    acceptance = f"[{{rule: data-lost, address: '*', reason: test, owner: ops, expires: {expiry}}}]"
+    files = {".interlock-accept.yaml": acceptance}
     assert review_change(EDIT, HARMFUL_PLAN, base_files=files) == "review"
 
 

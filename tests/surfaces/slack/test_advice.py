@@ -111,6 +111,7 @@ def fail_to_answer(_messages, _tools):
     [
         (build_script(build_reply()), "no further concern\n"),
         (build_script(build_reply(), READ_VAULT), "no further concern in what was read"),
+        (build_script(build_reply(), ("kubernetes_get", {})), "no further concern in what was read"),
         (build_script("It is safe."), "did not finish"),
         (build_script(build_reply("spec.replicas: 7")), "did not finish"),
         (fail_to_answer, "did not finish"),

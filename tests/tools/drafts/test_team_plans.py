@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import io
-import json
 import random
 from contextlib import contextmanager
 from datetime import datetime
@@ -25,24 +24,12 @@ from interlock.tools.terraform.review.posted_plans import PlanOrigin, PostedPlan
 from tests.fakes.plan_pipelines import CREATED_AT, REPOSITORY, TRIAL_MERGE, WORKFLOW, PlanPipelines, PlanRun
 from tests.support.database.migrated import migrated
 from tests.support.git_files import commit_files, run_git
+from tests.support.team_plans import CODE, HARMFUL_PLAN, HARMLESS_PLAN, STATE_VALUE, build_plan
 from tests.tools.drafts.conftest import build_edit
-from tests.tools.terraform.planned import change
 from tests.tools.terraform.runs import terraform
 
 pytestmark = pytest.mark.system
 ROUTES = ("posted", "github", "gitlab", "hcp", "saved")
-CODE = 'resource "aws_db_instance" "orders" {\n  tags = { team = "%s" }\n}\n'
-STATE_VALUE = "value-of-the-state"
-
-
-def build_plan(action, **fields):
-    entry = change("aws_db_instance.orders", action, {"note": STATE_VALUE}, {"note": "new"})
-    plan = {"format_version": "1.2", "timestamp": CREATED_AT, "resource_changes": [entry], **fields}
-    return json.dumps(plan).encode()
-
-
-HARMLESS_PLAN = build_plan("update")
-HARMFUL_PLAN = build_plan("replace")
 
 
 @pytest.fixture(scope="module")
