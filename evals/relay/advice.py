@@ -16,7 +16,7 @@ from pydantic import JsonValue
 
 from evals.cards.suite import SIDES
 from evals.lab.programs import this_interlock
-from evals.relay.checkouts import check_out_commit
+from evals.relay.checkouts import check_out_commit, run_git
 from evals.relay.jobs import Job, Played
 from evals.relay.peers import ask_with_shell
 from evals.relay.seat import Json
@@ -73,6 +73,13 @@ def _load_pairs(path: Path) -> dict[str, Json]:
     return {case["name"]: case for case in yaml.safe_load(path.read_text())}
 
 
+def _count_needed_commits(repository: Path, commit: str) -> int:
+    """Reach back to where a merged branch began, and three commits further."""
+    history = run_git(repository, "rev-list", commit).split()
+    needed_commits = run_git(repository, "rev-list", "--parents", f"{commit}^..{commit}").split()
+    return max(map(history.index, needed_commits)) + 4
+
+
 def play_advice_job(job: Job, agent: JsonValue, scratch: Path, ask: Callable[[Json], Json]) -> Played:
     """Run a job. `agent` is the section of the settings that names the relay."""
     if job.suite == CARD_SUITE:
@@ -80,7 +87,9 @@ def play_advice_job(job: Job, agent: JsonValue, scratch: Path, ask: Callable[[Js
         advised_cards = import_module("tests.approvals.gate.advised_cards")
         return Played(answer=advised_cards.request_advised_card(case, job.part, agent, scratch))
     checkout = scratch / Path(job.source).name
-    check_out_commit(Path(job.source), job.case, checkout, depth=5)
+    check_out_commit(
+        Path(job.source), job.case, checkout, depth=_count_needed_commits(Path(job.source), job.case)
+    )
     if job.kind == "shell":
         (scratch / "bin").mkdir()
         if helm := shutil.which("helm"):
