@@ -87,7 +87,9 @@ def test_deeper_folders_that_repeat_an_object_are_environments(interlock, tmp_pa
     ("paths", "verdict"),
     [
         (("old/clusters/paris/a.json", "new/clusters/milan/a.json"), "stop"),
-        (("old/prod.json", "old/staging.json", "new/staging.json"), "incomplete"),
+        (("old/prod.json", "new/staging.json"), "stop"),
+        (("old/clusters/paris.json", "new/clusters/milan.json"), "stop"),
+        (("old/a.json", "old/b.json", "new/b.json"), "incomplete"),
     ],
 )
 def test_a_claim_that_leaves_a_place_never_passes(interlock, tmp_path, paths, verdict):

@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from posixpath import dirname
+from posixpath import basename, dirname, splitext
 
 import yaml
 
@@ -87,8 +87,19 @@ def _read_output(root: Path) -> Files:
         name: read_text_file(path, max_bytes=_MAX_FILE_BYTES, may_be_empty=True)
         for name, path in paths.items()
     }
-    # JSON is YAML, and only files that are named as YAML make a folder a unit.
-    return {re.sub(r"(\.json.*)", r"\1.yaml", name): text.encode() for name, text in texts.items()}
+    files = {_name_file(name): text.encode() for name, text in texts.items()}
+    if len(files) < len(texts):
+        raise BadInput(f"two files in {root} would get the same name", hint="rename one of them")
+    return files
+
+
+def _name_file(path: str) -> str:
+    """Name JSON as YAML, because only then is its folder a unit. A file such as `prod.yaml` gets its own folder."""
+    stem = splitext(path)[0]
+    has_environment = split_environment(dirname(path))[0] != DEFAULT_ENVIRONMENT
+    if not has_environment and split_environment(stem)[0] == basename(stem):
+        path = f"{stem}/{basename(path)}"
+    return re.sub(r"(\.json.*)", r"\1.yaml", path)
 
 
 def _find_environment_depth(files: Files) -> int:
