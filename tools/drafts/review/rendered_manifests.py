@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from posixpath import basename, dirname, splitext
+from posixpath import basename, dirname, join
 
 import yaml
 
@@ -35,7 +36,7 @@ class RenderedManifests:
     def from_paths(cls, before: Path, after: Path) -> RenderedManifests:
         if before.is_dir() != after.is_dir():
             raise BadInput("--rendered takes two files or two folders")
-        sides = (_read_output(before), _read_output(after))
+        sides = _separate_environment_files([_read_output(before), _read_output(after)])
         if not any(is_manifest_file(files, path) for files in sides for path in files):
             raise BadInput(
                 f"neither {before} nor {after} holds a Kubernetes object",
@@ -87,19 +88,25 @@ def _read_output(root: Path) -> Files:
         name: read_text_file(path, max_bytes=_MAX_FILE_BYTES, may_be_empty=True)
         for name, path in paths.items()
     }
-    files = {_name_file(name): text.encode() for name, text in texts.items()}
-    if len(files) < len(texts):
-        raise BadInput(f"two files in {root} would get the same name", hint="rename one of them")
-    return files
+    # JSON is YAML, and only files that are named as YAML make a folder a unit.
+    return {re.sub(r"(\.json.*)", r"\1.yaml", name): text.encode() for name, text in texts.items()}
 
 
-def _name_file(path: str) -> str:
-    """Name JSON as YAML, because only then is its folder a unit. A file such as `prod.yaml` gets its own folder."""
-    stem = splitext(path)[0]
-    has_environment = split_environment(dirname(path))[0] != DEFAULT_ENVIRONMENT
-    if not has_environment and split_environment(stem)[0] == basename(stem):
-        path = f"{stem}/{basename(path)}"
-    return re.sub(r"(\.json.*)", r"\1.yaml", path)
+def _separate_environment_files(sides: Sequence[Files]) -> list[Files]:
+    """Give each file a folder of its own where all are named as environments, such as `prod.yaml`."""
+    paths = {path for files in sides for path in files if is_manifest_file(files, path)}
+    folders = {path: join(dirname(path), basename(path).partition(".")[0]) for path in paths}
+    mixed_folders = {dirname(folder) for folder in folders.values() if not _starts_environment(folder)}
+    new_paths = {
+        path: join(folders[path], basename(path)) for path in paths if dirname(path) not in mixed_folders
+    }
+    if not paths.isdisjoint(new_paths.values()):
+        return list(sides)
+    return [{new_paths.get(path, path): files[path] for path in files} for files in sides]
+
+
+def _starts_environment(folder: str) -> bool:
+    return split_environment(dirname(folder))[0] == DEFAULT_ENVIRONMENT != split_environment(folder)[0]
 
 
 def _find_environment_depth(files: Files) -> int:
