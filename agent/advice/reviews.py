@@ -90,8 +90,8 @@ def _ask_about_review(runtime: AdviceServices, evidence: Evidence, review: Chang
 
 
 def _compute_cache_key(runtime: AdviceServices, review: ChangeReview) -> str:
-    """Leave out the commits, because CI systems merge a pull request with its target anew for each run."""
-    content = review.model_dump(mode="json", include={"repository", "preview", "checks", "author_claim"})
+    """Leave out the head commit, which some CI systems make anew for each run. The base and the diff define its files."""
+    content = review.model_dump(mode="json", include={"base", "preview", "checks", "author_claim"})
     file_filters = [(source.include, source.exclude) for source in runtime.knowledge.configured_sources]
     inputs = [__version__, runtime.limits.model, file_filters, content]
     return sha256(json.dumps(inputs, sort_keys=True).encode()).hexdigest()

@@ -53,9 +53,11 @@ class Deployer:
     is_guessed: bool = False
     """Whether only a name and a value suggest that it deployed this merge."""
     reports_failure: bool = False
+    is_syncing: bool = False
     unsynced_objects: frozenset[ObjectRef] = frozenset()
     release: ObjectRef | None = None
-    """The HelmRelease, unless it has failed since before the merge."""
+    has_failed_upgrade: bool = False
+    """Whether the first recorded upgrade of the HelmRelease since the merge has failed."""
 
     def select_files(self, files: Sequence[FileEdit]) -> list[FileEdit]:
         return [file for file in files if _is_under_any(file, self.paths)]
@@ -104,7 +106,7 @@ class DeployerFinder:
         return any(
             any(is_declared_by(ref, edit.ref) for edit in file.objects)
             or any(map(file.contains_field_change, fields))
-            or (fields and basename(file.path) == CHART_FILE_NAME)
+            or (fields and _changes_chart_version(file))
             for file in deployer.select_files(files)
         )
 
@@ -151,9 +153,9 @@ class DeployerFinder:
             ]
         return {change.subject for change in changes} or set(deployer.objects)
 
-    def _read_changes(self, namespace: str) -> list[Change]:
+    def _read_changes(self, namespace: str, lead_time: timedelta = timedelta()) -> list[Change]:
         reader = ChangeReader(self._site.cluster, namespace, [])
-        changes = find_changes_in_window(reader, self._since, self._now)
+        changes = find_changes_in_window(reader, self._since - lead_time, self._now)
         return [change for change in changes if not change.automatic]
 
     def _read_workloads(self, namespace: str) -> list[KubeObject]:
@@ -224,7 +226,16 @@ class DeployerFinder:
                 if not status.synced_commits and entry.get_text("status") != "Synced"
             )
             deployer = Deployer(title, "deployed", started_at, application.objects, paths, syncs=syncs)
-            return replace(deployer, reports_failure=status.has_failed, unsynced_objects=unsynced_objects)
+            is_syncing = kube_object.get_text("status", "operationState", "phase") in (
+                "Running",
+                "Terminating",
+            )
+            return replace(
+                deployer,
+                reports_failure=status.has_failed,
+                is_syncing=is_syncing,
+                unsynced_objects=unsynced_objects,
+            )
         attempted_commit = kube_object.get_text("status", "lastAttemptedRevision").rpartition(":")[2]
         has_started = bool(syncs) or attempted_commit in hashes
         state: DeployState = "failed" if last_sync and last_sync.failure else "pending"
@@ -259,11 +270,18 @@ class DeployerFinder:
         started_at = min(upgrade_times, default=None)
         if ready_status == "Unknown":  # the history gets an upgrade only when Helm has stopped waiting
             started_at = started_at or self._merge.merged_at
-        transition_at = release.get_condition("Ready").get_time("lastTransitionTime")
-        has_failed_before = state == "failed" and transition_at is not None and transition_at < self._since
-        ref = None if has_failed_before else build_ref(release)
+        upgrades = (sync for sync in application.syncs if sync.started_at == started_at)
+        has_failed = state == "failed" and any(upgrade.failure for upgrade in upgrades)
         title = f"Flux (HelmRelease {release.name})"
-        return Deployer(title, state, started_at, application.objects, paths, release=ref)
+        return Deployer(
+            title,
+            state,
+            started_at,
+            application.objects,
+            paths,
+            release=build_ref(release),
+            has_failed_upgrade=has_failed,
+        )
 
     def _iter_plain_rollouts(self) -> Iterator[Deployer]:
         """Yield each object that has got a value of the merge, or an image of its commit."""
@@ -300,6 +318,12 @@ class DeployerFinder:
             if is_about_subject and any(map(file.contains_field_change, change.fields)):
                 return True
         return False
+
+
+def _changes_chart_version(file: FileEdit) -> bool:
+    return basename(file.path) == CHART_FILE_NAME and any(
+        "version:" in line.lower() for line in file.added_lines
+    )
 
 
 def _is_under_any(file: FileEdit, paths: Sequence[str]) -> bool:

@@ -6,7 +6,7 @@ It is a tool call, so the policy, the audit log, redaction and the record of its
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from interlock.agent.question.watches import WATCH_TOOL_NAME
 from interlock.agent.watches.merges.commits import Merge, find_pull_request, read_changed_files, read_merge
@@ -24,6 +24,7 @@ from interlock.tools.tool import Args, Context
 from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
 
 _WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob")
+_OTHER_CHANGE_LEAD = timedelta(minutes=10)
 _CONFIG_KINDS = ("ConfigMap", "Secret")
 _DEPLOYER_KINDS = ("Application", "ApplicationSet", "Kustomization")
 
@@ -63,7 +64,7 @@ class MergeStatus(ToolData):
     caveats: tuple[str, ...] = ()
     failed_releases: tuple[ObjectRef, ...] = ()
     other_changed_refs: tuple[ObjectRef, ...] = ()
-    """What else has changed in the subjects' namespaces since the merge."""
+    """What else has changed in the subjects' namespaces since shortly before the merge."""
 
     def name_deployers(self, *states: DeployState) -> list[str]:
         return sorted({title for title, state in self.deployers if state in states})
@@ -111,9 +112,10 @@ class ReadMergeStatus(TypedTool[MergeStatusArgs, MergeStatus]):
 def _read_deployment(finder: DeployerFinder, merge: Merge) -> MergeStatus:
     deployers = finder.list_deployers() if merge.files else []
     subjects = _map_subjects(finder, deployers, merge.files)
-    changes = (change for name in {ref.namespace for ref in subjects} for change in finder.list_changes(name))
-    failed_releases = (
-        deployer.release for deployer in deployers if deployer.state == "failed" and deployer.started_at
+    changes = (
+        change
+        for name in {ref.namespace for ref in subjects}
+        for change in finder.list_changes(name, _OTHER_CHANGE_LEAD)
     )
     return MergeStatus(
         merged_at=merge.merged_at,
@@ -126,9 +128,20 @@ def _read_deployment(finder: DeployerFinder, merge: Merge) -> MergeStatus:
             *_iter_deployer_doubts(finder, deployers, merge.files),
             *_iter_unfollowed_parts(deployers, merge.files),
         ),
-        failed_releases=tuple(filter(None, failed_releases)),
-        other_changed_refs=tuple(sorted({change.subject for change in changes}.difference(subjects))),
+        failed_releases=tuple(_iter_failed_releases(deployers, merge)),
+        other_changed_refs=tuple(
+            sorted({change.subject for change in changes if change.kind != "creation"}.difference(subjects))
+        ),
     )
+
+
+def _iter_failed_releases(deployers: Sequence[Deployer], merge: Merge) -> Iterator[ObjectRef]:
+    """Flux prunes its history, so after a later commit for the same release the failure may be that one's."""
+    for deployer in deployers:
+        if deployer.release and deployer.has_failed_upgrade:
+            later_files = read_changed_files(merge.forge, merge.later_commits)
+            if not deployer.select_files(later_files):
+                yield deployer.release
 
 
 def _iter_deployer_doubts(
@@ -137,6 +150,8 @@ def _iter_deployer_doubts(
     for deployer in deployers:
         if deployer.reports_failure:
             yield f"{deployer.title} reports a failure."
+        if deployer.is_syncing:
+            yield f"{deployer.title} has not finished its sync."
         if deployer.is_guessed:
             yield f"Only a name and a value suggest that {min(deployer.objects)} runs this merge."
         if deployer.unsynced_objects:
@@ -164,7 +179,8 @@ def _map_subjects(
             continue
         changed_objects = finder.select_changed_objects(deployer, files)
         for ref in sorted(changed_objects):
-            is_traced = finder.has_traced_change(deployer, files, ref)
+            is_direct = ref.kind in (*_WORKLOAD_KINDS, *_CONFIG_KINDS, "Service")
+            is_traced = is_direct and finder.has_traced_change(deployer, files, ref)
             if ref.kind == "Service":
                 subjects[ref] = Subject(ref=ref, changed_at=deployer.started_at, is_traced=is_traced)
             for workload in _list_dependent_workloads(finder, deployer, ref):

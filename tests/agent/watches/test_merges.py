@@ -115,6 +115,7 @@ def read_objects(world, plural):
     "status",
     [
         {"operationState": {"phase": "Failed"}},
+        {"operationState": {"phase": "Running"}},
         {"operationState": {"phase": "Succeeded"}, "sync": {"status": "OutOfSync"}},
     ],
 )
@@ -127,6 +128,8 @@ def test_the_news_is_no_better_than_that_of_the_deployer(world, runtime, status)
 def test_a_failed_upgrade_is_a_harm(world, runtime):
     world.arrange("helm")
     read_objects(world, "helmreleases")[0]["status"]["conditions"][0]["status"] = "False"
+    assert follow_merge(runtime).verdict == "unproven"
+    read_objects(world, "helmreleases")[0]["status"]["history"][0]["status"] = "failed"
     assert [harm.ref.kind for harm in follow_merge(runtime).harms] == ["HelmRelease"]
 
 
