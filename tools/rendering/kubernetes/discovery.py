@@ -142,8 +142,8 @@ def _iter_chart_releases(
     if folder:
         named_paths = values_paths.get(basename(folder), set())
         related_paths.update(path for path in named_paths if not _is_in_any_chart(files, path))
-    if is_only_chart:
-        related_paths.update(path for path in all_paths if "values" in path)
+    stray_paths = {path for path in all_paths - related_paths if "values" in path} if is_only_chart else set()
+    related_paths |= stray_paths
     folder_environment, unit = split_environment(folder)
     layers: dict[str, list[str]] = {}
     for path in sorted(related_paths - data_paths):
@@ -168,7 +168,18 @@ def _iter_chart_releases(
                 inputs=(*shared_layers, *own_layers),
                 options=(INCLUDE_CRDS,),
                 rests_on_defaults=not (shared_layers or own_layers),
+                certainty="traced"
+                if all(map(_names_environment, stray_paths.intersection(own_layers)))
+                else "guessed",
             )
+
+
+def _names_environment(path: str) -> bool:
+    """Other values outside the only chart may belong to a remote chart."""
+    is_in_environment = split_environment(dirname(path))[0] != DEFAULT_ENVIRONMENT
+    return is_in_environment or bool(
+        find_declared_environment(path) or find_environment_word(_name_values_environment(path))
+    )
 
 
 def _is_in_any_chart(files: Files, path: str) -> bool:

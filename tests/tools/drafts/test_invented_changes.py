@@ -1,4 +1,4 @@
-"""An addition removes nothing, however it changes the keys of its neighbours."""
+"""A review states no removal or fault that only our way of reading produces."""
 
 import random
 
@@ -63,3 +63,13 @@ def test_a_module_beyond_the_limit_is_not_removed():
     [unit] = comparison.units
     assert unit.gap and unit.differences
     assert not any(difference.before for difference in unit.differences)
+
+
+@pytest.mark.system
+@pytest.mark.parametrize(
+    ("path", "certainty"), [("proxy/helm-values.yaml", "guessed"), ("deploy/values-prod.yaml", "traced")]
+)
+def test_values_that_nothing_ties_to_the_only_chart_are_a_guess(path, certainty):
+    chart = {"shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n"}
+    comparison = compare_texts(chart | {path: "size: 1\n"}, chart | {path: "size: 2\n"}, is_review=True)
+    assert [unit.certainty for unit in comparison.units] == [certainty]
