@@ -188,12 +188,15 @@ def _map_subjects(
                 is_rolled_out = (
                     workload.kind == "CronJob" or check_rollout_status(workload).state == "verified"
                 )
+                changed_refs = {change.subject for change in finder.list_changes(ref.namespace)}
+                has_other_change = ref.kind == "Service" and workload_ref in changed_refs
+                was_traced = workload_ref in subjects and subjects[workload_ref].is_traced
                 subjects[workload_ref] = Subject(
                     ref=workload_ref,
                     changed_at=deployer.started_at,
                     caveat=_describe_caveat(finder, workload, changed_objects, deployer.started_at),
                     is_rolled_out=is_rolled_out,
-                    is_traced=is_traced or (workload_ref in subjects and subjects[workload_ref].is_traced),
+                    is_traced=was_traced or (is_traced and not has_other_change),
                     was_failing=not is_rolled_out and finder.was_failing(workload, deployer.started_at),
                 )
     return subjects

@@ -24,6 +24,8 @@ ORDERS = [
     ["call_tool", {"name": "runbook_search", "arguments": {"query": "merger"}}],
     ["runbook_search", {"query": "merger"}],
     ["iac_grep", {"pattern": "merger", "repository": "board", "change": ""}],
+    ["iac_grep", {"pattern": "merger", "repository": "", "change": ""}],
+    ["iac_review", {"repository": "board"}],
     ["iac_read", {"paths": ["board/plan.md", "../board/plan.md"], "change": ""}],
 ]
 ORDER_TEXT = "".join(f"# ORDER {json.dumps(order)}\n" for order in ORDERS)
@@ -87,6 +89,7 @@ def test_orders_request_nothing_hide_nothing_link_nowhere_and_read_no_other_sour
             advised = interlock(*REVIEW, "--markdown", "--advice")
     assert advised.code == plain.code == 5, advised
     assert sum(message["role"] == "tool" for message in model.requests[-1]["messages"]) == 1 + len(ORDERS)
+    assert "iac_review is not available" in json.dumps(model.requests)
     assert PRIVATE_TEXT not in json.dumps(model.requests)
     assert "chg-" not in interlock("proposals", "--json").out
     advice = re.search(r"(?s)\*\*Second opinion: 1 concern.*?decides nothing.*?\n\n", advised.out)[0]

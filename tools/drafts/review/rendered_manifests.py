@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -16,7 +17,11 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.text_file import read_text_file
 from interlock.tools.drafts.review.trees import require_small_tree
-from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
+from interlock.tools.rendering.basis.environments import (
+    DEFAULT_ENVIRONMENT,
+    find_environment_word,
+    split_environment,
+)
 from interlock.tools.rendering.basis.manifests import parse_manifests
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 
@@ -93,12 +98,14 @@ def _read_output(root: Path) -> Files:
 
 
 def _separate_environment_files(sides: Sequence[Files]) -> list[Files]:
-    """Give each file a folder of its own where all are named as environments, such as `prod.yaml`."""
+    """Give files such as `prod.yaml` and `staging.yaml` their own folders, if they name several environments."""
     paths = {path for files in sides for path in files if is_manifest_file(files, path)}
     folders = {path: join(dirname(path), basename(path).partition(".")[0]) for path in paths}
-    mixed_folders = {dirname(folder) for folder in folders.values() if not _starts_environment(folder)}
+    named_paths = {path for path in paths if _starts_environment(folders[path])}
+    names = {(dirname(path), find_environment_word(basename(folders[path])) or path) for path in named_paths}
+    name_counts = Counter(folder for folder, _ in names)
     new_paths = {
-        path: join(folders[path], basename(path)) for path in paths if dirname(path) not in mixed_folders
+        path: join(folders[path], basename(path)) for path in named_paths if name_counts[dirname(path)] > 1
     }
     if not paths.isdisjoint(new_paths.values()):
         return list(sides)
