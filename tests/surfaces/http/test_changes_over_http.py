@@ -144,6 +144,7 @@ def test_a_change_is_the_documented_object_at_every_stage(change_client: Desk, r
         jsonschema.Draft202012Validator(schema).validate(document)
         optional_fields = {
             "follow_up",
+            "advice",
             "team_notes",
             "names",
             "approvers",
