@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
+from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import parse_json_or_none, view_json
+from interlock.core.formats.text_file import read_text_file
 
 
 def may_build_fork(environment: Mapping[str, str]) -> bool:
@@ -20,8 +22,8 @@ def may_build_fork(environment: Mapping[str, str]) -> bool:
 
 def _may_be_fork_event(path: Path) -> bool:
     try:
-        event = view_json(parse_json_or_none(path.read_bytes()))
-    except OSError:
+        event = view_json(parse_json_or_none(read_text_file(path).encode()))
+    except InterlockError:
         return True
     repository = event.get_text("repository", "full_name")
     if not repository or event.get_child("issue"):  # the event of a comment names no head

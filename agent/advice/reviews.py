@@ -18,7 +18,9 @@ from interlock import __version__
 from interlock.agent.advice.forks import may_build_fork
 from interlock.agent.advice.model import Advice
 from interlock.agent.source_contract.registry import list_all_origins
+from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.text_file import read_text_file
 from interlock.core.text.wording import format_count
 from interlock.index.git.base_files import ReviewBase, open_base_files
 from interlock.tools.drafts.review.report import ChangeReview
@@ -39,9 +41,9 @@ def advise_on_review(runtime: AdviceServices, evidence: Evidence, cache_folder: 
     if reason := _find_reason_not_to_ask(runtime, evidence, review):
         return Advice(state="not_asked", reason=reason)
     cache_file = cache_folder / f"{_compute_cache_key(runtime, review)}.json"
-    with suppress(OSError, ValidationError):
+    with suppress(OSError, InterlockError, ValidationError):
         if cache_file.is_file() and not _is_tracked(cache_file.resolve()):
-            return Advice.model_validate_json(cache_file.read_bytes())
+            return Advice.model_validate_json(read_text_file(cache_file))
     advice = _ask_about_review(runtime, evidence, review)
     if advice.state == "finished" and not cache_file.is_symlink():
         with suppress(OSError):
