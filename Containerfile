@@ -10,8 +10,10 @@ FROM ${BASE} AS system
 # hadolint ignore=DL3008
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      bubblewrap ca-certificates git python3 python3-venv util-linux \
+      bubblewrap ca-certificates git openssh-client python3 python3-venv util-linux \
  && rm -rf /var/lib/apt/lists/*
+# ssh refuses to run for a user without an entry. It reads the key and known_hosts from /home/interlock/.ssh.
+RUN echo 'interlock:x:65532:65532::/home/interlock:/usr/sbin/nologin' >> /etc/passwd
 
 FROM system AS tools
 # The build runs pip and imports ONNX Runtime without Interlock, which otherwise sets these variables.

@@ -11,7 +11,7 @@ PIP := $(BIN)/pip --disable-pip-version-check
 INSTALL := $(if $(UV),$(UV) pip install --python $(BIN)/python,$(PIP) install --no-compile) -q --no-deps --require-hashes
 # Editable without build isolation: the build back end is in the lock, so nothing unlocked is fetched.
 EDITABLE := $(PIP) install -q --no-compile --no-deps --no-build-isolation -e .
-IMAGE_EXTRAS := anthropic aws azure bedrock kafka mysql ollama openai otel postgres rabbitmq redis slack
+IMAGE_EXTRAS := anthropic aws azure bedrock confluence databricks google kafka mysql notion office ollama openai otel postgres rabbitmq redis sharepoint slack vertex
 PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/pytest --dist loadgroup
 # A test that hangs prints its stacks and ends the run, instead of using up the time of CI.
 STOP_HANGS := -o faulthandler_timeout=600 -o faulthandler_exit_on_timeout=true --max-worker-restart=0
