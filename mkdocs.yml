@@ -9,7 +9,7 @@ theme:
     - {media: "(prefers-color-scheme: dark)", scheme: slate}
 nav:
   - Home: index.md
-  - Start: [start/demo.md, start/your-cluster.md, start/install.md]
+  - Start: [start/demo.md, start/your-cluster.md, start/install.md, start/settings.md]
   - Guides:
       - Find a cause:
           [guides/questions.md, guides/sql.md, guides/tables.md, guides/conversations.md, guides/terminal.md, guides/browser.md, guides/alerts.md, guides/watches.md, guides/follow-merges.md, guides/recordings.md,
@@ -39,5 +39,5 @@ nav:
       [concepts/glossary.md, concepts/answers.md, concepts/reads.md, concepts/diagnosis.md, concepts/comparisons.md, concepts/timeline.md, concepts/risk.md, concepts/related-changes.md, concepts/signed-writes.md, concepts/trusted-core.md,
        concepts/review-checks.md, concepts/redaction.md, concepts/threat-model.md, figures.md, speed.md, architecture.md, extending.md, rendering.md, caches.md, dependencies.md]
   - Reference:
-      [reference/cli.md, reference/settings.md, reference/tools.md, reference/actions.md, reference/checks.md, reference/json.md,
+      [reference/cli.md, reference/settings.md, reference/tools.md, reference/actions.md, reference/checks.md, reference/reviews.md, reference/requests.md, reference/attacks.md, reference/json.md,
        reference/python.md]

@@ -1,4 +1,4 @@
-"""docs/concepts/threat-model.md names tests that exist, and leaves out no wall."""
+"""docs/reference/attacks.md names tests that exist, and leaves out no wall."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ TEST_NAME_PATTERN = re.compile(r"(?m)^ *(?:async )?def (test_\w+)\(")
 
 @pytest.fixture(scope="module")
 def page(repo_root: Path) -> str:
-    return (repo_root / "docs/concepts/threat-model.md").read_text()
+    return (repo_root / "docs/reference/attacks.md").read_text()
 
 
 def found_in(*files: Path) -> set[str]:
@@ -51,6 +51,7 @@ def test_every_wall_is_in_the_threat_model(page: str, repo_root: Path) -> None:
     [
         "Changes",
         "Log and metric stores",
+        "SQL, advice and merges",
         "Bypasses of LangChain's approval middleware",
         "Common flaws of approval systems",
         "OWASP Agentic, 2026",

@@ -1,6 +1,6 @@
 """The sixteen measured ways round LangChain's human-in-the-loop, each tried on this gate: none of them is a way here.
 
-What is tried is what was measured there; the numbers are those of the list in docs/concepts/threat-model.md.
+What is tried is what was measured there; the numbers are those of the list in docs/reference/attacks.md.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """The holes of other gates, as read in their code or measured, each tried on this one.
 
-Each name says the hole; docs/concepts/threat-model.md says whose it is.
+Each name says the hole; docs/reference/attacks.md says whose it is.
 """
 
 from __future__ import annotations

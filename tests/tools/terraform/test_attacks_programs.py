@@ -1,4 +1,4 @@
-"""Attacks that make a plan run a program, or another command than `plan`. Rows of the table in docs/concepts/threat-model.md.
+"""Attacks that make a plan run a program, or another command than `plan`. Rows of the table in docs/reference/attacks.md.
 
 Each test shows first that the attack works on a bare Terraform. `python -m evals run prove-terraform-guards` takes our guards away: each
 test then has to fail.

@@ -1,4 +1,4 @@
-"""Attacks that make a plan read, write or call what is not its own. Rows of the table in docs/concepts/threat-model.md.
+"""Attacks that make a plan read, write or call what is not its own. Rows of the table in docs/reference/attacks.md.
 
 Each test shows first that the attack works on a bare Terraform; servers are our own, on loopback. `make
 prove-terraform-guards` takes our guards away: each test then has to fail.

@@ -1,4 +1,4 @@
-"""Attacks by what a plan leaves, costs or says. Rows of the table in docs/concepts/threat-model.md; row 23 is in test_killed.py.
+"""Attacks by what a plan leaves, costs or says. Rows of the table in docs/reference/attacks.md; row 23 is in test_killed.py.
 
 `python -m evals run prove-terraform-guards` takes our guards away: each test then has to fail.
 """
