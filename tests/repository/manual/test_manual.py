@@ -242,7 +242,7 @@ def test_the_package_the_chart_the_manual_and_the_changelog_have_one_version():
         if name != "CHANGELOG.md"
         for tag in re.findall(r"interlock:(\d[\d.]+\d)", PAGES[name].text)
     }
-    newest_release = re.search(r"^## (?!Unreleased$)(\S+)", PAGES["CHANGELOG.md"].text, re.MULTILINE)[1]
+    newest_release = re.search(r"^## (\d\S+)", PAGES["CHANGELOG.md"].text, re.MULTILINE)[1]
     versions = {
         chart["version"],
         chart["appVersion"],
