@@ -44,13 +44,6 @@ PROOFS = (
     ),
     Entry(
         "proof",
-        "lab-fixes",
-        "In the lab, from an alert to a fix that holds: through Git, directly, and one that does not help",
-        "evals.lab.fixes.proof",
-        servers=True,
-    ),
-    Entry(
-        "proof",
         "lab-drafts",
         "In the lab, from a sentence in Slack to a merged and synced pull request of three files, with a scripted model",
         "evals.lab.fixes.drafts",

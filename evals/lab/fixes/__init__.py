@@ -1,1 +1,1 @@
-"""The proof `lab-fixes`: from an alert to a fix that holds, in one thread."""
+"""A team that requests and approves changes in Slack's stand-in, and the proof `lab-drafts`."""

@@ -17,8 +17,7 @@ from evals.bench.report import Figure, report
 from evals.lab.cluster import ClusterOptions, open_cluster
 from evals.lab.cluster import report as report_progress
 from evals.lab.fixes.picture import PHONE_WIDTH, save_phone_picture
-from evals.lab.fixes.proof import approve_on_page
-from evals.lab.fixes.team import CHANNEL, Message, Team, build_settings, shown, start_team
+from evals.lab.fixes.team import CHANNEL, Message, Team, approve_on_page, build_settings, shown, start_team
 from evals.lab.gitops import GitOps, open_gitops, running_node
 from evals.lab.programs import interruptible
 from evals.lab.scenarios import LabError, load_app
@@ -149,7 +148,7 @@ def _request_and_approve(team: Team, gitops: GitOps, browser: Any) -> dict[str, 
         "the page fits a phone": approver_tab.script("document.documentElement.scrollWidth") <= PHONE_WIDTH,
         "nothing is pushed before approval": len(gitops.api("GET", "git/refs")) == 1,
     }
-    approve_on_page(approver_tab, team, "the diff is right")
+    approve_on_page(approver_tab, "the diff is right")
     return checks
 
 

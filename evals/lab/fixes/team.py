@@ -1,10 +1,9 @@
-"""A team's set-up around one namespace of the lab: Prometheus, Alertmanager, sign-in, Slack's stand-in and `interlock serve`."""
+"""A team's set-up beside the lab: sign-in, Slack's stand-in and `interlock serve`."""
 
 from __future__ import annotations
 
 import json
 import os
-import secrets
 import signal
 import time
 from collections.abc import Iterator
@@ -16,7 +15,7 @@ from typing import Any
 from evals.lab.cluster import Cluster
 from evals.lab.gitops import READER, WRITER, GitOps
 from evals.lab.programs import this_interlock
-from evals.prove.alerting import alertmanager, asked, free_port, program, until
+from evals.prove.alerting import asked, free_port, program, until
 from interlock.surfaces.slack.manifest import build_app_manifest
 from tests.fakes.identity_provider import running_provider
 from tests.fakes.slack_rules import shown as shown  # noqa: PLC0414
@@ -34,14 +33,13 @@ Message = dict[str, Any]
 
 @dataclass
 class Team:
-    """The running set-up. `presses` lists what people pressed."""
+    """The running set-up."""
 
     slack: Any
     provider: Any
     url: str
     home: Path
     environment: dict[str, str]
-    presses: list[str] = field(default_factory=list)
     service: ExitStack = field(default_factory=ExitStack)
     pid: int = 0
 
@@ -83,22 +81,15 @@ class Team:
             each for each in buttons if "text" in each and each["text"]["text"].startswith(beginning)
         )
         self.slack.press(user, message, button["text"]["text"])
-        self.presses.append(button["text"]["text"])
         return button
 
 
-@contextmanager
-def team(cluster: Cluster, namespace: str, gitops: GitOps | None, home: Path) -> Iterator[Team]:
-    """Start the service, and the alerting on a namespace."""
-    token = secrets.token_hex(24)
-    settings = build_settings(cluster, gitops)
-    settings["identity"] = {"tokens": {"alertmanager": {"token": token, "scopes": ["alerts"]}}}
-    with (
-        start_team(cluster, gitops, home, settings) as running,
-        alertmanager(home, int(running.url.rpartition(":")[2]), token) as sender,
-        _prometheus(cluster, namespace, sender, home),
-    ):
-        yield running
+def approve_on_page(tab: Any, reason: str) -> None:  # noqa: ANN401 - the tests' browser
+    """Approve the open change with the keyboard."""
+    tab.tab_to("Your reason (saved in the audit log)")
+    tab.type(reason)
+    tab.press("Tab")
+    tab.submit()
 
 
 @contextmanager
@@ -164,36 +155,3 @@ def build_settings(cluster: Cluster, gitops: GitOps | None) -> dict[str, Any]:
         approvals["forges"] = {"git": forge | writer}
         settings["platforms"] = {"sources": {"git": forge | {"secret_variable": "GIT_READER"}}}
     return settings
-
-
-@contextmanager
-def _prometheus(cluster: Cluster, namespace: str, sender: str, home: Path) -> Iterator[None]:
-    """Scrape the checkout, and alert while its errors grow."""
-    scraped, port = free_port(), free_port()
-    target = {
-        "targets": [f"127.0.0.1:{scraped}"],
-        "labels": {"namespace": namespace, "deployment": "checkout"},
-    }
-    rule = {
-        "alert": "CheckoutErrors", "expr": "increase(checkout_errors_total[15s]) > 0", "for": "30s",
-        "labels": {"severity": "critical"}, "annotations": {"summary": "orders fail at the checkout"},
-    }  # fmt: skip
-    settings = {
-        "global": {"scrape_interval": "3s", "evaluation_interval": "3s"},
-        "rule_files": ["rules.yml"],
-        "scrape_configs": [{"job_name": "checkout", "static_configs": [target]}],
-        "alerting": {"alertmanagers": [{"static_configs": [{"targets": [sender.removeprefix("http://")]}]}]},
-    }
-    (home / "prometheus.yml").write_text(json.dumps(settings), encoding="utf-8")
-    (home / "rules.yml").write_text(
-        json.dumps({"groups": [{"name": "shop", "rules": [rule]}]}), encoding="utf-8"
-    )
-    kubectl = [cluster.program, f"--kubeconfig={cluster.kubeconfig}", "-n", namespace]
-    listen = f"--web.listen-address=127.0.0.1:{port}"
-    with (
-        program([*kubectl, "port-forward", "deployment/checkout", f"{scraped}:8000"], home / "forward.log"),
-        program(["prometheus", listen, "--config.file=prometheus.yml"], home / "prometheus.log"),
-    ):
-        query = f"http://127.0.0.1:{port}/api/v1/query?query=checkout_errors_total"
-        until(lambda: (asked(query) or {}).get("data", {}).get("result"))
-        yield

@@ -26,8 +26,7 @@ import yaml
 
 from evals.bench.report import Figure, report
 from evals.lab.cluster import Cluster
-from evals.lab.fixes.proof import approve_on_page
-from evals.lab.fixes.team import CHANNEL, Team, shown, start_team
+from evals.lab.fixes.team import CHANNEL, Team, approve_on_page, shown, start_team
 from evals.lab.gitops import running_node
 from evals.lab.programs import this_interlock
 from evals.lab.requests.airflow import DAG, PARTLY_FAILING_DAGS, PATIENCE_SECONDS, RUN, Airflow, run_airflow
