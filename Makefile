@@ -26,7 +26,7 @@ help: ## List the targets
 
 demo: $(VENV)/base.done embedder ## Set up, then start the demo anew: no cluster, no keys, no Docker
 	@echo
-	@$(BIN)/interlock ask --reset-demo 'why are all payments in wisteria declined?'
+	@$(BIN)/interlock demo
 
 test: $(VENV)/dev.done embedder ## The quick tests: no root, no servers, nothing installed outside .venv and the cache
 	$(PYTEST) $(STOP_HANGS) -n $(or $(WORKERS),auto) -m 'not system and not prove'

@@ -34,5 +34,8 @@ def find_action(name: str) -> Action[Any]:
         return load_all_actions()[name]
     except KeyError:
         raise UnknownName(
-            "action", name, load_all_actions(), fallback_hint="docs/reference/actions.md lists them"
+            "action",
+            name,
+            load_all_actions(),
+            fallback_hint="`interlock manual reference/actions` lists them",
         ) from None

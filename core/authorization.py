@@ -105,13 +105,13 @@ def authorize(policy: Policy, principal: Principal, ask: AuthzRequest) -> AuthzD
 
 
 _HINTS_BY_RULE = {
-    "no-approvers-named": "name the approvers in policy.access or policy.bundle: see docs/guides/approvals.md",
+    "no-approvers-named": "name the approvers in policy.access or policy.bundle: see `interlock manual guides/approvals`",
     "access.ask": "policy.access.ask names the groups that may ask; sign in again if you just joined one",
     "access.request": "policy.access.request names the groups that may, once policy.access.approve names any",
     "access.approve": "policy.access.approve names the groups that may; sign in again if you just joined one",
     "access.connect": "policy.access.connect names the groups that may plan with a network",
-    "needs-a-bundle": "only a rule of policy.bundle allows this: see docs/operate/policy.md",
-    "networks-need-a-rule": "policy.access.connect or policy.bundle says who may plan with a network: see docs/operate/policy.md",
+    "needs-a-bundle": "only a rule of policy.bundle allows this: see `interlock manual operate/policy`",
+    "networks-need-a-rule": "policy.access.connect or policy.bundle says who may plan with a network: see `interlock manual operate/policy`",
     "services-need-a-rule": "policy.bundle names the rules that say which service may",
 }
 

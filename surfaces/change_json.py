@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
 
 CHANGES_OFF_MESSAGE = "changes are off"
-ENABLE_CHANGES_HINT = "set approvals.enabled in interlock.yaml, and approvals.solo to try it alone; see docs/guides/approvals.md"
+ENABLE_CHANGES_HINT = "set approvals.enabled in interlock.yaml, and approvals.solo to try it alone; see `interlock manual guides/approvals`"
 
 
 def build_change_document(change: Change, link: str) -> dict[str, JsonValue]:

@@ -19,7 +19,12 @@ def check_own_files(settings: Settings) -> Iterator[Health]:
     with collect_mistakes() as mistakes:
         read_named_files(settings)
     for mistake in (*settings.mistakes, *mistakes):
-        yield Health("files", "warn", mistake, "docs/operate/typing-mistakes.md says what applies until then")
+        yield Health(
+            "files",
+            "warn",
+            mistake,
+            "`interlock manual operate/typing-mistakes` says what applies until then",
+        )
 
 
 def read_named_files(settings: Settings) -> None:

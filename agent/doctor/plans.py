@@ -135,7 +135,7 @@ class PlanProbe:
         if workspaces.has_network(name) and not self.may_grant_network:
             raise BadInput(
                 "nobody may plan with a network",
-                hint="name a group in policy.access.connect (Helm: access.connect), or in a bundle: see docs/guides/terraform-plans.md",
+                hint="name a group in policy.access.connect (Helm: access.connect), or in a bundle: see `interlock manual guides/terraform-plans`",
             )
 
 

@@ -30,7 +30,9 @@ def check_starting_policy(settings: Settings) -> Iterator[Health]:
         additions.append("`steps: true` under `approvals`")
     if additions:
         detail = f"off, but on for new teams: {', '.join(disabled_names)}"
-        hint = f"if you want them (docs/operate/starting-policy.md), add {', and '.join(additions)}"
+        hint = (
+            f"if you want them (`interlock manual operate/starting-policy`), add {', and '.join(additions)}"
+        )
         yield Health("starting policy", "ok", detail, hint)
 
 
@@ -45,7 +47,7 @@ def check_night_rule(settings: Settings) -> Iterator[Health]:
         return
     first_step = "" if policy.bundle else "run `interlock policy from-access DIR`, "
     hint = (
-        f"if you want it (docs/operate/night-rule.md), {first_step}"
+        f"if you want it (`interlock manual operate/night-rule`), {first_step}"
         "add `changes.night_rule` to the bundle's policy.yaml, and have two people sign it"
     )
     yield Health("night rule", "ok", "off: nobody approves their own request", hint)

@@ -22,7 +22,7 @@ def check_unredacted_search(settings: Settings) -> Iterator[Health]:
     if isinstance(grants, str):
         if store_labels:
             risk = f"every reader of {format_name_list(store_labels)} can find out a secret in it by repeated searches"
-            remedy = f"add `{WITHHOLDING_LINE}` to the settings; docs/concepts/redaction.md says what changes"
+            remedy = f"add `{WITHHOLDING_LINE}` to the settings; `interlock manual concepts/redaction` says what changes"
             yield Health(_CHECK_NAME, "warn", risk, remedy)
         return
     if unknown_labels := sorted(grants.keys() - set(store_labels)):

@@ -22,7 +22,7 @@ from interlock.core.store.tables import job
 if TYPE_CHECKING:
     from interlock.agent.incidents.answers import IncidentServices
 
-SETUP_HINT = "docs/guides/alerts.md says how to point Alertmanager here"
+SETUP_HINT = "`interlock manual guides/alerts` says how to point Alertmanager here"
 CHECK_NAME = "alerts"
 
 

@@ -112,7 +112,7 @@ class LogSource(NamedSource[LogSources]):
         hint = (
             f"if a field holds it, set {setting}"
             if setting
-            else "docs/connect/logs.md lists the formats that are read"
+            else "`interlock manual connect/logs` lists the formats that are read"
         )
         return Health("logs", "warn", detail, hint)
 

@@ -215,7 +215,7 @@ class Action(ABC, Generic[ArgsT]):
                 f"{'.'.join(map(str, detail['loc'])) or 'arguments'}: {detail['msg']}"
                 for detail in error.errors()
             ]
-            hint = f"docs/reference/actions.md lists the arguments of {self.name}"
+            hint = f"`interlock manual reference/actions` lists the arguments of {self.name}"
             raise BadInput(f"{self.name}: {'; '.join(problems)}", hint=hint) from None
 
     def resolve_time_args(self, args: ArgsT, now: datetime) -> ArgsT:

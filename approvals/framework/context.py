@@ -68,7 +68,7 @@ class ActionContext:
         if self.repositories is None or not self.repositories.repositories:
             raise BadInput(
                 "no forge is configured for pull requests",
-                hint="set approvals.forges (docs/guides/pull-requests.md); a replay has none",
+                hint="set approvals.forges (`interlock manual guides/pull-requests`); a replay has none",
             )
         return self.repositories
 

@@ -94,7 +94,7 @@ class TaskCatalogue:
                 "task",
                 name,
                 self.settings_by_name,
-                fallback_hint="enable it in approvals.tasks (docs/guides/tasks.md)",
+                fallback_hint="enable it in approvals.tasks (`interlock manual guides/tasks`)",
             )
         settings = self.settings_by_name[name]
         if settings.request:
@@ -155,7 +155,7 @@ def load_template_file(path: Path) -> TaskTemplate:
     except ValidationError as error:
         raise BadInput(
             f"the task {path} is invalid: {describe_validation_error(error)}",
-            hint="docs/guides/own-tasks.md has an example",
+            hint="`interlock manual guides/own-tasks` has an example",
         ) from None
 
 

@@ -47,7 +47,9 @@ class TaskSettings(StrictModel):
     )
     file: str = Field("", description="A YAML file that defines your own task, with the keys of `template`.")
     template: TaskTemplate | None = None
-    request: RequestSettings | None = Field(None, description="an HTTP call; see docs/guides/requests.md")
+    request: RequestSettings | None = Field(
+        None, description="an HTTP call; see `interlock manual guides/requests`"
+    )
     namespace: str = Field(
         pattern=r"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$",
         description="The namespace in which the task's Job runs.",

@@ -44,7 +44,7 @@ class ConfinedCaller:
 
     run_child: Callable[[int], None] = run_answering_process
     max_bytes: int = MAX_MESSAGE_BYTES
-    failure_hint: str = "the files may be too large or malformed: docs/concepts/trusted-core.md"
+    failure_hint: str = "the files may be too large or malformed: `interlock manual concepts/trusted-core`"
 
     def call_function(
         self, name: str, result_type: type[_T], handlers: Sequence[Handler] = (), /, **arguments: object

@@ -45,7 +45,7 @@ from interlock.surfaces.auth.signins import SignInAuditor
 from interlock.surfaces.serve_settings import ServeSettings
 
 SESSION_KEY_FILENAME = "session.key"
-_NOT_FOUND_HINT = "changes are at /changes, the API at /api/v1 (docs/reference/json.md)"
+_NOT_FOUND_HINT = "changes are at /changes, the API at /api/v1 (`interlock manual reference/json`)"
 AuditWriter = Callable[[str, Mapping[str, JsonValue]], object]
 
 
@@ -253,7 +253,7 @@ async def _handle_validation_error(request: Request, error: Exception) -> JSONRe
     field_path = ".".join(str(part) for part in first_error["loc"][1:])
     is_json_or_get = "json" in request.headers.get("content-type", "") or request.method == "GET"
     hint = (
-        "see docs/reference/json.md"
+        "see `interlock manual reference/json`"
         if is_json_or_get
         else "send JSON, with the header content-type: application/json"
     )
@@ -267,5 +267,5 @@ async def _handle_http_exception(request: Request, error: Exception) -> JSONResp
         if request.url.path.startswith("/login"):
             error_body["hint"] = "nobody signs in here: no identity provider is configured (identity.oidc)"
         return JSONResponse(error_body, 404)
-    hint = "see docs/reference/json.md"
+    hint = "see `interlock manual reference/json`"
     return JSONResponse({"error": str(error.detail), "hint": hint}, error.status_code, error.headers)

@@ -210,7 +210,8 @@ def parse_key_value_arguments(pairs: Iterable[str], string_keys: Iterable[str]) 
         key, separator, value = pair.partition("=")
         if not separator or not key:
             raise BadInput(
-                f"--arg {pair!r} is not KEY=VALUE", hint="docs/reference/actions.md lists the arguments"
+                f"--arg {pair!r} is not KEY=VALUE",
+                hint="`interlock manual reference/actions` lists the arguments",
             )
         if key in arguments:
             raise BadInput(f"--arg {key} is given twice")

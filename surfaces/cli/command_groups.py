@@ -8,7 +8,7 @@ COMMAND_GROUPS = {
     "Investigate": "chat ask triage logs sql changes search metrics compare dependencies owner values drift watch",
     "Make changes": "review request proposals approve deny show history revoke settle halt resume",
     "Incidents and runbooks": "incidents postmortem runbooks notes feedback replay",
-    "Set up and serve": "init doctor serve config index providers completion slack mcp approvals planner",
+    "Set up and serve": "demo init doctor serve manual config index providers completion slack mcp approvals planner",
     "Administer": "audit policy token store mcp-servers tools redact",
 }
 COMMON_COMMANDS = frozenset(

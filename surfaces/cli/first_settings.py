@@ -19,13 +19,13 @@ from interlock.surfaces.cli.discovery.sections import render_source_sections
 from interlock.surfaces.cli.local_discovery import FoundCluster
 
 _FILE_HEADER = """\
-# Interlock's settings, written by `interlock init`. `interlock doctor` tries them; docs/reference/settings.md lists every key.
+# Interlock's settings, written by `interlock init`. `interlock doctor` tries them; `interlock manual reference/settings` lists every key.
 # Keep secrets out of this file: any value may be {from_env: NAME} or {from_file: PATH}."""
 _REDACTION_SECTION = f"""\
-# Nobody's filter reaches a store's unredacted data. To allow it: {{"logs:NAME": [GROUP]}} (docs/concepts/redaction.md).
+# Nobody's filter reaches a store's unredacted data. To allow it: {{"logs:NAME": [GROUP]}} (`interlock manual concepts/redaction`).
 {WITHHOLDING_LINE}"""
 _TEAM_SETTINGS_EXAMPLE = """\
-# For a team (docs/operate/sign-in.md, docs/operate/policy.md): sign-in, and who may do what by groups of the identity provider.
+# For a team (`interlock manual operate/sign-in`, `interlock manual operate/policy`): sign-in, and who may do what by groups of the identity provider.
 # serve: {host: 0.0.0.0, public_url: "https://interlock.corp.example"}
 # identity:
 #   oidc: {issuer: "https://id.corp.example", audience: interlock, client_id: interlock, client_secret: {from_env: OIDC_SECRET}}
@@ -84,7 +84,7 @@ def render_initial_settings(choices: InitChoices) -> str:
 
 
 def _render_clusters_section(choices: InitChoices) -> Iterator[str]:
-    yield "# Clusters, by the names that questions use. They are only read (docs/connect/kubernetes.md)."
+    yield "# Clusters, by the names that questions use. They are only read (`interlock manual connect/kubernetes`)."
     if not choices.clusters:
         yield "# clusters: {named: {prod: {context: NAME_IN_YOUR_KUBECONFIG}}}"
         return
@@ -105,15 +105,15 @@ def _render_clusters_section(choices: InitChoices) -> Iterator[str]:
 
 
 def _render_model_section(choices: InitChoices) -> Iterator[str]:
-    yield "# A language model gets redacted cluster data; without one the built-in model answers (docs/connect/models.md)."
+    yield "# A language model gets redacted cluster data; without one the built-in model answers (`interlock manual connect/models`)."
     yield "# Its key stays in the environment."
     comment_prefix = "" if choices.model else "# "
     yield f"{comment_prefix}agent:"
     yield f"{comment_prefix}  model: {_quote_yaml_string(choices.model or EXAMPLE_MODEL_NAME)}"
-    yield f"{comment_prefix}  advice: true  # a second opinion beside each proposal (docs/guides/advice.md)"
+    yield f"{comment_prefix}  advice: true  # a second opinion beside each proposal (`interlock manual guides/advice`)"
     picture_prefix = "" if choices.reads_pictures else "# "
     yield f"{comment_prefix}  {picture_prefix}read_pictures: true  # screenshots cannot be redacted"
-    yield "# Once Slack is connected, the model hears replies without a mention (docs/guides/conversations.md)."
+    yield "# Once Slack is connected, the model hears replies without a mention (`interlock manual guides/conversations`)."
     yield f"{comment_prefix}slack:"
     yield f"{comment_prefix}  hear_replies: true"
 
@@ -121,7 +121,7 @@ def _render_model_section(choices: InitChoices) -> Iterator[str]:
 def _render_knowledge_section(choices: InitChoices) -> Iterator[str]:
     if "knowledge" in choices.own_sections:
         return
-    yield "# Runbooks and infrastructure code to search (docs/connect/runbooks.md). `interlock init --terraform` sets plans up."
+    yield "# Runbooks and infrastructure code to search (`interlock manual connect/runbooks`). `interlock init --terraform` sets plans up."
     if not choices.folders:
         yield "# knowledge: {folders: [runbooks]}"
         return
@@ -133,7 +133,7 @@ def _render_knowledge_section(choices: InitChoices) -> Iterator[str]:
 def _render_upstream_section(choices: InitChoices) -> Iterator[str]:
     if not choices.upstream_prefixes or "upstream" in choices.own_sections:
         return
-    yield "# Previews fetch charts, modules and Git bases only from here. A private one needs a login (docs/guides/upstream.md)."
+    yield "# Previews fetch charts, modules and Git bases only from here. A private one needs a login (`interlock manual guides/upstream`)."
     yield "upstream:"
     yield "  prefixes:"
     yield from (f"    - {_quote_yaml_string(prefix)}" for prefix in choices.upstream_prefixes)

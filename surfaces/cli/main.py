@@ -116,12 +116,13 @@ def _suggest_command(args: list[str]) -> str:
     cls=EntryPointCommands,
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
     epilog="\b\nExamples:\n"
-    "  interlock chat --demo                 try it on a recorded incident\n"
+    "  interlock demo                        try it on a recorded incident\n"
     "  interlock ask 'what is broken?'\n"
     "  kubectl logs web-0 | interlock ask 'why does it crash?'\n\n"
     "\b\nLearn more:\n"
     "  interlock help --all                  list all commands\n"
     "  interlock help COMMAND                options and examples of a command\n"
+    "  interlock manual                      read the manual\n"
     "  interlock completion --help           set up shell completion",
 )
 @click.version_option(__version__, "-V", "--version", prog_name="interlock")

@@ -72,7 +72,10 @@ def add_config_option(command: Callable[P, R]) -> Callable[P, R]:
 def add_json_option(command: Callable[P, R]) -> Callable[P, R]:
     """Add the `--json` flag to a command."""
     return click.option(
-        "--json", "as_json", is_flag=True, help="Print JSON as documented in docs/reference/json.md."
+        "--json",
+        "as_json",
+        is_flag=True,
+        help="Print JSON as documented in `interlock manual reference/json`.",
     )(command)
 
 

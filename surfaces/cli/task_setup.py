@@ -39,7 +39,7 @@ def build_task_setup(settings_file: Path | None, image: str) -> tuple[str, list[
     if not tasks:
         raise BadInput(
             "the settings name no server that has shipped tasks",
-            hint="connect PostgreSQL, MySQL, PgBouncer, Redis, RabbitMQ or MLflow first, or see docs/guides/tasks.md",
+            hint="connect PostgreSQL, MySQL, PgBouncer, Redis, RabbitMQ or MLflow first, or see `interlock manual guides/tasks`",
         )
     new_keys: dict[str, JsonValue] = {"task_image": image, "tasks": tasks}
     if "steps" not in approvals:

@@ -32,9 +32,7 @@ from interlock.tools.terraform.setup.survey import scan_terraform_repository
 from interlock.tools.upstream.settings import UpstreamSettings
 
 _TERRAFORM_KEY_PATTERN = re.compile(r"[\"']?terraform[\"']? *:")
-_SECTION_HEADER = (
-    "# Terraform workspaces, written by `interlock init --terraform` (docs/guides/terraform-plans.md).\n"
-)
+_SECTION_HEADER = "# Terraform workspaces, written by `interlock init --terraform` (`interlock manual guides/terraform-plans`).\n"
 
 
 def render_settings_with_terraform(

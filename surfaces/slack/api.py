@@ -57,7 +57,7 @@ _HINT_BY_ERROR = {
     "invalid_auth": "copy the token again: slack.bot_token is the Bot User OAuth Token, slack.app_token the app-level one",
     "not_authed": "set slack.bot_token",
     "token_revoked": "install the app again and copy its new token",
-    "token_expired": "the app rotates its tokens: set slack.rotation (docs/connect/slack.md)",
+    "token_expired": "the app rotates its tokens: set slack.rotation (`interlock manual connect/slack`)",
     "invalid_refresh_token": "the refresh token was used or revoked: install the app again, and copy its new tokens to slack.bot_token and slack.rotation.refresh_token",
     "invalid_client_id": "copy slack.rotation.client_id again from the app's Basic Information",
     "bad_client_secret": "copy slack.rotation.client_secret again from the app's Basic Information",
@@ -139,7 +139,7 @@ class SlackApi:
         if settings.bot_token is None:
             raise BadInput(
                 "slack.bot_token is not set",
-                hint="docs/connect/slack.md leads from nothing to the first answer",
+                hint="`interlock manual connect/slack` leads from nothing to the first answer",
             )
         require_secure_url(settings.api_url)
         token = settings.bot_token.get_secret_value()

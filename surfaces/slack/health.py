@@ -71,7 +71,7 @@ def _check_bot_token_and_scopes(api: SlackApi, settings: SlackSettings) -> Itera
         f"the token is that of @{bot_identity.get_text('user')} in {bot_identity.get_text('team')} ({bot_identity.get_text('team_id')})",
     )
     if str(api.retrying_client.token).startswith("xoxe.") and settings.rotation is None:
-        hint = "set slack.rotation (docs/connect/slack.md)"
+        hint = "set slack.rotation (`interlock manual connect/slack`)"
         yield Health(CHECK_NAME, "warn", "the token expires within 12 hours, and is not renewed", hint)
     missing_scopes = sorted(SCOPES.keys() - api.fetch_token_scopes())
     if missing_scopes:

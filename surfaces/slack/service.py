@@ -94,7 +94,8 @@ def open_slack_service(runtime: Runtime, watch_clock: Clock | None = None) -> Sl
     settings = runtime.settings.get_section(SlackSettings)
     if settings.app_token is None and settings.signing_secret is None:
         raise BadInput(
-            "neither slack.app_token nor slack.signing_secret is set", hint="docs/connect/slack.md says which"
+            "neither slack.app_token nor slack.signing_secret is set",
+            hint="`interlock manual connect/slack` says which",
         )
     api = SlackApi(settings, runtime.store)
     bot_identity = api.call_method(api.retrying_client.auth_test)

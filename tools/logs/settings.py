@@ -29,7 +29,9 @@ class LogSourceSettings(ServiceAccess):
 
     source_kind: ClassVar[str] = "logs"
 
-    kind: str = Field(description="The kind of store, such as `loki`. docs/connect/logs.md lists all kinds.")
+    kind: str = Field(
+        description="The kind of store, such as `loki`. `interlock manual connect/logs` lists all kinds."
+    )
     paths: list[str] = Field(
         default_factory=list,
         description="For log files and journald, the folders, files or patterns to read.",

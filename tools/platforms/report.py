@@ -58,7 +58,7 @@ def build_no_platform_error(capability: str) -> NotServed:
     """Build the error which says that no readable platform provides the requested kind of data."""
     return NotServed(
         f"no platform that you may read has {capability}",
-        hint="connect one under platforms.sources: docs/index.md lists them",
+        hint="connect one under platforms.sources: `interlock manual` lists them",
     )
 
 

@@ -110,7 +110,7 @@ class Workspaces:
         if not configured_workspaces:
             raise NotServed(
                 "no Terraform workspace is configured",
-                hint="name them under terraform.workspaces: docs/guides/terraform-plans.md",
+                hint="name them under terraform.workspaces: `interlock manual guides/terraform-plans`",
             )
         if not name and len(configured_workspaces) == 1:
             return next(iter(configured_workspaces))
@@ -155,7 +155,7 @@ class Workspaces:
         if pull_request:
             raise NotServed(
                 f"no pipeline posts the plans of pull requests for {name}",
-                hint=f"set terraform.workspaces.{name}.posted_by: docs/guides/terraform.md",
+                hint=f"set terraform.workspaces.{name}.posted_by: `interlock manual guides/terraform`",
             )
         return None
 

@@ -146,7 +146,7 @@ def build_change_refusal_reply(action: str, status_reply: Reply | None, *, can_r
     """
     command = f"`interlock request {_CATALOGUE_NAME_BY_ACTION.get(action, 'ACTION')}`"
     text = (
-        f"I changed nothing: people decide on changes. Ask for it with {command}; docs/reference/actions.md lists the actions."
+        f"I changed nothing: people decide on changes. Ask for it with {command}; `interlock manual reference/actions` lists the actions."
         if can_request
         else f"I changed nothing and cannot: I only read. Where approvals are on, {command} asks people for it."
     )

@@ -46,7 +46,7 @@ def incidents(
     for incident in matching_incidents:
         click.echo(format_incident_list_row(incident))
     if not matching_incidents:
-        click.echo("no incidents; docs/guides/alerts.md says how to point Alertmanager here")
+        click.echo("no incidents; `interlock manual guides/alerts` says how to point Alertmanager here")
 
 
 @incidents.command(epilog="\b\nExample:\n  interlock incidents show inc_1f0c9a52")

@@ -394,7 +394,9 @@ def _print_hint_if_changes_are_off(settings_file: Path) -> None:
             parse_settings_text(read_text_file(settings_file, "settings file", may_be_empty=True))
         )
     if not settings.get_bool("approvals", "enabled"):
-        click.echo('changes are still off in this file: see "Try it alone" in docs/guides/approvals.md')
+        click.echo(
+            'changes are still off in this file: see "Try it alone" in `interlock manual guides/approvals`'
+        )
 
 
 def _offer_embedding_model(context: click.Context) -> None:

@@ -46,7 +46,7 @@ def list_servers(config: Path | None, as_json: bool) -> None:
     failed_servers = []
     with _open_mcp_servers(config) as (servers, record):
         if not servers.names:
-            click.echo("no MCP server is configured; see docs/connect/mcp-servers.md", err=True)
+            click.echo("no MCP server is configured; see `interlock manual connect/mcp-servers`", err=True)
         for server in servers.names:
             try:
                 comparisons = compare_tools_with_accepted(servers, record.store, server)

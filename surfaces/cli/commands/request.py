@@ -50,7 +50,7 @@ if TYPE_CHECKING:
 @click.option(
     "--pull-request",
     is_flag=True,
-    help="Make the change in Git, as a pull request (docs/guides/pull-requests.md).",
+    help="Make the change in Git, as a pull request (`interlock manual guides/pull-requests`).",
 )
 @click.option(
     "--cause", default="", help="With --pull-request: a reason that every reader of the repository can see."
@@ -72,7 +72,7 @@ def request(
 ) -> int:
     """Request a change, such as a rollback, for approval.
 
-    Nothing changes until it is approved. docs/reference/actions.md lists the actions and their arguments.
+    Nothing changes until it is approved. `interlock manual reference/actions` lists the actions and their arguments.
     """
     from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS, build_pull_request_args
     from interlock.approvals.registry import find_action

@@ -27,7 +27,7 @@ INTERRUPTED_EXIT_CODE = 130
 def slack(context: click.Context, source: RuntimeOptions) -> int:
     """Answer in Slack until interrupted: mentions, threads, direct messages, /interlock.
 
-    Needs slack.bot_token and slack.app_token. See docs/connect/slack.md for the setup.
+    Needs slack.bot_token and slack.app_token. See `interlock manual connect/slack` for the setup.
     """
     if context.invoked_subcommand:
         return 0

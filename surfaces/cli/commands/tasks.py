@@ -64,6 +64,7 @@ def _load_tasks(config: Path | None, cluster: str = "") -> list[Task]:
     enabled_tasks = [task for task in catalogue.load_all_tasks() if not cluster or task.can_run_in(cluster)]
     if not enabled_tasks:
         raise BadInput(
-            "no task is enabled", hint="run `interlock init --tasks IMAGE`, or see docs/guides/tasks.md"
+            "no task is enabled",
+            hint="run `interlock init --tasks IMAGE`, or see `interlock manual guides/tasks`",
         )
     return enabled_tasks

@@ -15,7 +15,7 @@ check_prerequisites() {
     command -v "$program" > /dev/null || stop_with "$program is not installed"
   done
   for file in "$chart" "$values_file" tls.crt tls.key ${ca_file:+"$ca_file"}; do
-    [ -e "$file" ] || stop_with "$file is missing: see docs/start/install.md"
+    [ -e "$file" ] || stop_with "$file is missing: see 'interlock manual start/install'"
   done
 }
 

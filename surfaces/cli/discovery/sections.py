@@ -50,7 +50,7 @@ def render_source_sections(sources: DiscoveredSources, environment: Mapping[str,
             yield f"# platforms: {json.dumps(section['platforms'])}"
     yield from render_failed_stores(sources.stores, for_chart=False)
     if sections:
-        yield "# Sources found in the cluster (docs/connect/connection-options.md)."
+        yield "# Sources found in the cluster (`interlock manual connect/connection-options`)."
         yield render_yaml(sections).rstrip()
 
 

@@ -28,10 +28,10 @@ def choose_starting_policy(old_values: JsonView | None, cluster_version: str) ->
         return _describe_existing_policy(old_values)
     approvals: dict[str, JsonValue] = {"steps": True}
     if obstacle := find_admission_obstacle(cluster_version):
-        edits_note = f"edits: off, because {obstacle} (docs/guides/edits.md)"
+        edits_note = f"edits: off, because {obstacle} (`interlock manual guides/edits`)"
     else:
         approvals["edits"] = {"startingSet": True}
-        edits_note = "edits: on, so people can approve edits of ConfigMaps, Services, quotas and more (docs/guides/edits.md)"
+        edits_note = "edits: on, so people can approve edits of ConfigMaps, Services, quotas and more (`interlock manual guides/edits`)"
     return StartingPolicy({**STARTING_SWITCHES}, approvals, edits_note)
 
 

@@ -171,7 +171,7 @@ def render_team_values(
         settings["redaction"] = {"unredacted_search": {}}
     else:
         values = _merge_with_old_values(values, old_values)
-    header = "# Written by `interlock init --team`. deploy/chart/values.yaml lists every value."
+    header = "# Written by `interlock init --team`. `helm show values CHART` lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
 
 

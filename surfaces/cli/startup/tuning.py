@@ -15,6 +15,7 @@ _DEFAULT_GC_THRESHOLD = 50_000
 _SERVICE_COMMANDS = ("serve", "slack", "mcp", "planner")
 _GC_THRESHOLDS_BY_COMMAND = {
     "ask": 5_000_000,
+    "demo": 5_000_000,
     "triage": 5_000_000,
     "review": 5_000_000,
     **dict.fromkeys(_SERVICE_COMMANDS, 2_000),

@@ -191,11 +191,11 @@ def test_a_port_that_is_taken_is_said_before_anything_listens(
 @pytest.mark.parametrize(
     ("asked", "said"),
     [
-        (("blow-up",), "hint: docs/reference/actions.md lists them"),
+        (("blow-up",), "hint: `interlock manual reference/actions` lists them"),
         (("scale", "--arg", "namespace=shop"), "no cluster is configured\nhint: name one in interlock.yaml"),
         (
             ("scale", "--arg", "cluster=c", "--arg", "nam=x"),
-            "hint: docs/reference/actions.md lists the arguments of scale",
+            "hint: `interlock manual reference/actions` lists the arguments of scale",
         ),
     ],
 )

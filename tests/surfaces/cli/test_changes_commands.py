@@ -120,7 +120,7 @@ def test_where_changes_are_off_every_command_says_how_to_turn_them_on(
         1,
         [
             "error: changes are off",
-            "hint: set approvals.enabled in interlock.yaml, and approvals.solo to try it alone; see docs/guides/approvals.md",
+            "hint: set approvals.enabled in interlock.yaml, and approvals.solo to try it alone; see `interlock manual guides/approvals`",
         ],
     )
 

@@ -24,7 +24,7 @@ from interlock.tools.terraform.review.rules.table import get_review_rule_descrip
 
 ACCEPTANCE_FILE_NAME = ".interlock-accept.yaml"
 _MAX_ACCEPTANCE_DAYS = 366
-_FORMAT_HINT = "each entry has rule, address, reason, owner and expires: docs/guides/terraform.md"
+_FORMAT_HINT = "each entry has rule, address, reason, owner and expires: `interlock manual guides/terraform`"
 
 
 class Acceptance(StrictModel):

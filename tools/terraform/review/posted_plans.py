@@ -88,7 +88,7 @@ def read_posted_plan(store: Store, workspace: str, pull_request: int) -> PostedP
         f"no plan of {_format_pull_request_label(pull_request)} was posted for {workspace}",
         hint=f"there are plans of {format_name_list([_format_pull_request_label(number) for number in other_pull_requests], 5)}"
         if other_pull_requests
-        else "a pipeline posts it: docs/guides/terraform.md",
+        else "a pipeline posts it: `interlock manual guides/terraform`",
     )
 
 

@@ -18,7 +18,7 @@ def read_team_rules(folder: Path) -> dict[str, str]:
     if not files:
         raise BadInput(
             f"{folder} holds no rules",
-            hint="write them in Rego, in files that end in .rego: docs/guides/terraform.md",
+            hint="write them in Rego, in files that end in .rego: `interlock manual guides/terraform`",
         )
     return {str(path): read_text_file(path, "the rules") for path in files}
 

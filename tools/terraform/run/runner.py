@@ -506,7 +506,7 @@ def _suggest_step_remedy(command_name: str, error_text: str) -> str | None:
     if command_name == Verb.INIT:
         return (
             "only providers in terraform.providers may run, once `interlock providers` has fetched them, and modules come from the files, "
-            "terraform.module_sources or an earlier `terraform init`: see docs/guides/terraform-plans.md"
+            "terraform.module_sources or an earlier `terraform init`: see `interlock manual guides/terraform-plans`"
         )
     if command_name != Verb.PLAN:
         return None

@@ -100,7 +100,7 @@ def iter_provider_advice(survey: Survey, locked_addresses: Iterable[str]) -> Ite
         )
     if cloud_providers := sorted(locked_types.intersection(_CLOUD_PROVIDERS)):
         yield (
-            f"plans with {format_name_list(cloud_providers)} mostly need a `network` in their workspace, and a group in `access.connect`: see docs/guides/terraform-plans.md"
+            f"plans with {format_name_list(cloud_providers)} mostly need a `network` in their workspace, and a group in `access.connect`: see `interlock manual guides/terraform-plans`"
         )
     for provider in sorted(locked_types.intersection(LOGIN_SETTINGS)):
         yield f"{provider} gets its login from `network.{LOGIN_SETTINGS[provider]}`; for pull requests, name your own plans in `pipeline`"

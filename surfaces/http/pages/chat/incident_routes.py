@@ -271,7 +271,7 @@ def _render_alert_setup_help(*, is_recording: bool) -> tuple[Html, ...]:
     """Render the setup instructions that are shown when no alert has arrived yet."""
     steps = render_tag(
         "p",
-        "Put the token into a receiver that posts to /api/v1/alerts; docs/guides/alerts.md has one to copy.",
+        "Put the token into a receiver that posts to /api/v1/alerts; `interlock manual guides/alerts` has one to copy.",
     )
     setup_help = (
         render_tag("p", _NO_ALERTS_MESSAGE),
