@@ -10,7 +10,6 @@ from itertools import groupby
 import click
 
 from evals.entries import ENTRIES, Entry
-from evals.invented_sets import restored
 from evals.launch import launch, measure
 from evals.places import RESULTS, cache
 from evals.rows import append_row
@@ -34,7 +33,7 @@ def main() -> None:
     Examples:
       python -m evals list
       python -m evals run questions
-      python -m evals run everyday --set cn --model anthropic:claude-sonnet-5-6
+      python -m evals run team --model anthropic:claude-sonnet-5-6
       python -m evals run bench-startup --write
     """
 
@@ -66,7 +65,7 @@ def run(
     \b
     Examples:
       python -m evals run logs --all
-      python -m evals run everyday --set cn --model ollama:qwen3
+      python -m evals run team --model ollama:qwen3
       python -m evals run prove-serve --minutes 2 --write
     """
     if name is None or name in HELP:
@@ -86,13 +85,6 @@ def run(
     if code and entry.servers:
         click.echo("If a program was missing: `make test-deps` installs it.", err=True)
     context.exit(code)
-
-
-@main.command()
-def fetch() -> None:
-    """Restore all 85 invented sets from git history into the cache, and print the folder."""
-    with _advice():
-        click.echo(restored())
 
 
 @main.command()

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
+from evals.places import ROOT
 from interlock.core.errors import InterlockError
 from interlock.core.process import run
 
@@ -31,6 +33,21 @@ def commit_of_program(program: Path) -> str:
         if origin.get("dir_info", {}).get("editable"):
             return commit_of_checkout(Path(unquote(urlsplit(origin["url"]).path)))
     return UNKNOWN
+
+
+def find_release(commit: str, checkout: Path = ROOT) -> str:
+    """Return the first version that holds a commit, or "" if the checkout lacks the commit.
+
+    The commit's changelog decides. If it begins with unreleased changes, they belong to the next minor version.
+    """
+    changelog = _git(checkout, "show", f"{commit.removesuffix('+')}:CHANGELOG.md")
+    heading = re.search(r"^## (?P<version>(?P<major>\d+)\.(?P<minor>\d+)\.\d+)", changelog, re.MULTILINE)
+    if not heading:
+        return ""
+    if "## Unreleased" not in changelog[: heading.start()]:
+        return heading["version"]
+    next_minor = int(heading["minor"]) + 1
+    return f"{heading['major']}.{next_minor}.0"
 
 
 def _git(folder: Path, *arguments: str) -> str:

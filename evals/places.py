@@ -9,6 +9,7 @@ from interlock.core.settings.load import resolve_cache_dir
 
 ROOT = Path(__file__).resolve().parents[1]
 RESULTS = ROOT / "evals" / "results"
+SHIPPED_RECORDINGS = ROOT / "replay" / "incidents"
 
 
 def cache() -> Path:

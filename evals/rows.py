@@ -13,9 +13,11 @@ from pathlib import Path
 
 from pydantic import Field
 
+from evals.commits import find_release
 from interlock.core.strict_model import StrictModel
 
 BUILT_IN = "built-in"
+UNRELEASED = "unreleased"
 VERSION_BY_RELEASE = {
     "35b23e1a": "0.1.0",
     "10d21f2b": "0.1.0",
@@ -76,7 +78,7 @@ class Row(StrictModel):
     cases: str = Field(default="", description="Which of the suite's cases were asked.")
     arguments: tuple[str, ...] = ()
     commit: str = Field(description="Of the product that answered; `+` marks uncommitted changes.")
-    release: str = Field(default="", description="The first release after that commit, once there is one.")
+    release: str = Field(default="", description="The first release that holds that commit.")
     date: str
     machine: str
     model: str = BUILT_IN
@@ -96,7 +98,7 @@ class Row(StrictModel):
     def version(self) -> str:
         """The first version that holds the measured commit."""
         release = self.commit if self.commit in VERSION_BY_RELEASE else self.release
-        return VERSION_BY_RELEASE.get(release, release) or "unreleased"
+        return VERSION_BY_RELEASE.get(release, release) or UNRELEASED
 
     def line(self) -> str:
         """The row as one line of JSON, without empty fields."""
@@ -110,7 +112,9 @@ def machine() -> str:
 
 
 def append_row(row: Row, folder: Path) -> Path:
-    """Add a row to its suite's file in `folder`, and return that file."""
+    """Add a row to its suite's file in `folder`, with the release of its commit, and return that file."""
+    release = row.release or find_release(row.commit)
+    row = row.model_copy(update={"release": release})
     folder.mkdir(parents=True, exist_ok=True)
     path = folder / f"{row.suite}.jsonl"
     with path.open("a", encoding="utf-8") as file:

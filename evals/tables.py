@@ -26,8 +26,7 @@ def read_rows_for_tables() -> list[Row]:
 def render_unseen_table(rows: Sequence[Row]) -> str:
     """Pool the runs on unseen cases by suite and model, for the newest version that has such runs."""
     runs_by_suite = _group_judged_rows(row for row in rows if row.unseen)
-    newest_runs = [[run for run in runs if run.version == runs[-1].version] for runs in runs_by_suite]
-    return _render_counts(newest_runs)
+    return _render_counts(runs_by_suite)
 
 
 def render_development_table(rows: Sequence[Row]) -> str:
@@ -61,12 +60,14 @@ def replace_tables(page: str, rows: Sequence[Row]) -> str:
 
 
 def _group_judged_rows(rows: Iterable[Row]) -> list[list[Row]]:
+    """Group the runs by suite and model, and keep each group's newest version."""
     runs_by_key: dict[tuple[str, str], list[Row]] = defaultdict(list)
     for row in rows:
         if row.counts and not row.counts.unjudged:
             runs_by_key[row.suite, row.model].append(row)
     keys = sorted(runs_by_key, key=lambda key: (_rank_suite(key[0]), key[1] != BUILT_IN, key[1]))
-    return [runs_by_key[key] for key in keys]
+    groups = [runs_by_key[key] for key in keys]
+    return [[run for run in runs if run.version == runs[-1].version] for runs in groups]
 
 
 def _rank_suite(suite: str) -> tuple[bool, int]:

@@ -45,7 +45,6 @@ BENCHES = (
         "A one-line draft and review at 500 and 5,000 files, beside an earlier release",
         "evals.bench.repository_size",
     ),
-    Entry("bench", "bench-chat", "The cost of the terminal's prompt and of a follow-up", "evals.bench.chat"),
     Entry(
         "bench",
         "bench-large-cluster",
@@ -119,18 +118,6 @@ BENCHES = (
         "bench-storm",
         "520 alerts of two causes: incidents, threads, model calls",
         "evals.bench.storm",
-    ),
-    Entry(
-        "bench",
-        "bench-log-formats",
-        "Time and level of labelled log lines, and lines a second beside a release",
-        "evals.bench.log_formats",
-    ),
-    Entry(
-        "bench",
-        "bench-changes",
-        "The timeline beside a triage, and what a slow or dead platform adds to a question",
-        "evals.bench.changes",
     ),
     Entry(
         "bench",

@@ -203,13 +203,6 @@ PROOFS = (
     ),
     Entry(
         "proof",
-        "prove-precision",
-        "False alarms on public manifests, served as healthy workloads",
-        "tests/support/cluster/precision.py",
-        servers=True,
-    ),
-    Entry(
-        "proof",
         "prove-actions",
         "Every action through the whole gate and back, on a real API server",
         "pytest",
@@ -330,12 +323,6 @@ PROOFS = (
         "evals.prove.terraform_drafts",
         servers=True,
         fetch=needs.fetch_aws_provider,
-    ),
-    Entry(
-        "proof",
-        "prove-terraform-files",
-        "Reviews every folder of Terraform code below a folder",
-        "evals.prove.terraform_files",
     ),
     Entry(
         "proof", "prove-code", "Parse rate and citations on public infrastructure code", "evals.code.proof"

@@ -89,15 +89,6 @@ SUITES = (
     ),
     Entry(
         "suite",
-        "everyday",
-        "Questions and symptoms as people type them",
-        "evals.everyday",
-        written_by=A_MODEL,
-        judged_by="another language model",
-        fetch=needs.embedder,
-    ),
-    Entry(
-        "suite",
         "feedback",
         "Your own cases, made of rated answers by `interlock feedback case`",
         "evals.feedback_cases",
@@ -111,15 +102,6 @@ SUITES = (
         "evals.questions.score",
         written_by=A_MODEL,
         judged_by="an oracle",
-    ),
-    Entry(
-        "suite",
-        "intent",
-        "Requests in other words",
-        "evals.intent.score",
-        written_by=A_MODEL,
-        judged_by="a program",
-        fetch=needs.embedder,
     ),
     Entry(
         "suite",

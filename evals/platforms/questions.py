@@ -10,7 +10,7 @@ from pathlib import Path
 import click
 from pydantic import ConfigDict
 
-from evals.everyday import OURS
+from evals.places import SHIPPED_RECORDINGS
 from evals.platforms.world import write_replay
 from evals.product import Product, asks_product, brief
 from evals.result import current_result
@@ -59,7 +59,9 @@ def main(folder: Path, name: str, beside: str, product: Product) -> Iterator[Sco
     )
     with tempfile.TemporaryDirectory(prefix="interlock-eval-") as scratch:
         replay = write_replay(
-            folder / "world.json", Path(scratch) / "replay", OURS / beside / "cluster" if beside else None
+            folder / "world.json",
+            Path(scratch) / "replay",
+            SHIPPED_RECORDINGS / beside / "cluster" if beside else None,
         )
         with product.asker(replay=replay) as ask:
             for file in files:

@@ -7,8 +7,6 @@ from pathlib import Path
 import pytest
 
 from evals.code.score import QuestionAboutCode
-from evals.everyday import EverydayQuestion
-from evals.intent.score import Request
 from evals.runner import read_cases
 from evals.team.grading import TeamQuestion
 from interlock.core.strict_model import StrictModel
@@ -17,11 +15,8 @@ from interlock.core.strict_model import StrictModel
 @pytest.mark.parametrize(
     ("files", "model", "under", "counts"),
     [
-        ("asked/*.jsonl", EverydayQuestion, "", {24, 60}),
         ("team/team.jsonl", TeamQuestion, "", {16}),
         ("team/repositories.jsonl", TeamQuestion, "", {13}),
-        ("team/everyday.jsonl", EverydayQuestion, "", {32}),
-        ("intent/blind*.yaml", Request, "", {200}),
         ("code/questions.yaml", QuestionAboutCode, "questions", {40}),
         ("code/heldout.yaml", QuestionAboutCode, "questions", {20}),
     ],

@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from evals.cli import main
-from evals.commits import commit_of_checkout, commit_of_program
+from evals.commits import commit_of_checkout, commit_of_program, find_release
 from evals.entries import ENTRIES, Entry
 from evals.launch import measure, without_location
 from evals.product import Product
@@ -47,6 +47,7 @@ def test_a_suite_writes_its_counts_and_who_judged_them(tmp_path: Path, repo_root
     assert row.counts and row.counts.total == 254 and row.interval == row.counts.interval
     assert (row.suite, row.model, row.unseen, row.judged_by) == ("claims", "built-in", True, "a program")
     assert row.commit == commit_of_checkout(repo_root)
+    assert row.release == find_release(row.commit)
 
 
 def test_the_row_of_a_bench_has_its_figures(tmp_path: Path) -> None:
@@ -59,7 +60,7 @@ def test_the_row_of_a_bench_has_its_figures(tmp_path: Path) -> None:
 
 def test_help_and_bad_usage_write_no_row(tmp_path: Path) -> None:
     assert "--runs" in evals(tmp_path, "run", "bench-terraform", "--help").output
-    assert evals(tmp_path, "run", "prove-terraform-files").exit_code == 2
+    assert evals(tmp_path, "run", "bench-indexing").exit_code == 2
     assert not read_rows(tmp_path / "evals" / "results")
 
 

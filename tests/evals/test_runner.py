@@ -10,7 +10,6 @@ import pytest
 from click.testing import CliRunner, Result
 from pydantic import ValidationError
 
-from evals.everyday import verdicts
 from evals.result import collecting
 from evals.rows import Counts
 from evals.runner import Scored, read_cases, scored, totals
@@ -102,8 +101,3 @@ def test_a_hidden_case_is_counted_and_never_printed() -> None:
         printed = run(suite, "--all").output
     assert result.counts == Counts(partly=1)
     assert "secret" not in printed and "it fails" not in printed
-
-
-def test_verdicts_of_everyday_answers_are_counted_like_outcomes(tmp_path: Path) -> None:
-    (tmp_path / "v.tsv").write_text("q1\tuseful\tfine\nq2\tunhelpful\nq3\twrong\tno\n\n")
-    assert [score.outcome for score in verdicts(tmp_path / "v.tsv")] == ["right", "abstained", "wrong"]

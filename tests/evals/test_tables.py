@@ -74,7 +74,7 @@ def test_a_bench_names_each_miss_and_a_failed_run_is_no_pass():
     miss = Measurement(name="ask_cpu", value=4.74, unit="s", target="<= 2", holds=False)
     hit = miss.model_copy(update={"holds": True})
     rows = [
-        build_row("bench-chat", figures=(miss, hit), passed=False),
+        build_row("bench-startup", figures=(miss, hit), passed=False),
         build_row("prove-index", figures=(hit, hit), passed=False),
     ]
     assert [line[2] for line in split_cells(render_bench_table(rows))] == [

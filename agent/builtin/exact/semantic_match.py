@@ -38,8 +38,6 @@ if TYPE_CHECKING:
 MIN_SIMILARITY, MIN_LEAD, MAX_GAP_TO_TOP = 0.60, 0.02, 0.04
 """Thresholds for a match: the minimum similarity to an example, the minimum lead over other targets that fit
 the question, and the maximum gap behind a target that does not fit.
-
-Like the other thresholds, they are calibrated on evals/intent/dev.yaml.
 """
 MIN_SUGGESTION_SIMILARITY = 0.5
 """The minimum similarity at which a template is suggested for an unclear question."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evals.everyday import OURS
+from evals.places import SHIPPED_RECORDINGS
 from evals.platforms.questions import CASES, PlatformCase
 from evals.platforms.world import write_replay
 from evals.runner import answered, opened, read_cases
@@ -20,7 +20,7 @@ def runtime(tmp_path_factory):
     folder = tmp_path_factory.mktemp("team")
     migrated(folder / "state")
     with opened(
-        folder, write_replay(CASES / "world.json", folder / "replay", OURS / "demo" / "cluster")
+        folder, write_replay(CASES / "world.json", folder / "replay", SHIPPED_RECORDINGS / "demo" / "cluster")
     ) as own:
         yield own
 

@@ -1,0 +1,100 @@
+"""Finds the entries whose results are too old. Each must run again, or be deleted with its code and rows."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from evals.entries import ENTRIES
+from evals.rows import UNRELEASED, Row
+
+MAX_AGE_IN_MINOR_VERSIONS = 3
+SAFETY_PROOFS = frozenset(
+    {
+        "coverage-approvals",
+        "coverage-sample",
+        "lab-edits",
+        "lab-tasks",
+        "prove-actions",
+        "prove-approval-crashes",
+        "prove-approvals",
+        "prove-connections",
+        "prove-edits",
+        "prove-matrices",
+        "prove-mcp-guards",
+        "prove-mutation",
+        "prove-pull-requests",
+        "prove-terraform-guards",
+        "prove-terraform-network",
+        "safety",
+        "safety-edits",
+    }
+)
+"""These show that only approved changes happen and that no secret leaves. They stay, however old their rows are."""
+_SUITES_OF_USERS = frozenset({"feedback"})
+"""Users bring the cases, so the project has no row."""
+
+POSTPONED_IN_VERSION = (0, 5)
+NEED_BY_POSTPONED_ENTRY = {
+    "azure": "a folder of Microsoft's examples and recordings",
+    "bench-crossing": "an idle machine",
+    "bench-hidden-values": "public clones, and a model to label them",
+    "bench-indexing": "an idle machine",
+    "bench-paint": "an idle machine",
+    "bench-patterns": "an idle machine",
+    "bench-retrieval": "an idle machine",
+    "bench-serve": "an idle machine",
+    "bench-startup": "an idle machine",
+    "bench-storm": "an idle machine",
+    "bench-terraform": "an idle machine",
+    "claims": "an idle machine",
+    "cloudopsbench": "a clone of the benchmark",
+    "incidents": "an idle machine",
+    "install": "the lab",
+    "lab-changes": "the lab",
+    "lab-deployers": "the lab",
+    "lab-history": "the lab",
+    "lab-merges": "the lab",
+    "logs": "an idle machine",
+    "plans": "an idle machine",
+    "platforms": "an idle machine",
+    "prove-alerts": "an idle machine",
+    "prove-checks": "a real API server",
+    "prove-grep": "public clones",
+    "prove-large-log": "an idle machine",
+    "prove-log-stores": "OpenSearch, VictoriaLogs and Loki",
+    "prove-mcp-presets": "the MCP servers of Grafana and PagerDuty",
+    "prove-platforms": "MLflow, Airflow, Feast and Gitea",
+    "prove-serve": "an idle machine",
+    "prove-shipped-logs": "OpenSearch, Loki and three log shippers",
+    "prove-team-index": "an idle machine",
+    "prove-token-rotation": "an idle machine",
+    "prove-values": "public clones",
+    "prove-watches": "an idle machine",
+    "questions": "an idle machine",
+    "ready": "a real API server",
+    "team": "an idle machine",
+}
+"""Entries that are due, with what their run needs. They expire with the next minor version."""
+
+
+def list_expired_entries(rows: Iterable[Row], version: str) -> list[str]:
+    """List the entries that need a recent row at `version` and have none."""
+    kept_names = {row.suite for row in rows if _is_recent(row, version)}
+    kept_names |= SAFETY_PROOFS | _SUITES_OF_USERS
+    if _parse_version(version) == POSTPONED_IN_VERSION:
+        kept_names.update(NEED_BY_POSTPONED_ENTRY)
+    return [name for name, entry in ENTRIES.items() if entry.kind != "tool" and name not in kept_names]
+
+
+def _is_recent(row: Row, version: str) -> bool:
+    """A row without a version would never age, so it does not count. A new major version outdates all rows."""
+    if row.version == UNRELEASED:
+        return False
+    major, minor = _parse_version(version)
+    oldest_version = (major, minor - MAX_AGE_IN_MINOR_VERSIONS)
+    return _parse_version(row.version) >= oldest_version
+
+
+def _parse_version(version: str) -> tuple[int, int]:
+    major, minor = version.split(".")[:2]
+    return int(major), int(minor)

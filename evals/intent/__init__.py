@@ -1,1 +1,0 @@
-"""How well requests in other words are recognised."""
