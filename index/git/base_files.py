@@ -75,7 +75,8 @@ class ReviewBase:
                 return resolve_branch_tip(git, name) if self.is_at_tip else commit
         raise UnknownBase(
             "the base of the change is not in this clone",
-            hint="fetch the target branch with its history, or name it with --base",
+            hint="fetch the target branch with its history (`fetch-depth: 0` for actions/checkout, "
+            "`GIT_DEPTH: 0` in GitLab), or name it with --base",
         )
 
 

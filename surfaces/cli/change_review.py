@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import get_args
@@ -17,14 +17,16 @@ from interlock.core.assessment.model import ChangeRule
 from interlock.core.errors import BadInput, NeedsDecision
 from interlock.core.evidence.model import Evidence
 from interlock.core.formats.mappings import map_json_strings
+from interlock.core.settings_files import SETTINGS_FILE_NAMES
 from interlock.index.git import repository_of
 from interlock.index.git.base_files import ReviewBase, find_clone_root
 from interlock.surfaces.cli.live_status import show_work_progress
 from interlock.surfaces.cli.options import RuntimeOptions, open_cli_runtime
 from interlock.surfaces.cli.review_advice import ask_for_advice, format_advice_markdown
+from interlock.surfaces.cli.review_targets import ReviewTarget, ShortForm
 from interlock.tools.address_names import AddressNames
 from interlock.tools.drafts.iac_review import IacReview
-from interlock.tools.drafts.review.base_settings import LocalChange, open_base_settings
+from interlock.tools.drafts.review.base_settings import LocalChange, UncommittedSettings, open_base_settings
 from interlock.tools.drafts.review.markdown import render_change_markdown
 from interlock.tools.drafts.review.rendered_manifests import RenderedManifests
 from interlock.tools.drafts.review.report import ChangeReview, IacReviewArgs
@@ -42,9 +44,18 @@ def print_change_review(
     manifests: RenderedManifests | None = None,
     wants_advice: bool = False,
     advice_cache: Path | None = None,
+    short_form: ShortForm | None = None,
 ) -> None:
     fail_conditions = parse_fail_conditions(conditions, get_args(ChangeRule))
-    with _open_review(args, source, base_name, manifests) as (runtime, evidence, address_names):
+    # Without the caller's settings, a gate could be weaker, and text for others could be less redacted.
+    needs_settings = any((conditions, markdown, wants_advice, args.cluster, args.repository))
+    if short_form:
+        review_context = _open_first_change(
+            short_form, args, source, base_name, needs_settings=needs_settings
+        )
+    else:
+        review_context = _open_review(args, source, base_name, manifests, needs_settings=needs_settings)
+    with review_context as (runtime, evidence, address_names):
         review = evidence.parse_data(ChangeReview)
         named_review = ChangeReview.model_validate(
             map_json_strings(review.model_dump(mode="json"), address_names.insert_names)
@@ -85,8 +96,68 @@ def open_review_runtime(change: LocalChange, source: RuntimeOptions) -> Iterator
 
 
 @contextmanager
+def _open_first_change(
+    short_form: ShortForm,
+    args: IacReviewArgs,
+    source: RuntimeOptions,
+    base_name: str,
+    *,
+    needs_settings: bool,
+) -> Iterator[tuple[Runtime, Evidence, AddressNames]]:
+    source = replace(source, knowledge=source.knowledge or (short_form.root,))
+    for target in short_form.targets:
+        target_args = args.model_copy(update={"revisions": target.revisions})
+        with _open_review(
+            target_args,
+            source,
+            base_name or target.base_name,
+            needs_settings=needs_settings,
+            is_short_form=True,
+        ) as (runtime, evidence, address_names):
+            review = evidence.parse_data(ChangeReview)
+            if _has_edits(review, short_form.file):
+                _print_comparison(target, review, short_form.file)
+                yield runtime, evidence, address_names
+                return
+    comparisons = ", and ".join(target.description for target in short_form.targets)
+    reason = f"compared {comparisons}" if comparisons else "the clone has no parent of that commit"
+    raise BadInput(
+        f"found no change of {short_form.file or 'a file'}: {reason}",
+        hint="edit a file, name a range A..B, or review Terraform code as it is: interlock review DIR\n"
+        "a shallow clone gets its history with `git fetch --unshallow`",
+    )
+
+
+def _has_edits(review: ChangeReview, file: str) -> bool:
+    paths = {changed_file.path for changed_file in review.preview.files}
+    if file:
+        return file in paths
+    if paths and not review.head:  # `interlock init` leaves its file uncommitted
+        return not paths.issubset(SETTINGS_FILE_NAMES)
+    return bool(paths or review.preview.gaps)
+
+
+def _print_comparison(target: ReviewTarget, review: ChangeReview, file: str) -> None:
+    scope = " --code-only" if review.coverage.is_code_only else ""
+    base_option = f" --base {target.base_name}" if target.base_name else ""
+    command = f"interlock review {target.revisions or '--work-tree'}{base_option}{scope}"
+    click.echo(f"Compared {target.description}: `{command}`", err=True)
+    if target.base_name:
+        command = f"interlock review {target.base_name}..{scope}"
+        click.echo(f"For all work since {target.base_name}, run `{command}`", err=True)
+    if file and len(review.preview.files) > 1:
+        click.echo(f"Files take effect together, so this covers the whole change, not only {file}.", err=True)
+
+
+@contextmanager
 def _open_review(
-    args: IacReviewArgs, source: RuntimeOptions, base_name: str, manifests: RenderedManifests | None
+    args: IacReviewArgs,
+    source: RuntimeOptions,
+    base_name: str,
+    manifests: RenderedManifests | None = None,
+    *,
+    needs_settings: bool,
+    is_short_form: bool = False,
 ) -> Iterator[tuple[Runtime, Evidence, AddressNames]]:
     """Review the named repository, or else the `--knowledge` folder or the clone around the current folder."""
     if not (args.repository or source.knowledge or manifests):
@@ -100,7 +171,20 @@ def _open_review(
     change = LocalChange.from_arguments(args, folder, base_name)
     if manifests:
         change = LocalChange(folder, ReviewBase.from_target_branch(os.environ, base_name))
-    with open_review_runtime(change, source) as (runtime, base):
+    if is_short_form:  # its comparisons all treat uncommitted settings alike
+        change = replace(change, is_work_tree=True)
+    with ExitStack() as cleanup:
+        try:
+            runtime, base = cleanup.enter_context(open_review_runtime(change, source))
+        except UncommittedSettings as error:
+            if needs_settings:
+                raise
+            click.echo(
+                f"note: {error.message}; it is not applied, and no cluster is read; {error.hint}", err=True
+            )
+            args = args.model_copy(update={"code_only": True})
+            change = replace(change, skips_uncommitted_settings=True)
+            runtime, base = cleanup.enter_context(open_review_runtime(change, source))
         name = "" if manifests else args.repository or runtime.knowledge.list_named_sources()[0].name
         runner = runtime.calls(runtime.principal, "")
         runner.add_backend(manifests or base)

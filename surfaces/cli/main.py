@@ -18,7 +18,7 @@ from importlib.metadata import EntryPoint, PackageNotFoundError, distribution, e
 import click
 
 from interlock import __version__
-from interlock.core.errors import InterlockError, find_similar_names
+from interlock.core.errors import InterlockError, NotFound, NotServed, find_similar_names
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.surfaces.cli.command_groups import summarize_command, write_command_groups
 from interlock.surfaces.cli.options import is_interactive_terminal
@@ -152,7 +152,7 @@ def run_cli(arguments: list[str] | None = None) -> int:
         _set_key_and_ca_variables()
         command_result = cli.main(arguments, prog_name="interlock", standalone_mode=False)
     except InterlockError as error:
-        return _print_error_with_hint(error.message, _adapt_hint(error.hint, arguments), error.exit_code)
+        return _print_error_with_hint(error.message, _adapt_hint(error, arguments), error.exit_code)
     except (ImportError, AttributeError) as error:
         explanation = _explain_missing_code(error)
         if explanation is None:
@@ -171,12 +171,19 @@ def run_cli(arguments: list[str] | None = None) -> int:
     return command_result if isinstance(command_result, int) else 0
 
 
-def _adapt_hint(hint: str | None, arguments: list[str] | None) -> str | None:
-    """Return the hint, with `--demo` on its commands if the failed command used the demo."""
+def _adapt_hint(error: InterlockError, arguments: list[str] | None) -> str | None:
+    """Return the hint, with `--demo` if the failed command used the demo or may have meant it."""
     from interlock.surfaces.demo.wording import add_demo_option
 
-    is_demo = not {"--demo", "--reset-demo"}.isdisjoint(sys.argv[1:] if arguments is None else arguments)
-    return add_demo_option(hint) if hint and is_demo else hint
+    words = sys.argv[1:] if arguments is None else arguments
+    if not {"--demo", "--reset-demo"}.isdisjoint(words):
+        return error.hint and add_demo_option(error.hint)
+    if isinstance(error, NotFound | NotServed) and any(word.startswith("chg-") for word in words):
+        from interlock.surfaces.demo.folder import DemoFolder
+
+        if DemoFolder.from_environment(os.environ).state_dir.exists():
+            return "\notherwise: ".join(filter(None, ("for a change of the demo, add --demo", error.hint)))
+    return error.hint
 
 
 def _explain_missing_code(error: ImportError | AttributeError) -> InterlockError | None:

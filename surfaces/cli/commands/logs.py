@@ -4,15 +4,17 @@ themselves.
 
 from __future__ import annotations
 
+import glob
 import json
 import os
 import time
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.errors import Unreachable
+from interlock.core.errors import BadInput, Unreachable
 from interlock.surfaces.cli.duration import DurationInMinutes
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 from interlock.surfaces.cli.workload_names import print_name_suggestions
@@ -31,12 +33,15 @@ written.
 """
 _MAX_REMEMBERED_LINES = 20_000
 _EXIT_INCOMPLETE = 6
+_DEFAULT_WINDOW_MINUTES = 60.0
+_FILE_STORE_NAME = "named-files"
 
 
 @click.command(
     epilog="\b\nExamples:\n"
     "  interlock logs checkout                       every pod of the workload, the last hour\n"
     "  interlock logs checkout -n shop --since 10m --grep 'timeout|refused'\n"
+    "  interlock logs app.log app.log.1.gz --patterns  files, however old they are\n"
     "  interlock logs -n shop --level error --follow\n"
     "  interlock logs -n shop --level warn --patterns  what the lines say, how often, and what is new\n"
     "  interlock logs checkout --source prod-loki --since 2d --limit 500\n"
@@ -44,7 +49,7 @@ _EXIT_INCOMPLETE = 6
     "  interlock logs -l app=checkout -l tier=web --json | jq .message\n\n"
     "\b\nExit codes: 0 searched, also where no line matches; 6 incomplete: the first line says why."
 )
-@click.argument("workload", required=False, default="")
+@click.argument("workload", nargs=-1, metavar="[WORKLOAD | FILE...]")
 @click.option("-n", "--namespace", default="", metavar="NAME", help="Only lines from this namespace.")
 @click.option(
     "--source",
@@ -54,7 +59,7 @@ _EXIT_INCOMPLETE = 6
     help="Query only this log store; `pods` reads the pods' own logs.",
 )
 @click.option(
-    "--since", type=DurationInMinutes(), default="1h", show_default=True, help="How far back to search."
+    "--since", type=DurationInMinutes(), help="How far back to search (default: 1h, or the whole of a FILE)."
 )
 @click.option(
     "--grep", default="", metavar="REGEX", help="Only lines that match this regular expression (RE2)."
@@ -94,10 +99,10 @@ _EXIT_INCOMPLETE = 6
 @add_source_and_demo_options
 @add_json_option
 def logs(
-    workload: str,
+    workload: tuple[str, ...],
     namespace: str,
     store: str,
-    since: float,
+    since: float | None,
     grep: str,
     level: str,
     labels: tuple[str, ...],
@@ -109,11 +114,29 @@ def logs(
     source: RuntimeOptions,
     as_json: bool,
 ) -> None:
-    """Print the logs of a workload, a pod or a namespace.
+    """Print the logs of a workload, a namespace or files.
 
     The newest lines are printed, oldest first, each after its pod's name. All configured log stores are queried in parallel. If none is configured, the pods' own logs are read.
     """
-    filters = {"workload": workload, "namespace": namespace, "source": store, "regex": grep, "level": level}
+    names_source = any((namespace, store, source.replay, source.demo_role, source.cluster_url))
+    paths = [] if names_source else _resolve_log_files(workload)
+    flags: dict[str, JsonValue] = {}
+    workload_name = ""
+    if paths:
+        store = _FILE_STORE_NAME
+        flags["logs"] = {"sources": {store: {"kind": "files", "paths": [*paths]}}}
+    elif len(workload) > 1:
+        raise click.UsageError("Name one workload, or name files without a namespace or another source.")
+    else:
+        workload_name = next(iter(workload), "")
+        since = since or _DEFAULT_WINDOW_MINUTES
+    filters = {
+        "workload": workload_name,
+        "namespace": namespace,
+        "source": store,
+        "regex": grep,
+        "level": level,
+    }
     filters["query"] = query
     args: dict[str, JsonValue] = {key: value for key, value in filters.items() if value}
     args |= (
@@ -121,7 +144,7 @@ def logs(
     )
     if patterns and follow:
         raise click.UsageError("--patterns and --follow cannot be combined: use one of them")
-    with source.open_runtime() as runtime:
+    with source.open_runtime(flags) as runtime:
         if patterns:
             from interlock.surfaces.cli.log_patterns import print_log_patterns
 
@@ -132,7 +155,7 @@ def logs(
             print_log_patterns(pattern_evidence, as_json=as_json)
             _print_new_search_limits(pattern_evidence)
             if isinstance(pattern_evidence.data, dict) and "nothing" in pattern_evidence.data:
-                print_name_suggestions(runtime, [workload, namespace])
+                print_name_suggestions(runtime, [workload_name, namespace])
             if _is_search_incomplete(pattern_evidence):
                 raise click.exceptions.Exit(_EXIT_INCOMPLETE)
             return
@@ -147,8 +170,24 @@ def logs(
             raise click.exceptions.Exit(_EXIT_INCOMPLETE)
 
 
+def _resolve_log_files(names: Sequence[str]) -> list[str]:
+    """Return a path pattern for each file, or none for a workload. A plain word is always a workload."""
+    if len(names) == 1 and not names[0].startswith((".", "/")) and not names[0].endswith((".log", ".gz")):
+        if not os.path.isfile(names[0]):  # noqa: PTH113 - Path raises for a very long name
+            return []
+        if {".", "/"}.isdisjoint(names[0]):
+            click.echo(f"note: {names[0]} is taken as a workload; for the file, write ./{names[0]}", err=True)
+            return []
+    for name in names:
+        if not os.path.exists(name):  # noqa: PTH110
+            raise BadInput(
+                f"there is no file {name}", hint="name log files, or one workload with -n NAMESPACE"
+            )
+    return [glob.escape(str(Path(name).resolve())) for name in names]
+
+
 def _poll_new_log_lines(
-    runtime: Runtime, args: dict[str, JsonValue], since_minutes: float, *, follow: bool
+    runtime: Runtime, args: dict[str, JsonValue], since_minutes: float | None, *, follow: bool
 ) -> Iterator[tuple[Evidence, list[dict[str, JsonValue]]]]:
     """Search the logs and yield the evidence with its lines.
 

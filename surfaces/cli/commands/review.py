@@ -10,14 +10,16 @@ import json
 import os
 import re
 import select
+import stat
 import sys
-from contextlib import chdir
+from collections.abc import Sequence
+from contextlib import chdir, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.errors import NeedsDecision
+from interlock.core.errors import BadInput, NeedsDecision
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
     add_cluster_option,
@@ -32,11 +34,16 @@ if TYPE_CHECKING:
     from interlock.tools.terraform.review.model import Review
 
 _PIPE_WAIT_SECONDS = 0.5
+_PLAN_WAIT_SECONDS = 5
+_CLONE_HINT = "to review the clone instead: interlock review < /dev/null"
 _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0,120})?(?<!\.json)")
 
 
 @click.command(
     epilog="\b\nExamples:\n"
+    "  interlock review                     (your edits, or else this branch, or else the last commit)\n"
+    "  interlock review HEAD                (one commit)\n"
+    "  interlock review main.tf             (the latest change, if it edits this file)\n"
     "  terraform plan -out=plan.bin && terraform show -json plan.bin | interlock review\n"
     "  interlock review --demo              (the saved plan of the demo)\n"
     "  interlock review plan.json --code infra/prod\n"
@@ -52,9 +59,9 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     "  interlock review main..              (the branch with its uncommitted edits)\n"
     "  interlock review --pull-request 412 --repository infra\n"
     "  interlock review --rendered old/ new/ --code-only   (from Jsonnet, cdk8s or any deployer)\n"
-    "\b\nExit codes: 0 reviewed, 2 the file is no plan, 5 --fail-on found something.",
+    "\b\nExit codes: 0 reviewed, 2 no change or no plan, 5 --fail-on found something.",
 )
-@click.argument("plan", metavar="[PLAN.json|DIR|A..B]", default="")
+@click.argument("plan", metavar="[FILE|REVISION|A..B|PLAN.json|DIR]", required=False)
 @click.option("--work-tree", is_flag=True, help="Review the uncommitted edits of a Git clone.")
 @click.option(
     "--pull-request", type=click.IntRange(1, 10**9), metavar="NUMBER", help="Review a pull request."
@@ -134,7 +141,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
 @add_source_and_demo_options
 @add_json_option
 def review(
-    plan: str,
+    plan: str | None,
     work_tree: bool,
     pull_request: int | None,
     repository: str,
@@ -155,7 +162,9 @@ def review(
 ) -> None:
     """Review a change in Git, a Terraform plan or Terraform code.
 
-    A change is rendered for each environment and checked against the live cluster.
+    A change is rendered for each environment. Without an argument, or with a revision or a source file, it is
+    judged on the code alone unless you add --cluster. A range, --work-tree and --pull-request are also checked
+    against the live cluster.
 
     The plan is the output of `terraform show -json`, from a file or standard input. The review first says
     whether the plan can be applied as it is, then why: data that would be lost, new public access,
@@ -164,18 +173,22 @@ def review(
     """
     wants_advice = wants_advice or bool(source.model or advice_cache)
     if source.demo_role:
-        from interlock.surfaces.demo.folder import DemoFolder
-
         if any((plan, work_tree, pull_request, rendered, workspace, code)) or _has_piped_input():
             raise click.UsageError("--demo reviews the demo's saved plan: name nothing else to review.")
-        demo_folder = DemoFolder.from_environment(os.environ)
-        click.get_current_context().with_resource(demo_folder.use())
         rules = rules.absolute() if rules else None
         accept = accept.absolute() if accept else None
-        click.get_current_context().with_resource(chdir(demo_folder.repository))
-        plan = str(demo_folder.saved_plan.relative_to(demo_folder.repository))
-    is_range = bool(_RANGE_PATTERN.fullmatch(plan)) and not Path(plan).exists()
-    if is_range or work_tree or pull_request or rendered:
+        plan = _enter_demo_repository()
+    is_range = bool(plan and _RANGE_PATTERN.fullmatch(plan) and not Path(plan).exists())
+    names_change = any((is_range, work_tree, pull_request, rendered))
+    names_plan = any((workspace, code, rules, accept)) or (plan is None and _is_input_redirected())
+    short_form = None
+    if not (names_change or names_plan or repository):
+        from interlock.surfaces.cli.review_targets import expand_short_form
+
+        short_form = expand_short_form(plan, next(iter(source.knowledge), Path()), base_name)
+    if short_form and not (cluster or source.replay or source.cluster_url):
+        code_only = True
+    if names_change or short_form:
         from interlock.surfaces.cli.change_review import print_change_review
         from interlock.tools.drafts.review.rendered_manifests import RenderedManifests
         from interlock.tools.drafts.review.report import IacReviewArgs
@@ -186,7 +199,7 @@ def review(
             )
         args = IacReviewArgs(
             pull_request=pull_request or 0,
-            revisions=plan,
+            revisions=plan if plan and is_range else "",
             repository=repository,
             cluster=cluster,
             code_only=code_only,
@@ -201,16 +214,11 @@ def review(
             manifests=RenderedManifests.from_paths(*rendered) if rendered else None,
             wants_advice=wants_advice,
             advice_cache=advice_cache,
+            short_form=short_form,
         )
         return
     from interlock.index.git.base_files import ReviewBase
-    from interlock.tools.terraform.report.markdown import render_review_markdown
-    from interlock.tools.terraform.report.text import render_review_text
-    from interlock.tools.terraform.review.conditions import (
-        describe_failed_gate,
-        match_fail_conditions,
-        parse_fail_conditions,
-    )
+    from interlock.tools.terraform.review.conditions import parse_fail_conditions
 
     if any(
         (code_only, wants_advice, repository, cluster, source.knowledge, source.replay, source.cluster_url)
@@ -231,6 +239,16 @@ def review(
         if workspace
         else _review_plan_or_folder(plan or "-", code, rules, accept, base, shows_addresses=not as_json)
     )
+    _print_plan_review(plan_review, fail_conditions, markdown=markdown, as_json=as_json)
+
+
+def _print_plan_review(
+    plan_review: Review, fail_conditions: Sequence[str], *, markdown: bool, as_json: bool
+) -> None:
+    from interlock.tools.terraform.report.markdown import render_review_markdown
+    from interlock.tools.terraform.report.text import render_review_text
+    from interlock.tools.terraform.review.conditions import describe_failed_gate, match_fail_conditions
+
     if as_json:
         click.echo(json.dumps(plan_review.model_dump(mode="json"), ensure_ascii=False))
     else:
@@ -240,6 +258,24 @@ def review(
             describe_failed_gate(matched_conditions, plan_review.verdict, "plan"),
             hint="change the code, or let somebody who knows the system apply it",
         )
+
+
+def _enter_demo_repository() -> str:
+    """Work in the demo's repository until the command ends, and return the path of its saved plan."""
+    from interlock.surfaces.demo.folder import DemoFolder
+
+    demo_folder = DemoFolder.from_environment(os.environ)
+    click.get_current_context().with_resource(demo_folder.use())
+    click.get_current_context().with_resource(chdir(demo_folder.repository))
+    return str(demo_folder.saved_plan.relative_to(demo_folder.repository))
+
+
+def _is_input_redirected() -> bool:
+    """Return whether a pipe or a file is on standard input. Even an empty one stands for a plan, which failed."""
+    try:
+        return sys.stdin is not None and not stat.S_ISCHR(os.fstat(sys.stdin.fileno()).st_mode)
+    except (OSError, ValueError):  # replaced by a program that embeds the command
+        return not sys.stdin.isatty()
 
 
 def _has_piped_input() -> bool:
@@ -322,4 +358,10 @@ def _read_plan_from_file_or_stdin(plan_path: str) -> PlanDocument:
         return read_plan_file(Path(plan_path))
     if sys.stdin.isatty():
         raise click.UsageError("Give a file, or pipe the output of `terraform show -json` into this command.")
-    return read_plan(sys.stdin.buffer, "the plan on standard input")
+    with suppress(OSError, ValueError):
+        if not select.select([sys.stdin], [], [], _PLAN_WAIT_SECONDS)[0]:
+            click.echo(f"note: waiting for a plan on standard input; {_CLONE_HINT}", err=True)
+    try:
+        return read_plan(sys.stdin.buffer, "the plan on standard input")
+    except BadInput as error:
+        raise BadInput(error.message, hint="\n".join(filter(None, (error.hint, _CLONE_HINT)))) from None

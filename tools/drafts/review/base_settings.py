@@ -19,7 +19,7 @@ from interlock.core.clusters.auth.kubeconfig import locate_kubeconfig
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.errors import BadInput
 from interlock.core.settings import Settings, load_settings
-from interlock.core.settings_files import is_file_trusted
+from interlock.core.settings_files import VersionLocator, is_file_trusted
 from interlock.index.git.base_files import BaseFiles, ReviewBase, find_clone_root, open_base_files
 from interlock.tools.drafts.review.ranges import split_range
 from interlock.tools.drafts.review.report import IacReviewArgs
@@ -41,6 +41,10 @@ _SOURCE_SETTINGS = (
 _OUTSIDE_HINT = "merge that file first, or give --config with files outside the clone"
 
 
+class UncommittedSettings(BadInput):
+    """A settings file may be the caller's own, or a part of the change."""
+
+
 @dataclass(frozen=True)
 class LocalChange:
     """A change in the clone around `folder`. A work tree's change includes its untracked files."""
@@ -48,6 +52,7 @@ class LocalChange:
     folder: Path
     base: ReviewBase
     is_work_tree: bool = False
+    skips_uncommitted_settings: bool = False
 
     @classmethod
     def from_arguments(cls, args: IacReviewArgs, folder: Path, base_name: str = "") -> LocalChange:
@@ -72,7 +77,12 @@ def open_base_settings(
         open_base_files(change.folder, replace(change.base, is_at_tip=True)) as tip_files,
     ):
         trusts_untracked = is_named or not change.is_work_tree
-        locate_version = cache(partial(_locate_settings_file, base_files, trusts_untracked=trusts_untracked))
+        locate_file = partial(
+            _locate_settings_file,
+            trusts_untracked=trusts_untracked,
+            skips_untracked=change.skips_uncommitted_settings,
+        )
+        locate_version = cache(partial(locate_file, base_files))
         if config and config.exists() and not locate_version(config).exists():
             raise BadInput(f"the change adds its own settings file {config}", hint=_OUTSIDE_HINT)
         settings = load_settings(
@@ -85,16 +95,15 @@ def open_base_settings(
         can_be_revoked = trusts_current_folder and (config is None or base_files.is_in_clone(config))
         if can_be_revoked and base_files.is_behind_tip():
             settings = _replace_source_settings(
-                settings, config, tip_files, trusts_untracked=trusts_untracked
+                settings, config, tip_files, cache(partial(locate_file, tip_files))
             )
         _require_unchanged_logins(settings, base_files)
         yield settings, replace(change.base, edited_paths=tuple(sorted(base_files.edited_paths)))
 
 
 def _replace_source_settings(
-    settings: Settings, config: Path | None, tip_files: BaseFiles, *, trusts_untracked: bool
+    settings: Settings, config: Path | None, tip_files: BaseFiles, locate_version: VersionLocator
 ) -> Settings:
-    locate_version = cache(partial(_locate_settings_file, tip_files, trusts_untracked=trusts_untracked))
     is_deleted = config is not None and not locate_version(config).exists()
     for path in _SOURCE_SETTINGS:
         tip_settings = Settings({})
@@ -109,13 +118,15 @@ def _replace_source_settings(
     return settings
 
 
-def _locate_settings_file(base_files: BaseFiles, path: Path, *, trusts_untracked: bool) -> Path:
+def _locate_settings_file(
+    base_files: BaseFiles, path: Path, *, trusts_untracked: bool, skips_untracked: bool
+) -> Path:
     if is_file_trusted(path, os.environ):
         return path
     base_path = base_files.locate_path(path, trusts_untracked=trusts_untracked)
-    if path.is_file() and not base_path.exists() and not base_files.is_tracked(path):
+    if path.is_file() and not base_path.exists() and not base_files.is_tracked(path) and not skips_untracked:
         # It may be the caller's own file. Without it, the review could read another cluster.
-        raise BadInput(
+        raise UncommittedSettings(
             f"{path} is not committed, so it may be part of the change under review",
             hint="if it is yours, run `interlock config trust`, or name it with --config",
         )

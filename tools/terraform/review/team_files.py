@@ -21,6 +21,7 @@ from interlock.index.git.base_files import (
     open_base_files,
 )
 from interlock.tools.terraform.review.acceptance import (
+    ACCEPTANCE_FILE_NAME,
     Acceptance,
     find_acceptance_file,
     list_acceptance_paths,
@@ -75,6 +76,8 @@ def open_team_files(
             consequence = (
                 "only rules and acceptances that you name apply, and the change may have edited them"
             )
+            if not named_files.acceptance_path and any(path.exists() for path in candidates):
+                consequence = f"{ACCEPTANCE_FILE_NAME} does not count: {consequence}"
             note = "; ".join(filter(None, (error.message, consequence, error.hint)))
             team_files = TeamFiles(named_files.rules_folder, named_files.acceptance_path, (note,))
         yield team_files
