@@ -111,7 +111,13 @@ def _is_numeric_secret(name: str, value: str) -> bool:
         return value.isdigit() and 3 <= len(value) <= 4
     if name_words[-1:] in (["pass"], ["pw"], ["phrase"]) and len(value) < 6:
         return False
-    return (len(value) >= 4 if is_password_name(name) else len(value) >= 16) and not value.startswith("0x")
+    if value.startswith("0x"):
+        return False
+    if is_password_name(name):
+        return len(value) >= 4
+    # Under "token", a number of up to 15 digits is usually a count, a position or a time.
+    is_key = value.isdigit() and "token" not in name.lower()
+    return len(value) >= (8 if is_key else 16)
 
 
 def _is_url(value: str) -> bool:

@@ -122,6 +122,12 @@ def test_a_count_under_token_is_none_but_a_long_number_is_one() -> None:
     assert should_redact_value("session_token", "4096123409876512")
 
 
+@pytest.mark.parametrize("name", ["api_key", "apiKey", "APIKEY", "client_secret"])
+def test_a_key_of_only_digits_is_a_secret_but_a_small_number_is_none(name: str) -> None:
+    assert should_redact_value(name, "83920174")
+    assert not should_redact_value(name, "18")
+
+
 def test_a_name_that_may_be_a_secret_wants_a_random_value() -> None:
     assert not should_redact_value("acme_key", "customer-name")
     assert should_redact_value("acme_key", "q7Zk29Xw" + "Lm48Tr01")
