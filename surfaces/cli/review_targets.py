@@ -70,10 +70,12 @@ def _expand_file(path: Path, base: ReviewBase, *, is_source: bool) -> ShortForm 
     return ShortForm(git.root, _list_latest_changes(git, base), file)
 
 
-def _expand_revision(git: Repository, name: str, base: ReviewBase) -> ShortForm | None:
+def _expand_revision(git: Repository, name: str, base: ReviewBase) -> ShortForm:
     commits = [_find_commit(git, end or "HEAD") for end in re.split(r"\.{2,3}", name, maxsplit=1)]
     if not all(commits):
-        return None
+        raise BadInput(
+            f"{name} is no file, folder or revision", hint="`interlock review --help` has examples"
+        )
     commit = commits[-1]
     if len(commits) == 2:
         end = "" if name.endswith("..") else commit

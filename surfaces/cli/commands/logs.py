@@ -49,7 +49,8 @@ _FILE_STORE_NAME = "named-files"
     "  interlock logs -l app=checkout -l tier=web --json | jq .message\n\n"
     "\b\nExit codes: 0 searched, also where no line matches; 6 incomplete: the first line says why."
 )
-@click.argument("workload", nargs=-1, metavar="[WORKLOAD | FILE...]")
+@click.argument("workload", default="", metavar="[WORKLOAD|FILE]")
+@click.argument("more_files", nargs=-1, metavar="[FILE]...")
 @click.option("-n", "--namespace", default="", metavar="NAME", help="Only lines from this namespace.")
 @click.option(
     "--source",
@@ -99,7 +100,7 @@ _FILE_STORE_NAME = "named-files"
 @add_source_and_demo_options
 @add_json_option
 def logs(
-    workload: tuple[str, ...],
+    workload: str,
     namespace: str,
     store: str,
     since: float | None,
@@ -113,25 +114,25 @@ def logs(
     timestamps: bool,
     source: RuntimeOptions,
     as_json: bool,
+    more_files: tuple[str, ...] = (),
 ) -> None:
     """Print the logs of a workload, a namespace or files.
 
     The newest lines are printed, oldest first, each after its pod's name. All configured log stores are queried in parallel. If none is configured, the pods' own logs are read.
     """
     names_source = any((namespace, store, source.replay, source.demo_role, source.cluster_url))
-    paths = [] if names_source else _resolve_log_files(workload)
+    paths = [] if names_source else _resolve_log_files([workload, *more_files])
     flags: dict[str, JsonValue] = {}
-    workload_name = ""
     if paths:
+        workload = ""
         store = _FILE_STORE_NAME
         flags["logs"] = {"sources": {store: {"kind": "files", "paths": [*paths]}}}
-    elif len(workload) > 1:
+    elif more_files:
         raise click.UsageError("Name one workload, or name files without a namespace or another source.")
     else:
-        workload_name = next(iter(workload), "")
         since = since or _DEFAULT_WINDOW_MINUTES
     filters = {
-        "workload": workload_name,
+        "workload": workload,
         "namespace": namespace,
         "source": store,
         "regex": grep,
@@ -155,7 +156,7 @@ def logs(
             print_log_patterns(pattern_evidence, as_json=as_json)
             _print_new_search_limits(pattern_evidence)
             if isinstance(pattern_evidence.data, dict) and "nothing" in pattern_evidence.data:
-                print_name_suggestions(runtime, [workload_name, namespace])
+                print_name_suggestions(runtime, [workload, namespace])
             if _is_search_incomplete(pattern_evidence):
                 raise click.exceptions.Exit(_EXIT_INCOMPLETE)
             return
@@ -183,6 +184,8 @@ def _resolve_log_files(names: Sequence[str]) -> list[str]:
             raise BadInput(
                 f"there is no file {name}", hint="name log files, or one workload with -n NAMESPACE"
             )
+        if name.endswith((".bz2", ".xz", ".zst", ".zip", ".tar", ".tgz", ".tar.gz")):
+            raise BadInput(f"{name} is an archive", hint="unpack it first; only a plain .gz is read as it is")
     return [glob.escape(str(Path(name).resolve())) for name in names]
 
 

@@ -144,6 +144,8 @@ def test_a_named_log_file_equals_a_configured_one(interlock):
     )
     assert "hunter2" not in messages[0]
     assert interlock("logs", "app.log", "missing.log").code == 2
+    Path("app.log.xz").touch()
+    assert "unpack" in interlock("logs", "app.log.xz").err
 
 
 def test_a_file_does_not_take_the_name_of_a_workload(interlock):
