@@ -150,7 +150,7 @@ def add_member():
     workspace.groups.patch("11", operations=[operation], schemas=list(iam.PatchSchema))
 
 user = iam.User(user_name="ana@example.com", active=True).as_dict()
-groups = [iam.Group(display_name="ml", members=[iam.ComplexValue(value=id) for id in ids]).as_dict() for ids in (["9"], ["9", "22"])]
+groups = [iam.Group(display_name="ml", meta=iam.ResourceMeta("WorkspaceGroup"), members=[iam.ComplexValue(value=id) for id in ids]).as_dict() for ids in (["9"], ["9", "22"])]
 record_case("databricks-add-group-member", [user, groups[0]], [user, groups[1]], add_member)
 print(json.dumps(cases))
 """

@@ -19,6 +19,7 @@ _MAX_CHOICES = 100
 ShippedRequestName = Literal[
     "airflow-retry-task",
     "airflow2-retry-task",
+    "databricks-add-account-group-member",
     "databricks-add-group-member",
     "databricks-repair-run",
     "databricks-restart-cluster",

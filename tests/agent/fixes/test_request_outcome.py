@@ -12,13 +12,14 @@ from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import FixedClock, SystemClock
-from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.settings import Settings
 from interlock.surfaces.slack.changes import build_change_message
 from tests.agent.fixes.conftest import ask
 from tests.fakes.changing import ANA, BO, CY
+from tests.fakes.databricks_groups import DatabricksGroup
 from tests.fakes.json_documents import DocumentServer
 from tests.support.declared_requests import ARGS, ENDED, open_desk
 from tests.support.follow_ups import FollowUpClock
@@ -147,7 +148,10 @@ def test_readers_that_are_set_later_also_guard_an_older_card(open_desk, tmp_path
 
 def test_only_a_reader_in_private_sees_who_gets_access(open_desk, server):
     user = {"userName": "carol@example.com", "displayName": "The Auditor", "active": True}
-    server.documents = {CARD_LIKE_ID: user, "/Groups/7": {"displayName": "admins"}}
+    server.documents = {
+        CARD_LIKE_ID: user,
+        "/Groups/7": {"displayName": "admins", "meta": {"resourceType": "WorkspaceGroup"}},
+    }
     desk = open_server_desk(open_desk, server, uses="databricks-add-group-member", choices={"group": ["7"]})
     parameters = {"group": "7", "user": CARD_LIKE_ID}
     change = desk.request_retry(parameters=parameters, conversation="cv_1")
@@ -174,6 +178,36 @@ def test_only_a_reader_in_private_sees_who_gets_access(open_desk, server):
     user["userName"] = CARD_LIKE_ID
     with pytest.raises(BadInput, match="user_name is empty, or looks like a secret or a card number"):
         desk.request_retry(parameters=parameters)
+
+
+@pytest.mark.parametrize(
+    ("uses", "own_type", "other_type", "reason"),
+    [
+        (
+            "databricks-add-group-member",
+            "WorkspaceGroup",
+            "Group",
+            "enable databricks-add-account-group-member",
+        ),
+        ("databricks-add-account-group-member", "Group", "WorkspaceGroup", "404|not found"),
+    ],
+)
+def test_a_group_request_changes_its_own_kind_and_refuses_the_other_before_approval(
+    open_desk, uses, own_type, other_type, reason
+):
+    parameters = {"group": "7", "user": "22"}
+    with DatabricksGroup(other_type) as group:
+        desk = open_server_desk(open_desk, group, uses=uses, choices={"group": ["7"]})
+        with pytest.raises(InterlockError, match=reason):
+            desk.request_retry(parameters=parameters)
+        group.resource_type = own_type
+        change = desk.request_retry(parameters=parameters)
+        approver = Approver(ResolvedPrincipal(Principal(CY), True, "oidc:cy"), SystemClock().now(), "", "web")
+        desk.runtime.approvals.workflow.submit_decision(
+            approver, change.id, change.digest, "approve", "checked"
+        )
+        desk.run_change(change)
+    assert group.members == [{"value": "22"}]
 
 
 def test_a_hidden_parameter_is_refused_if_no_field_identifies_the_target(open_desk):

@@ -17,9 +17,12 @@ target:
       # Users can choose their own displayName, so it identifies nobody.
       fields: {user_name: userName, active: active}
     - path: /api/2.0/preview/scim/v2/Groups/{group}
-      fields: {group_name: displayName, member: "members[value={user}].value"}
+      fields: {group_name: displayName, group_type: meta.resourceType, member: "members[value={user}].value"}
   identity: [user_name, group_name]
-  require: {active: [true]}
+  refuse:
+    - when: {group_type: [Group]}
+      text: This is an account group, which this request cannot change. An operator can enable databricks-add-account-group-member for it.
+  require: {active: [true], group_type: [WorkspaceGroup]}
 outcome:
   succeeded: {member: ["{user}"]}
   within_minutes: 10
