@@ -27,6 +27,12 @@ from interlock.tools.logs.backend import LogPage, LogQuery
 from interlock.tools.logs.connection import create_log_store_client
 from interlock.tools.logs.levels import build_level_prefilter_regex, list_level_words
 from interlock.tools.logs.logql import restrict_logql_query
+from interlock.tools.logs.loki_envelopes import (
+    has_envelopes,
+    list_envelope_field_regexes,
+    list_envelope_search_terms,
+    matches_namespace_and_workload,
+)
 from interlock.tools.logs.match import MaySee
 from interlock.tools.logs.names import (
     find_concept_labels,
@@ -52,12 +58,6 @@ from interlock.tools.logs.store import (
     convert_record_to_log_line,
 )
 from interlock.tools.logs.store_counts import FEWER_GROUPS_HINT, CountRequest, LineCount
-from interlock.tools.logs.stores.loki_envelopes import (
-    has_envelopes,
-    list_envelope_field_regexes,
-    list_envelope_search_terms,
-    matches_namespace_and_workload,
-)
 from interlock.tools.logs.traces import TRACE_ROW_FILTER_REGEX
 from interlock.tools.logs.windows import bytes_to_gigabytes, resolve_query_window
 
