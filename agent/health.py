@@ -16,3 +16,5 @@ class Health:
     state: State
     detail: str
     hint: str = ""
+    cause: str = ""
+    """The kind of failure, as a name from our code. A bug report has it instead of `detail`."""

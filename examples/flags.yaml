@@ -6,6 +6,7 @@ connectors:
       secret_variable: FLAGS_TOKEN
       readers: [sre]
       health: /healthz
+      sample_arguments: {project: shop}
       tools:
         list:
           description: The feature flags of a project, with who changed them last.

@@ -14,6 +14,7 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
+from interlock.agent.source_contract.trial_reads import try_read
 from interlock.core.policy.egress import Origins
 from interlock.tools.telemetry.entries import Entry, EntrySet
 
@@ -84,6 +85,8 @@ class TelemetrySource(NamedSource[EntrySet[Any]]):
 
     def check_entry_health(self, entries: EntrySet[Any], name: str) -> Health:
         check = entries.configured[name].check_login()
+        with try_read(f"the data of {entries.tool}"):
+            entries.configured[name].read_sample(self.runtime.clock.now())
         detail = f"{name}: {'; '.join((check.summary, *check.warnings))}"
         hint = check.grant and f"minimal grant: {check.grant}"
         return Health(self.name, "warn" if check.warnings else "ok", detail, hint)

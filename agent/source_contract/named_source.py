@@ -12,6 +12,7 @@ from pydantic import JsonValue
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.source import Source
+from interlock.agent.source_contract.trial_reads import check_with_reads
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
@@ -58,7 +59,7 @@ class NamedSource(Source, Generic[SetT]):
 
     @abstractmethod
     def check_entry_health(self, entries: SetT, name: str) -> Health:
-        """Contact one entry. Raises an InterlockError if it cannot be read."""
+        """Read from one entry as its tools do. Raises an InterlockError if it cannot be read."""
 
     def find_user_entries(self, user: Principal) -> SetT | None:
         """Return the entries as a user sees them."""
@@ -110,9 +111,9 @@ def check_named_sources(
         if name not in entries.names:
             return Health(section, "warn", f"{name}: not asked, you are none of its readers")
         try:
-            return check(name)
+            return check_with_reads(partial(check, name))
         except InterlockError as error:
             hint = error.hint or f"see {name} under {section} in the settings"
-            return Health(section, "fail", f"{name}: {error.message}", hint)
+            return Health(section, "fail", f"{name}: {error.message}", hint, cause=type(error).__name__)
 
     return map_in_threads(check_or_explain, (*entries.names, *entries.hidden_names), _MAX_PARALLEL_CHECKS)

@@ -6,18 +6,21 @@ A reader needs access to every namespace from which a call returned data.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 
 from pydantic import BaseModel, JsonValue
 
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source
+from interlock.agent.source_contract.trial_reads import check_with_reads, try_read
 from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.settings import ClustersSettings
-from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed, Unreachable
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CLUSTER_PREFIX, POD_LOGS_DETAIL, CallRecord
 from interlock.core.identity import Principal
@@ -193,7 +196,8 @@ class ClusterSource(Source):
             hint = "choose a context of your kubeconfig, name one in interlock.yaml, or use --replay DIR"
             yield Health("cluster", "warn", "none is configured", hint)
         # Check in parallel, so that the timeouts of clusters behind a firewall do not add up.
-        yield from map_in_threads(self._check_cluster_health, clusters.names, _MAX_PARALLEL_CHECKS)
+        checks = [partial(self._check_cluster_health, name) for name in clusters.names]
+        yield from map_in_threads(check_with_reads, checks, _MAX_PARALLEL_CHECKS)
         for problem in clusters.problems:
             yield Health("replay", "warn", problem)
 
@@ -204,8 +208,28 @@ class ClusterSource(Source):
             version = clusters.get_reader(name, self.runtime.principal).version()
         except InterlockError as error:
             hint = "is it up, and is that its address?" if isinstance(error, Unreachable) else error.hint
-            return Health("cluster", "fail", f"{name}{default_suffix}: {error.message}", hint or "")
+            return Health(
+                "cluster",
+                "fail",
+                f"{name}{default_suffix}: {error.message}",
+                hint or "",
+                cause=type(error).__name__,
+            )
+        if not self.runtime.replay:
+            self._read_sample_objects(name)
         return Health("cluster", "ok", f"{name}{default_suffix} answers, version {version}")
+
+    def _read_sample_objects(self, name: str) -> None:
+        """Read the kinds that every diagnosis needs, and a line of a log. Anybody may read the version."""
+        reader = self.runtime.clusters.get_reader(name, self.runtime.principal)
+        for resource in ("deployments", "events"):
+            with try_read(resource), suppress(NotFound, NotServed):
+                reader.list_objects(resource, limit=1)
+        # The pod may be gone, or its container may not have started.
+        with try_read("pods and their logs"), suppress(BadInput, NotFound, NotServed):
+            for pod in reader.list_objects("pods", field_selector="status.phase=Running", limit=1).objects:
+                for container in pod.get_children("spec", "containers")[:1]:
+                    reader.logs(pod.namespace, pod.name, container.get_text("name"), tail=1)
 
 
 def _export_recorded_history(request: RecordingRequest) -> dict[str, JsonValue] | None:

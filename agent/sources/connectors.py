@@ -14,6 +14,7 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
+from interlock.agent.source_contract.trial_reads import try_read
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.extensions.plugins import wrap_plugin_errors
 from interlock.core.policy import AuthzRequest
@@ -98,7 +99,27 @@ class ConnectorSource(NamedSource[Connectors]):
 
     def check_entry_health(self, entries: Connectors, name: str) -> Health:
         with wrap_plugin_errors(name):
-            return Health(self.name, "ok", f"{name} {entries.open_connector(name).check()}")
+            connector = entries.open_connector(name)
+            status = f"{name} {connector.check()}"
+        if connector.checks_all_reads:
+            return Health(self.name, "ok", status)
+        missing_names: set[str] = set()
+        for tool in connector.list_tools(name, connector.settings):
+            missing_names |= self._try_tool(tool, {**connector.settings.sample_arguments, "source": name})
+        if missing_names:
+            hint = f"give {', '.join(sorted(missing_names))} a value in connectors.sources.{name}.sample_arguments"
+            return Health(self.name, "warn", f"{status}; tools that need an argument were not called", hint)
+        return Health(self.name, "ok", f"{status}; each tool was called")
+
+    def _try_tool(self, tool: str, sample_arguments: Mapping[str, JsonValue]) -> set[str]:
+        """Call the tool, or return the names of the required arguments that have no sample."""
+        fields = self.tools[tool].args.model_fields
+        arguments = {name: value for name, value in sample_arguments.items() if name in fields}
+        missing_names = {name for name, field in fields.items() if field.is_required()} - arguments.keys()
+        if not missing_names:
+            with try_read(tool):
+                self.runtime.calls(self.runtime.principal, "").call_tool(tool, arguments)
+        return missing_names
 
 
 SOURCE = ConnectorSource

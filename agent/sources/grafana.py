@@ -9,6 +9,7 @@ from pydantic import JsonValue
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import NamedSource
+from interlock.agent.source_contract.trial_reads import try_read
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.policy import AuthzRequest
 from interlock.core.policy.egress import Origins
@@ -62,6 +63,8 @@ class GrafanaSource(NamedSource[GrafanaServers]):
 
     def check_entry_health(self, entries: GrafanaServers, name: str) -> Health:
         data_sources = entries.configured[name].fetch_data_sources()
+        with try_read("dashboards"):
+            entries.configured[name].fetch_any_dashboard()
         store_urls = self._map_store_urls()
         unmapped_names = [
             f"{source.name} (UID {source.uid})"

@@ -13,6 +13,7 @@ from pydantic import BaseModel, JsonValue
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck, QuestionScope
 from interlock.agent.source_contract.source import Source
+from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
@@ -99,10 +100,7 @@ class McpSource(Source):
         return {servers.accepted_tools[call.tool][0]} if servers else set()
 
     def _check_server_tools_accepted(self) -> Iterator[Health]:
-        """Report for each server whether its listed tools are accepted.
-
-        This does not contact the servers. `interlock mcp-servers list` does that.
-        """
+        """Report for each server whether its listed tools are accepted, and whether it still offers them."""
         servers = self.runtime.settings.get_section(McpServersSettings).servers
         for server in sorted(servers):
             listed_tools = {build_local_tool_name(server, tool) for tool in servers[server].tools}
@@ -112,7 +110,23 @@ class McpSource(Source):
                 detail = f"{server}: {unaccepted_count} of {len(listed_tools)} listed tools are not accepted"
                 yield Health("mcp servers", "warn", detail, f"interlock mcp-servers accept {server}")
             else:
-                yield Health("mcp servers", "ok", f"{server}: {len(listed_tools)} listed and accepted")
+                yield self._check_offered_tools(server)
+
+    def _check_offered_tools(self, server: str) -> Health:
+        """Fetch the tools' definitions. No tool is called, because its arguments are not known."""
+        from interlock.tools.mcp.acceptance import compare_tools_with_accepted
+
+        servers = self.find_backend(McpServers)
+        assert servers is not None
+        hint = "interlock mcp-servers list"
+        try:
+            comparisons = compare_tools_with_accepted(servers, self.runtime.store, server)
+        except InterlockError as error:
+            detail = f"{server}: {servers.redact_server_text(error.message)}"
+            return Health("mcp servers", "fail", detail, hint, cause=type(error).__name__)
+        if any(comparison.state != "accepted" for comparison in comparisons):
+            return Health("mcp servers", "warn", f"{server}: its tools differ from the accepted ones", hint)
+        return Health("mcp servers", "ok", f"{server} offers the accepted tools; none was called")
 
 
 SOURCE = McpSource

@@ -5,7 +5,7 @@ A reader needs access to each platform that was queried.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
@@ -16,14 +16,16 @@ from interlock.agent.backends.platforms import TOOL_BY_SHAPE, ConnectedPlatforms
 from interlock.agent.health import Health
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
+from interlock.agent.source_contract.trial_reads import try_read
 from interlock.core.errors import Forbidden, InterlockError
+from interlock.core.evidence.gaps import dismiss_failed_read
 from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
 from interlock.tools.platforms.forge import Forge
 from interlock.tools.platforms.platform import Platform
 from interlock.tools.platforms.run_filter import ALL_RUNS
 from interlock.tools.platforms.settings import PlatformsSettings
-from interlock.tools.platforms.shapes import Found
+from interlock.tools.platforms.shapes import Found, Run
 from interlock.tools.platforms.sources import (
     PLATFORM_SOURCE_PREFIX,
     SYSTEM,
@@ -105,8 +107,13 @@ class PlatformSource(NamedSource[Platforms]):
             # A GitOps repository often has no CI, and its token may read only the commits.
             if _can_read_commits(platform):
                 detail = f"{platform.name}: commits can be read, but CI runs cannot: {error.message}"
-                return Health("platforms", "ok", detail, "to ask about CI runs, let the token list them")
+                dismiss_failed_read(error)
+                return Health("platforms", "warn", detail, "to ask about CI runs, let the token list them")
             raise
+        with try_read("the runs of a job, and the log of a failed one"):
+            _read_failed_run(platform, listings["runs"].items)
+        with try_read("compute clusters"):
+            platform.list_compute_clusters("")
         if first_table := next(iter(platform.settings.tables), None):
             platform.fetch_table(first_table)
             listings["tables"] = platform.list_table_names()
@@ -116,6 +123,17 @@ class PlatformSource(NamedSource[Platforms]):
         return Health(
             "platforms", "ok", f"{platform.name}: {platform.title} answers{f': {counts}' if counts else ''}"
         )
+
+
+def _read_failed_run(platform: Platform, runs: Sequence[Run]) -> None:
+    """Read what a question about one job reads. Logs often need another right than lists do."""
+    failed_runs = [run for run in runs if run.state == "failed"]
+    failed_names = {run.name for run in failed_runs}
+    jobs = sorted(platform.list_jobs().items, key=lambda job: job.name not in failed_names)
+    if jobs:
+        platform.search_runs(jobs[0], ALL_RUNS)
+    if failed_runs:
+        platform.fetch_failure_details(failed_runs[0])
 
 
 def _can_read_commits(platform: Platform) -> bool:

@@ -9,6 +9,9 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
+from interlock.core.errors import BadInput
+from interlock.core.formats.image_names import parse_image_reference
+from interlock.tools.images.builds import read_stored_image
 from interlock.tools.images.client import Registries
 from interlock.tools.images.settings import RegistriesSettings
 
@@ -42,7 +45,24 @@ class RegistrySource(NamedSource[Registries]):
     def check_entry_health(self, entries: Registries, name: str) -> Health:
         with closing(entries.open_repository(name)) as client:
             client.check_login()
-        return Health(self.name, "ok", f"{name} answers")
+        settings = entries.configured[name]
+        if not settings.sample_image:
+            hint = f"name one in registries.sources.{name}.sample_image, such as acme/api:latest"
+            return Health(self.name, "warn", f"{name} accepts the login, but no image was read", hint)
+        limits = _read_image(entries, name, f"{settings.host}/{settings.sample_image}")
+        return Health(self.name, "warn" if limits else "ok", "; ".join([f"{name} answers", *limits]))
+
+
+def _read_image(registries: Registries, name: str, image: str) -> list[str]:
+    """Read an image as the tool does, and return what was not read."""
+    reference = parse_image_reference(image)
+    if reference is None:
+        raise BadInput("sample_image is no image reference", hint="write it like acme/api:latest")
+    limits: list[str] = []
+    with closing(registries.open_repository(name, reference.repository)) as client:
+        if read_stored_image(client, reference.digest or reference.tag, (), limits) is None:
+            limits.append(f"its sample_image {image} does not exist")
+    return limits
 
 
 SOURCE = RegistrySource

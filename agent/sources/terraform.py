@@ -15,6 +15,8 @@ from pydantic import BaseModel, JsonValue
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck, QuestionScope
 from interlock.agent.source_contract.source import Source
+from interlock.agent.source_contract.trial_reads import check_with_reads
+from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
@@ -57,7 +59,21 @@ class TerraformSource(Source):
     def list_health_checks(self) -> Mapping[str, HealthCheck]:
         workspaces = self.runtime.settings.get_section(TerraformSettings).workspaces
         has_pipelines = any(workspace.pipeline for workspace in workspaces.values())
-        return {"pipelines": self._check_pipelines} if has_pipelines else {}
+        checks: dict[str, HealthCheck] = {"pipelines": self._check_pipelines} if has_pipelines else {}
+        saved_plan_checks = [
+            partial(self._check_saved_plan, name) for name, workspace in workspaces.items() if workspace.plan
+        ]
+        if saved_plan_checks and not self.runtime.replay:
+            checks["saved plans"] = lambda: map(check_with_reads, saved_plan_checks)
+        return checks
+
+    def _check_saved_plan(self, name: str) -> Health:
+        try:
+            self.runtime.calls(self.runtime.principal, "").call_tool("terraform_review", {"workspace": name})
+        except InterlockError as error:
+            hint = error.hint or f"see terraform.workspaces.{name}.plan"
+            return Health("saved plans", "warn", f"{name}: {error.message}", hint, cause=type(error).__name__)
+        return Health("saved plans", "ok", f"{name}: its plan was read")
 
     def _check_pipelines(self) -> Iterator[Health]:
         workspaces = self.find_backend(Workspaces)

@@ -56,9 +56,8 @@ def _check_followed_merges(runtime: Runtime, settings: SlackSettings) -> Iterato
             list_forge_repositories(platforms, name)
         except InterlockError as error:
             yield Health(CHECK_NAME, "fail", f"follow_merges: {error.message}", error.hint or "")
-    if not runtime.settings.get_section(HistorySettings).enabled and not runtime.settings.get_raw_value(
-        "logs"
-    ):
+    has_log_store = bool(runtime.settings.get_raw_value("logs", "sources"))
+    if not has_log_store and not runtime.settings.get_section(HistorySettings).enabled:
         detail = "follow_merges can miss new errors, because a rollout deletes the earlier logs"
         yield Health(CHECK_NAME, "warn", detail, "set history.enabled, or connect a log store")
 

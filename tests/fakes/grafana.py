@@ -37,6 +37,8 @@ class Grafana:
         route, _, uid = request.path.rpartition("/")
         if request.path == "/api/frontend/settings":
             return Reply.of({"datasources": DATA_SOURCES, "defaultDatasource": "Prometheus"})
+        if request.path == "/api/search":
+            return Reply.of([{"uid": uid, "type": "dash-db"} for uid in self.dashboards])
         if route == "/api/dashboards/uid" and uid in self.dashboards:
             return Reply.of({"dashboard": self.dashboards[uid], "meta": {}})
         if route == "/api/library-elements" and uid in self.library_panels:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import partial
 from typing import Any, Literal, cast, get_args
 
@@ -31,6 +31,9 @@ class CloudAccount(Entry):
     def check_login(self) -> LoginCheck:
         """Connect and check what the login may read."""
         return self.provider.check_login()
+
+    def read_sample(self, now: datetime) -> None:
+        self.read_report((), Scope(now - timedelta(minutes=5), now), ALL_PARTS)
 
     def read_report(
         self, names: Sequence[str], scope: Scope, parts: Collection[Part], metric_names: Sequence[str] = ()

@@ -49,6 +49,10 @@ class ConnectorSettings(ServiceAccess):
         description="The groups whose members may use this connector. If it is empty, everybody who may ask "
         "questions may.",
     )
+    sample_arguments: dict[str, str | int | float | bool] = Field(
+        default_factory=dict,
+        description="Values for the required arguments of the tools, so that `interlock doctor` can call each.",
+    )
 
     def list_secrets(self, environment: Mapping[str, str]) -> list[str]:
         """Return the login secrets and the values of all `SecretStr` fields that are long enough to redact."""
@@ -71,6 +75,8 @@ class Connector:
     """The paths that `http` may request with GET. `{name}` stands for part of one segment."""
     posts: ClassVar[Sequence[str]] = ()
     """The paths that `http` may request with POST, because a POST to them only reads."""
+    checks_all_reads: ClassVar[bool] = False
+    """Whether `check` makes the reads of all tools. Otherwise `interlock doctor` also calls each tool."""
 
     def __init__(self, name: str, settings: ConnectorSettings, environment: Mapping[str, str]) -> None:
         self.name, self.settings, self.environment = name, settings, environment
@@ -94,7 +100,7 @@ class Connector:
 
         The default sends no request.
         """
-        return "is configured (it was not asked)"
+        return "is configured"
 
     def list_get_paths(self) -> Sequence[str]:
         """Return the paths that may be read with GET."""

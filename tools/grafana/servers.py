@@ -16,7 +16,9 @@ from interlock.tools.grafana.time_range import parse_interval_seconds
 from interlock.tools.named_sources import NamedSources
 
 DEFAULT_SCRAPE_SECONDS = 15
-_READ_PATHS = rf"/api/frontend/settings|/(?:api/dashboards/uid|api/library-elements|goto)/{UID_REGEX}"
+_READ_PATHS = (
+    rf"/api/frontend/settings|/api/search|/(?:api/dashboards/uid|api/library-elements|goto)/{UID_REGEX}"
+)
 _MAX_RESPONSE_BYTES = 16_000_000
 
 
@@ -81,6 +83,14 @@ class GrafanaServer:
 
     def fetch_dashboard(self, uid: str) -> JsonView:
         return self._fetch_document(f"/api/dashboards/uid/{uid}").get_child("dashboard")
+
+    def fetch_any_dashboard(self) -> JsonView:
+        """Raises NotFound if the login sees none."""
+        body = self._reader.get("/api/search", {"type": "dash-db", "limit": "1"})
+        matches = JsonView({"matches": self._reader.parse_json_body(body)}).get_children("matches")
+        if not matches:
+            raise NotFound("the login sees no dashboard")
+        return self.fetch_dashboard(matches[0].get_text("uid"))
 
     def fetch_library_panel(self, uid: str) -> JsonView:
         return self._fetch_document(f"/api/library-elements/{uid}").get_child("result", "model")

@@ -24,6 +24,9 @@ class RegistrySettings(RegistryAccess):
     image_hosts: tuple[str, ...] = Field(
         (), description="Other host names that stand for this registry in image references."
     )
+    sample_image: str = Field(
+        "", description="An image that `interlock doctor` reads, without the host, such as `acme/api:latest`."
+    )
 
     @model_validator(mode="after")
     def _validate_url_and_login(self) -> Self:

@@ -54,11 +54,11 @@ class Alertmanagers(MetricServices[ReadableService]):
         ]
 
     def check_alertmanager_health(self, name: str) -> str:
-        """Contact an Alertmanager and return a status text with its version.
-
-        Errors from the Alertmanager are passed on.
-        """
-        return f"answers, version {self._get_or_create_client(name).fetch_version()}"
+        """Read the alerts and silences, and return a status text. Errors from the Alertmanager are passed on."""
+        client = self._get_or_create_client(name)
+        client.fetch_alerts()
+        client.fetch_silences()
+        return f"answers, version {client.fetch_version()}"
 
     def fetch_visible_alerts(self, name: str) -> list[JsonView]:
         """Fetch the alerts of one Alertmanager that the principal may see. The caller reports those that it uses."""

@@ -11,7 +11,7 @@ from datetime import UTC, datetime, timedelta
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed, PolicyDenied
-from interlock.core.evidence.gaps import dismiss_failed_read
+from interlock.core.evidence.gaps import dismiss_failed_read, report_error_gap
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.redaction.marker_numbers import remove_marker_numbers
@@ -258,15 +258,20 @@ class MetricSources(MetricServices[MetricSourceSettings]):
         return tuple(iter_alerting_rule_monitors(self.select_source(name), self._namespaces))
 
     def check_source_health(self, name: str) -> str:
-        """Contact a store and return a status text, with its version if available.
+        """Run a query, read the rules and return a status text, with its version if available.
 
         Errors from the store are passed on.
         """
         api = self._get_or_create_client(name, self.configured[name])
+        api.query_instant("vector(1)", datetime.now(UTC))
+        try:
+            api.fetch_endpoint_data("rules")
+        except InterlockError as error:
+            report_error_gap("monitors", error, "alerting rules")
         try:
             build_info = api.fetch_endpoint_data("status/buildinfo")
-        except (NotServed, Forbidden):  # Amazon's and Google's services have no `status` endpoint
-            api.send_probe_query()
+        except (NotServed, Forbidden) as error:  # Amazon's and Google's services have no `status` endpoint
+            dismiss_failed_read(error)
             return "answers"
         version = view_json(build_info).get_text("version")
         return f"answers{f', version {version}' if version else ''}"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
+from datetime import datetime
 from typing import ClassVar, TypeVar
 
 from interlock.core.authorization import EVERY_NAMESPACE
@@ -38,6 +39,10 @@ class Entry(ABC):
     @abstractmethod
     def check_login(self) -> LoginCheck:
         """Connect and check what the login may do. Raises an InterlockError if the source cannot be read."""
+
+    @abstractmethod
+    def read_sample(self, now: datetime) -> None:
+        """Make the reads of the source's tool for a health check, and discard the data."""
 
 
 EntryT = TypeVar("EntryT", bound=Entry)

@@ -67,6 +67,9 @@ class Server(Entry):
         """Connect and check what the login may do."""
         return self.inspect_login()
 
+    def read_sample(self, now: datetime) -> None:
+        self.read_snapshot()
+
 
 class ServerSet(EntrySet[Server]):
     """The databases or the brokers."""

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from datetime import datetime
 from typing import Protocol
 
 from interlock.core.text.wording import format_count
 from interlock.tools.telemetry.entries import Entry, EntrySet, LoginCheck
 from interlock.tools.traces.spans import Trace
+
+_SAMPLE_MICROSECONDS = 300_000_000
 
 
 class TraceStore(Protocol):
@@ -57,6 +60,11 @@ class TraceSource(Entry):
                 ):
                     services.append(service)
         return list(dict.fromkeys(services))
+
+    def read_sample(self, now: datetime) -> None:
+        end = int(now.timestamp() * 1_000_000)
+        for service in self.store.list_services()[:1]:
+            self.store.search_traces(service, end - _SAMPLE_MICROSECONDS, end, 1)
 
     def check_login(self) -> LoginCheck:
         """List the services."""

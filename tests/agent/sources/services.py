@@ -50,6 +50,8 @@ def build_prometheus():
     rule = {"type": "alerting", "name": "LedgerDown", "query": "up == 0", "alerts": [alert]}
     data = {
         "rules": {"groups": [{"rules": [rule]}]},
+        "query": {"resultType": "vector", "result": []},
+        "query_range": {"resultType": "matrix", "result": []},
         "status/buildinfo": {"version": "3.0"},
         "label/.*": ["shop", "vault"],
     }

@@ -11,6 +11,7 @@ from interlock.agent.question.watches import Subscriber
 from interlock.agent.watches.store import WatchStore
 from interlock.agent.watches.tool import WatchTool
 from interlock.core.identity import Principal
+from interlock.surfaces.slack.health import check_slack_health
 from tests.fakes.changing import bundle
 from tests.fakes.slack_rules import shown
 from tests.support.merges import LINK, REPOSITORY, SteppedClock, open_merge_world
@@ -134,3 +135,22 @@ def test_an_asker_who_may_not_read_the_namespace_learns_nothing_of_it(chat):
         chat.follow_and_merge("crash")
         (message,) = chat.run_checks(3)
         assert "worse" not in shown(message) and "shop/api" not in shown(message)
+
+
+@pytest.mark.matrix(keep=2)
+@pytest.mark.parametrize(
+    ("sections", "has_warning"),
+    [
+        ({}, True),
+        ({"logs": {"sources": {}}}, True),
+        ({"history": {"enabled": True}}, False),
+        ({"logs": {"sources": {"main": {"kind": "journald"}}}}, False),
+    ],
+)
+def test_the_doctor_warns_if_nothing_keeps_the_logs_from_before_a_merge(serving, sections, has_warning):
+    with serving(slack={"channels": {"COPS": {"follow_merges": [REPOSITORY]}}}, **sections) as (_, runtime):
+        states = [
+            finding.state for finding in check_slack_health(runtime) if "follow_merges" in finding.detail
+        ]
+    assert ("warn" in states) == has_warning
+    assert "fail" in states, "no forge has the repository"

@@ -206,8 +206,8 @@ def test_the_doctor_asks_every_kind(connect):
 
 
 @pytest.mark.parametrize("kind", ["gitea", "github"])
-@pytest.mark.parametrize(("commits_status", "state"), [(200, "ok"), (403, "fail")])
-def test_a_forge_that_refuses_ci_runs_is_healthy_if_its_commits_can_be_read(
+@pytest.mark.parametrize(("commits_status", "state"), [(200, "warn"), (403, "fail")])
+def test_a_forge_that_refuses_ci_runs_only_warns_if_its_commits_can_be_read(
     connect, kind, commits_status, state
 ):
     def answer(request):

@@ -7,7 +7,8 @@ from typing import Annotated
 
 from pydantic import Field, JsonValue
 
-from interlock.core.errors import BadInput, NotFound
+from interlock.core.errors import BadInput, InterlockError, NotFound
+from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
@@ -36,6 +37,7 @@ class PagerDutyConnector(Connector):
 
     settings: PagerDutySettings
     gets = ("/services", "/teams", "/escalation_policies", "/oncalls")
+    checks_all_reads = True
 
     @tool
     def find_on_call(self, name: Annotated[str, Field(min_length=1, max_length=200)]) -> list[JsonValue]:
@@ -58,8 +60,13 @@ class PagerDutyConnector(Connector):
         return rows
 
     def check(self) -> str:
-        """Check that the key can read the on-call list."""
+        """Check that the key can read the on-call list, and the lists that lead to it."""
         self.get_json("/oncalls", {"limit": 1})
+        for path in ("/services", "/teams", "/escalation_policies"):
+            try:
+                self.get_json(path, {"limit": 1})
+            except InterlockError as error:
+                report_error_gap("connector", error, path)
         return "answers"
 
     def _find_policies(self, name: str) -> dict[str, str]:

@@ -230,18 +230,18 @@ def test_a_credential_in_the_settings_is_hidden_whoever_prints_it(
     assert "you sent" in found.text
 
 
-def test_the_doctor_says_what_is_not_accepted_and_asks_nobody(
+def test_the_doctor_says_what_is_not_accepted_and_asks_for_the_tools(
     opened: Callable[..., Runtime], rack: Rack, accepted: Desk
 ) -> None:
     asked = len(rack.headers)
     with serving(looking) as fake:
         (found,) = [one for one in opened(fake).doctor() if one.name == "mcp servers"]
-        assert (found.state, found.detail) == ("ok", "rack: 1 listed and accepted")
+        assert (found.state, found.detail) == ("ok", "rack offers the accepted tools; none was called")
         with accepted.store.engine.begin() as connection:
             connection.exec_driver_sql("DELETE FROM noted")
         (found,) = [one for one in opened(fake).doctor() if one.name == "mcp servers"]
     assert (found.state, found.hint) == ("warn", "interlock mcp-servers accept rack")
-    assert len(rack.headers) == asked
+    assert len(rack.headers) > asked
 
 
 def test_an_answer_of_the_server_counts_as_its_data(
