@@ -11,7 +11,6 @@ PIP := $(BIN)/pip --disable-pip-version-check
 INSTALL := $(if $(UV),$(UV) pip install --python $(BIN)/python,$(PIP) install --no-compile) -q --no-deps --require-hashes
 # Editable without build isolation: the build back end is in the lock, so nothing unlocked is fetched.
 EDITABLE := $(PIP) install -q --no-compile --no-deps --no-build-isolation -e .
-IMAGE_EXTRAS := anthropic aws azure bedrock confluence databricks google kafka mysql notion office ollama openai otel postgres rabbitmq redis sharepoint slack vertex
 PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/pytest --dist loadgroup
 # A test that hangs prints its stacks and ends the run, instead of using up the time of CI.
 STOP_HANGS := -o faulthandler_timeout=600 -o faulthandler_exit_on_timeout=true --max-worker-restart=0
@@ -76,6 +75,7 @@ docs: $(VENV)/dev.done ## Write the generated pages again
 	$(BIN)/python -m interlock.tools.docgen > docs/reference/tools.md
 	$(BIN)/python -m interlock.tools.docgen --summaries > tools/summaries.json
 	$(BIN)/python -m interlock.approvals.docgen > docs/reference/actions.md
+	$(BIN)/python -m interlock.agent.doctor.docgen > docs/connect/integrations.md
 	$(BIN)/python -m interlock.surfaces.mcp.local.recording > surfaces/mcp/local/catalog.json
 	$(BIN)/python -m evals table
 
@@ -85,13 +85,14 @@ site: $(VENV)/dev.done ## Build the manual as a searchable site in site/
 eval: $(VENV)/dev.done embedder ## Run an eval, bench or proof: make eval NAME=lab; without NAME, list them
 	$(BIN)/python -m evals $(if $(NAME),run $(NAME) $(ARGS),list)
 
-lock: ## Resolve the versions again (needs uv)
+lock: ## Resolve the versions again (needs uv, and the .venv of any other target)
 	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --group build pyproject.toml \
 	  -o requirements.lock
 	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --group dev pyproject.toml \
 	  -c requirements.lock -o requirements-dev.lock
+	extras=$$($(BIN)/python -m interlock.agent.doctor.docgen --image-extras) && \
 	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --no-annotate --group build pyproject.toml \
-	  $(addprefix --extra ,$(IMAGE_EXTRAS)) -c requirements-dev.lock -o requirements-image.lock
+	  $$extras -c requirements-dev.lock -o requirements-image.lock
 
 clean: ## Remove what was built
 	rm -rf $(VENV) build dist site .cache *.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis

@@ -18,7 +18,7 @@ nav:
       - Make a change: [guides/fixes.md, guides/following-runbooks.md, guides/approvals.md, guides/cards.md, guides/edits.md, guides/tasks.md, guides/own-tasks.md, guides/helm-rollback.md, guides/steps.md, guides/requests.md, guides/own-requests.md, guides/pull-requests.md, guides/pull-request-values.md, guides/terraform.md, guides/terraform-pipelines.md, guides/terraform-plans.md, guides/terraform-logins.md, guides/terraform-planner.md]
       - Extend: [guides/customize.md, guides/notes.md, guides/plugins.md]
   - Connect:
-      - Basics: [connect/kubernetes.md, connect/models.md, connect/slack.md, connect/runbooks.md, connect/sharepoint.md, connect/documents.md, connect/connection-options.md]
+      - Basics: [connect/integrations.md, connect/kubernetes.md, connect/models.md, connect/slack.md, connect/runbooks.md, connect/sharepoint.md, connect/documents.md, connect/connection-options.md]
       - Logs:
           [connect/logs.md, connect/loki.md, connect/elasticsearch.md, connect/opensearch.md, connect/victorialogs.md,
            connect/cloudwatch.md, connect/cloud-logging.md, connect/datadog.md, connect/splunk.md, connect/log-files.md]

@@ -13,6 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from interlock.agent.doctor.forges import check_forge_health
+from interlock.agent.doctor.integrations import check_integrations
 from interlock.agent.doctor.own_files import check_own_files
 from interlock.agent.doctor.restrictions import check_restrictions
 from interlock.agent.doctor.starting_policy import check_night_rule, check_starting_policy
@@ -29,6 +30,7 @@ from interlock.core.evidence.gaps import format_unread
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.process import describe_confinement, sandbox_problem
+from interlock.core.process.confined_python import find_confinement_problem
 from interlock.core.process.remedies import LANDLOCK_REMEDY, suggest_sandbox_remedy
 from interlock.core.store.settings import StoreSettings
 from interlock.tools.knowledge.settings import KnowledgeSettings
@@ -62,6 +64,7 @@ def run_health_checks(
     checks: dict[str, HealthCheck] = {
         "settings": partial(_check_settings, runtime, is_demo=is_demo),
         "files": partial(check_own_files, runtime.settings),
+        "integrations": partial(_check_integrations, runtime),
         "store": partial(_check_store_and_audit_log, runtime),
         "model": partial(_check_all_models, runtime, send_probe=ask_models, is_demo=is_demo),
         "identity provider": partial(_check_identity_provider, runtime),
@@ -99,7 +102,7 @@ def _run_health_check(name: str, check: HealthCheck) -> Iterator[Health]:
     try:
         yield from check()
     except InterlockError as error:
-        yield Health(name, "fail", error.message, error.hint or "")
+        yield Health(name, "fail", error.message, error.hint or "", cause=type(error).__name__)
 
 
 def _check_restrictions(runtime: SourceServices, *, has_policy: bool) -> Iterator[Health]:
@@ -107,6 +110,11 @@ def _check_restrictions(runtime: SourceServices, *, has_policy: bool) -> Iterato
         return
     with suppress(BadInput):  # the settings check reports this error
         yield from check_restrictions(runtime)
+
+
+def _check_integrations(runtime: SourceServices) -> Iterator[Health]:
+    if not runtime.demo:
+        yield from check_integrations(runtime.settings)
 
 
 def _check_redaction(runtime: SourceServices) -> Iterator[Health]:
@@ -323,6 +331,18 @@ def _check_embedding_model(runtime: SourceServices) -> Iterator[Health]:
 
 def _iter_sandbox_findings(runtime: SourceServices) -> Iterator[Health]:
     yield check_sandbox_health(runtime.settings)
+    yield check_python_confinement()
+
+
+def check_python_confinement() -> Health:
+    """Start Python in the sandbox, which can fail where other programs run."""
+    problem = find_confinement_problem()
+    if not problem:
+        return Health("sql", "ok", f"its Python process starts under {describe_confinement()}")
+    hint = "install Interlock with the system's Python, in a folder that every user can read"
+    if sandbox_problem(only_reads=True):
+        hint = "see the check `sandbox`"
+    return Health("sql", "warn", f"{problem}: SQL is refused, and drafts are parsed without a sandbox", hint)
 
 
 def is_sandbox_required(settings: Settings) -> bool:

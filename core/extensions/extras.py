@@ -38,8 +38,11 @@ EXTRA_BY_MODULE = {
 
 
 def is_extra_installed(extra: str) -> bool:
-    """Return whether an extra of top-level modules is installed, without importing them."""
-    return all(find_spec(module) for module, name in EXTRA_BY_MODULE.items() if name == extra)
+    """Return whether an extra is installed. Only the parent packages of its modules are imported."""
+    try:
+        return all(find_spec(module) for module, name in EXTRA_BY_MODULE.items() if name == extra)
+    except ModuleNotFoundError:
+        return False
 
 
 def format_install_command(module: str) -> str:

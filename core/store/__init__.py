@@ -24,6 +24,7 @@ from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFail
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.settings import Settings
+from interlock.core.store.earlier_revision import record_earlier_revision
 from interlock.core.store.settings import StoreSettings
 from interlock.core.store.tables import HEAD_REVISION
 from interlock.core.store.token_login import enable_token_login
@@ -134,11 +135,12 @@ def open_store(url: str, *, wait_seconds: float = 0) -> Store:
     store.ping(wait_seconds)
     try:
         revision = _read_schema_revision(engine)
+        earlier_revision = revision or HEAD_REVISION
         if revision is None and engine.dialect.name == "sqlite":
             _create_sqlite_baseline(engine)
             revision = _read_schema_revision(engine)
         if revision != HEAD_REVISION:
-            _migrate_to_latest_schema(engine)
+            _migrate_to_latest_schema(engine, earlier_revision)
     except SQLAlchemyError as error:
         store.close()
         raise _convert_to_store_error(error) from error
@@ -284,7 +286,7 @@ def _create_sqlite_baseline(engine: Engine) -> None:
                 connection.exec_driver_sql(line)
 
 
-def _migrate_to_latest_schema(engine: Engine) -> None:
+def _migrate_to_latest_schema(engine: Engine, earlier_revision: str) -> None:
     from alembic import command
     from alembic.config import Config
     from alembic.util.exc import CommandError
@@ -297,6 +299,7 @@ def _migrate_to_latest_schema(engine: Engine) -> None:
                 connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": MIGRATION_LOCK_KEY})
             config.attributes["connection"] = connection
             command.upgrade(config, "head")
+            record_earlier_revision(connection, earlier_revision)
     except CommandError as error:
         raise StoreFailed(
             f"the database has a schema this version does not know: {error}", hint="upgrade Interlock"

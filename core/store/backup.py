@@ -22,6 +22,7 @@ from sqlalchemy import LargeBinary, Table, delete, func, insert, select, text
 
 from interlock.core.errors import BadInput, StoreFailed
 from interlock.core.store import Store
+from interlock.core.store.earlier_revision import forget_earlier_revision, record_earlier_revision
 from interlock.core.store.marker_key import MARKER_KEY_NAME
 from interlock.core.store.stored_secrets import mask_stored_secrets
 from interlock.core.store.tables import HEAD_REVISION, metadata, noted, typed_value
@@ -41,6 +42,7 @@ class BackupSummary:
 
     rows: int
     sha256: str
+    revision: str = HEAD_REVISION
 
 
 def write_database_backup(store: Store, path: Path) -> BackupSummary:
@@ -81,6 +83,7 @@ def restore_database_backup(store: Store, path: Path) -> BackupSummary:
     with store.write() as connection:
         # Any command creates a key. The restored markers need the one of the backup.
         connection.execute(delete(noted).where(noted.c.name == MARKER_KEY_NAME))
+        forget_earlier_revision(connection)
         for table in metadata.sorted_tables:
             if connection.execute(select(func.count()).select_from(table)).scalar():
                 raise BadInput(
@@ -96,6 +99,7 @@ def restore_database_backup(store: Store, path: Path) -> BackupSummary:
         for table_name, rows in batches.items():
             connection.execute(insert(metadata.tables[table_name]), rows)
         mask_stored_secrets(connection)
+        record_earlier_revision(connection, summary.revision)
         if connection.dialect.name == "postgresql":
             _advance_postgres_sequences(connection)
     return summary
@@ -164,7 +168,7 @@ def _verify_backup_file(path: Path) -> BackupSummary:
             f"{path} is of schema {header.get('schema')}, this version knows {HEAD_REVISION}",
             hint="restore it with the version that wrote it, then upgrade",
         )
-    return BackupSummary(row_count, digest.hexdigest())
+    return BackupSummary(row_count, digest.hexdigest(), str(header["schema"]))
 
 
 def _iter_backup_rows(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:

@@ -6,42 +6,80 @@ import json
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.errors import InterlockError
+from interlock.core.errors import BadInput, InterlockError
 from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
 
 if TYPE_CHECKING:
+    from interlock.agent.doctor.upgrade_notes import ReleaseNotes
     from interlock.agent.health import Health
     from interlock.agent.runtime import Runtime
+    from interlock.core.settings import Settings
 
 _STATE_COLOURS = {"ok": "green", "warn": "yellow", "fail": "red"}
 
 
-@click.command(epilog="\b\nExamples:\n  interlock doctor\n  interlock doctor --replay demo --json")
+@click.command(
+    epilog="\b\nExamples:\n  interlock doctor\n  interlock doctor --replay demo --json\n"
+    "  interlock doctor --since 0.3.0\n  interlock doctor --report report.md"
+)
 @add_data_source_options
 @click.option(
     "--investigate",
     is_flag=True,
     help="Also let your model investigate the demo and answer a follow-up about its code. This costs up to 20 model calls.",
 )
+@click.option(
+    "--report",
+    "report_path",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Also write a report for a bug ticket. It has no secrets, people, addresses or values of settings.",
+)
+@click.option(
+    "--since",
+    metavar="VERSION",
+    help="Show the notes for an upgrade from this version. By default, the database tells the version.",
+)
+@click.option("--dismiss-notes", is_flag=True, help="Show the upgrade notes for the last time.")
 @add_json_option
 def doctor(
     source: RuntimeOptions,
     as_json: bool,
     investigate: bool,
+    report_path: Path | None,
+    since: str | None,
+    dismiss_notes: bool,
 ) -> None:
     """Check the settings and every connection.
 
-    It checks the database, the audit log, the model, the clusters, each source and Slack. The exit code is 1 if a
-    check fails.
+    It checks the database, the audit log, the model, Slack and the sandbox, and reads from each cluster and source.
+    After an upgrade, it shows the notes that apply to your settings. The exit code is 1 if a check fails.
     """
-    health_findings = _run_health_checks(source)
+    from interlock.agent.doctor.upgrade_notes import list_releases_after_version
+    from interlock.agent.health import Health
+    from interlock.core.settings import Settings
+
+    releases = list_releases_after_version(since) if since else None
+    try:
+        health_findings, settings = _run_health_checks(source, releases, dismiss_notes=dismiss_notes)
+    except InterlockError as error:
+        _write_report(report_path, [Health("start", "fail", "", cause=type(error).__name__)], Settings({}))
+        raise
     if investigate:
         health_findings += _run_demo_investigation(source, health_findings)
-    for finding in health_findings:
+    _print_findings(health_findings, as_json=as_json)
+    _write_report(report_path, health_findings, settings)
+    failed_checks = [finding.name for finding in health_findings if finding.state == "fail"]
+    if failed_checks:
+        raise InterlockError(f"unhealthy: {', '.join(failed_checks)}")
+
+
+def _print_findings(findings: list[Health], *, as_json: bool) -> None:
+    for finding in findings:
         if as_json:
             row = {
                 "name": finding.name,
@@ -55,9 +93,39 @@ def doctor(
         click.echo(f"{finding.name}: {finding.detail}")
         if finding.hint:
             click.echo(f"     hint: {finding.hint}")
-    failed_checks = [finding.name for finding in health_findings if finding.state == "fail"]
-    if failed_checks:
-        raise InterlockError(f"unhealthy: {', '.join(failed_checks)}")
+
+
+def _write_report(path: Path | None, findings: list[Health], settings: Settings) -> None:
+    if path is None:
+        return
+    from interlock.agent.doctor.report import render_bug_report
+
+    report = render_bug_report(findings, settings)
+    try:
+        path.write_text(report, encoding="utf-8")
+    except OSError as error:
+        hint = "name a file in a folder that can be written; in a pod, that is /tmp"
+        raise BadInput(f"cannot write {path}: {error.strerror}", hint=hint) from None
+    click.echo(f"wrote the report to {path}", err=True)
+
+
+def _list_upgrade_notes(runtime: Runtime, releases: list[ReleaseNotes] | None) -> list[Health]:
+    """Without `releases`, take those since the schema from which the database was upgraded."""
+    from interlock.agent.doctor.upgrade_notes import list_releases_after_revision, select_upgrade_notes
+    from interlock.agent.health import Health
+    from interlock.core.store.earlier_revision import read_earlier_revision
+
+    if releases is not None:
+        return select_upgrade_notes(releases, runtime.settings)
+    if runtime.store_problem or runtime.demo:
+        return []
+    with runtime.store.read() as connection:
+        releases = list_releases_after_revision(read_earlier_revision(connection))
+    notes = select_upgrade_notes(releases, runtime.settings)
+    if notes:
+        hint = "when you have acted on them, run `interlock doctor --dismiss-notes`"
+        notes.append(Health("upgrade", "ok", "these notes were chosen by your settings", hint))
+    return notes
 
 
 def _run_demo_investigation(runtime_options: RuntimeOptions, earlier_findings: list[Health]) -> list[Health]:
@@ -92,21 +160,30 @@ def _open_temporary_demo(runtime: Runtime) -> Iterator[Runtime]:
             yield demo_runtime
 
 
-def _run_health_checks(runtime_options: RuntimeOptions) -> list[Health]:
-    """Run the health checks and return their findings.
+def _run_health_checks(
+    runtime_options: RuntimeOptions, releases: list[ReleaseNotes] | None, *, dismiss_notes: bool
+) -> tuple[list[Health], Settings]:
+    """Run the health checks. Return their findings with the upgrade notes, and the settings.
 
     If the policy bundle prevents the runtime from opening, run the checks without it and report its error.
     The checks of Slack and of shared keys are then skipped.
     """
     from interlock.agent.doctor.plan_trials import finish_plan_trials
+    from interlock.core.store.earlier_revision import forget_earlier_revision
     from interlock.surfaces.health import collect_health_findings
 
     try:
         with runtime_options.open_runtime() as runtime, finish_plan_trials():
-            return collect_health_findings(runtime, ask_models=True)
+            findings = collect_health_findings(runtime, ask_models=True)
+            findings += _list_upgrade_notes(runtime, releases)
+            if dismiss_notes and not runtime.store_problem:
+                with runtime.store.write() as connection:
+                    forget_earlier_revision(connection)
+            return findings, runtime.settings
     except InterlockError as error:
         from interlock.agent.doctor.checks import run_health_checks
 
         # If the policy bundle was not the cause, this attempt fails too.
         with runtime_options.open_runtime_without_policy() as runtime:
-            return run_health_checks(runtime, policy_error=error)
+            findings = run_health_checks(runtime, policy_error=error)
+            return findings + _list_upgrade_notes(runtime, releases), runtime.settings

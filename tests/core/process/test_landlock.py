@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.doctor.checks import check_sandbox_health
+from interlock.agent.doctor.checks import check_python_confinement, check_sandbox_health
 from interlock.core.process import ConnectProxy, Destinations, Sandbox, describe_confinement, run
 from interlock.core.process.scratch import open_scratch_folder
 from interlock.core.settings import Settings
@@ -264,3 +264,10 @@ def test_a_pod_with_git_sources_is_healthy_and_names_its_confinement(monkeypatch
     health = check_sandbox_health(Settings({"knowledge": {"sources": [{"git": "https://git.example/docs"}]}}))
     assert health.state == "ok"
     assert describe_confinement() == "Landlock and seccomp" and health.detail.endswith("Landlock and seccomp")
+
+
+def test_the_doctor_tries_the_confinement_of_sql(monkeypatch):
+    assert check_python_confinement().state == "ok"
+    monkeypatch.setenv("INTERLOCK_LANDLOCK_MAX_VERSION", "0")
+    health = check_python_confinement()
+    assert health.state == "warn" and "SQL is refused" in health.detail

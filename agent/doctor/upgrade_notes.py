@@ -1,0 +1,61 @@
+"""Selects from `upgrade_notes.yaml` what an operator must do, by the earlier version and the settings in use."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import yaml
+
+from interlock.agent.doctor.setting_uses import has_matching_use, list_setting_uses
+from interlock.agent.health import Health
+from interlock.core.errors import BadInput
+from interlock.core.settings import Settings
+from interlock.core.strict_model import StrictModel
+
+_FIRST_VERSION = "0.1.0"
+
+
+class UpgradeNote(StrictModel):
+    """What a release changed, and what to do about it."""
+
+    change: str
+    action: str
+    settings: tuple[str, ...] = ()
+    security: bool = False
+
+
+class ReleaseNotes(StrictModel):
+    """The notes of one release. `revision` is its database schema."""
+
+    version: str
+    revision: str
+    notes: tuple[UpgradeNote, ...]
+
+
+def load_releases() -> list[ReleaseNotes]:
+    content = Path(__file__).with_suffix(".yaml").read_bytes()
+    return [ReleaseNotes.model_validate(release) for release in yaml.safe_load(content)]
+
+
+def list_releases_after_version(version: str) -> list[ReleaseNotes]:
+    releases = load_releases()
+    versions = [_FIRST_VERSION, *(release.version for release in releases)]
+    if version not in versions:
+        raise BadInput(f"{version} is no version of Interlock", hint=f"name one of {', '.join(versions)}")
+    return releases[versions.index(version) :]
+
+
+def list_releases_after_revision(revision: str) -> list[ReleaseNotes]:
+    return [release for release in load_releases() if release.revision > revision]
+
+
+def select_upgrade_notes(releases: list[ReleaseNotes], settings: Settings) -> list[Health]:
+    """Return a warning for each note that applies to the settings."""
+    uses = list_setting_uses(settings)
+    findings = []
+    for release in releases:
+        for note in release.notes:
+            if not note.settings or has_matching_use(uses, note.settings):
+                label = f"{release.version}, security" if note.security else release.version
+                findings.append(Health("upgrade", "warn", f"{label}: {note.change}", note.action))
+    return findings
