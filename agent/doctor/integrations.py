@@ -13,6 +13,7 @@ from interlock.agent.doctor.setting_uses import has_matching_use, list_setting_u
 from interlock.agent.health import Health
 from interlock.core.extensions.extras import is_extra_installed
 from interlock.core.extensions.installation import Installation
+from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import Settings
 from interlock.core.strict_model import StrictModel
 
@@ -42,7 +43,7 @@ class Integration(StrictModel):
 
 @cache
 def load_integrations() -> tuple[Integration, ...]:
-    groups = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_bytes())
+    groups = yaml.safe_load(read_text_file(Path(__file__).with_suffix(".yaml")))
     return tuple(
         Integration(name=name, group=group, **fields)
         for group, records in groups.items()

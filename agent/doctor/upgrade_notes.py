@@ -9,6 +9,7 @@ import yaml
 from interlock.agent.doctor.setting_uses import has_matching_use, list_setting_uses
 from interlock.agent.health import Health
 from interlock.core.errors import BadInput
+from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import Settings
 from interlock.core.strict_model import StrictModel
 
@@ -33,7 +34,7 @@ class ReleaseNotes(StrictModel):
 
 
 def load_releases() -> list[ReleaseNotes]:
-    content = Path(__file__).with_suffix(".yaml").read_bytes()
+    content = read_text_file(Path(__file__).with_suffix(".yaml"))
     return [ReleaseNotes.model_validate(release) for release in yaml.safe_load(content)]
 
 
