@@ -54,11 +54,17 @@ def test_the_wheel_and_the_image_get_the_manual(repo_root):
 
 
 @pytest.mark.parametrize(
-    "name", ["guides/reviews", "reviews", "docs/guides/reviews.md", "../guides/reviews.md#example"]
+    "name",
+    [
+        "guides/review-in-ci",
+        "review-in-ci",
+        "docs/guides/review-in-ci.md",
+        "../guides/review-in-ci.md#example",
+    ],
 )
 def test_a_page_opens_by_its_name_or_by_a_link(name, repo_root, capsys):
     assert run_cli(["manual", name]) == 0
-    assert capsys.readouterr().out == (repo_root / "docs/guides/reviews.md").read_text()
+    assert capsys.readouterr().out == (repo_root / "docs/guides/review-in-ci.md").read_text()
 
 
 def test_the_manual_prints_no_file_outside_it():
