@@ -114,6 +114,22 @@ def test_a_question_can_be_stopped_and_leaves_nothing_behind(visit: Visit, chat:
     assert "2" in tab.script("document.querySelector('#newest .brief').innerText")
 
 
+def test_a_question_is_sent_again_after_a_broken_connection_unless_it_is_stopped(visit: Visit) -> None:
+    tab = visit()
+    is_waiting = "document.body.innerText.includes('Asking again')"
+    tab.send("Network.setBlockedURLs", urls=["*/api/v1/ask*"])
+    ask(tab, WHY)
+    tab.until(is_waiting)
+    tab.script("document.querySelector('.composer button').click()")
+    tab.until("document.body.innerText.includes('Stopped. Nothing more is read')")
+    ask(tab, "how many pods are in ml-platform?")
+    tab.until(is_waiting)
+    tab.send("Network.setBlockedURLs", urls=[])
+    tab.until(ANSWERED)
+    stored_conversation = visit(tab.script("location.pathname"))
+    assert stored_conversation.script("document.querySelectorAll('.turn').length") == 1
+
+
 def test_a_message_during_a_run_stops_it_or_joins_its_question(visit: Visit) -> None:
     tab = visit()
     send_each = """.forEach(text => {

@@ -2,6 +2,7 @@
 
 const $ = (selector, within = document) => within.querySelector(selector);
 let asking = null, closing = false;
+const RETRY_SECONDS = [3, 10];
 const STOP_PATTERN = /^[^\p{L}\p{N}]*(?:(?:no|wait|please)[^\p{L}\p{N}]+)*stop(?:[^\p{L}\p{N}]+please)?[^\p{L}\p{N}]*$/iu;
 
 async function load(url) {
@@ -73,12 +74,49 @@ class Answering {
     if (event.type === "text") this.showDraft(event.html);
     if (event.type === "answer" && !(this.hasDraft && event.answer.mode !== "built-in")) this.say(event.answer.brief || event.answer.answer);
   }
+  restart() {
+    this.hasDraft = false;
+    this.brief.hidden = true;
+    $(".steps", this.turn).replaceChildren();
+    this.status.textContent = "The connection broke. Asking again…";
+  }
   end(text, hint) {
     this.status.textContent = [text, hint].filter(Boolean).join(". ");
     this.status.classList.add("note");
     $(".working", this.turn)?.classList.remove("working");
     for (const step of this.turn.querySelectorAll(".now")) step.className = "failed";
   }
+}
+
+// Returns the service's answer or error. Returns nothing if the connection broke, or a proxy sent its own error page.
+async function streamAnswer(turn, body, signal) {
+  let result;
+  try {
+    const headers = { "content-type": "application/json", accept: "text/event-stream" };
+    const response = await fetch("/api/v1/ask?draft", { method: "POST", headers, body, signal });
+    if (!response.ok) return await response.json();
+    for await (const event of events(response.body)) {
+      if (event.type === "answer" || event.type === "error") result = event;
+      turn.take(event);
+    }
+  } catch {
+    signal.throwIfAborted();
+  }
+  return result;
+}
+
+// A replica that dies takes its running questions with it, so the page sends the question to another one.
+async function streamAnswerWithRetries(turn, body, signal) {
+  for (const seconds of RETRY_SECONDS) {
+    const result = await streamAnswer(turn, body, signal);
+    if (result) return result;
+    turn.restart();
+    await new Promise(resolve => {
+      setTimeout(resolve, seconds * 1000);
+      signal.addEventListener("abort", resolve);
+    });
+  }
+  return streamAnswer(turn, body, signal);
 }
 
 async function ask(question, conversation, cluster, pictures) {
@@ -94,19 +132,11 @@ async function ask(question, conversation, cluster, pictures) {
   let last = {};
   try {
     pictures = await takePictures() ?? pictures;
-    const answer = await fetch("/api/v1/ask?draft", {
-      method: "POST",
-      headers: { "content-type": "application/json", accept: "text/event-stream" },
-      body: JSON.stringify({ question, conversation, cluster, pictures }),
-      signal: asking.signal,
-    });
-    if (!answer.ok) {
-      const { error, hint } = await answer.json();
-      return turn.end(error, hint);
-    }
-    for await (const event of events(answer.body)) turn.take(last = event);
+    const body = JSON.stringify({ question, conversation, cluster, pictures });
+    last = await streamAnswerWithRetries(turn, body, asking.signal) ?? {};
     if (last.type === "answer") await settle(turn, last.answer, place);
-    else turn.end(last.error || "The service ended before it had an answer", last.hint || "Ask again");
+    else if (last.error) turn.end(last.error, last.hint);
+    else turn.end("The service cannot be reached", "Ask again when you are connected");
   } catch (error) {
     if (error.name === "AbortError") turn.end("Stopped. Nothing more is read for this question");
     else turn.end("The service cannot be reached", "Ask again when you are connected");
