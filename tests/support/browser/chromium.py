@@ -201,6 +201,8 @@ class Browser:
 def running(folder: Path, *arguments: str) -> Iterator[Browser]:
     """A browser without a window, and without anything of its user's.
 
+    `arguments` override the defaults, so a caller's resolver rules must include `MAP * ~NOTFOUND` too.
+
     Raises:
         NotHere: when none is installed.
     """
@@ -209,7 +211,7 @@ def running(folder: Path, *arguments: str) -> Iterator[Browser]:
         raise NotHere("not run: no Chromium (Debian: chromium)")
     with (
         (folder / "log").open("wb") as log,
-        _started([program, *arguments, *_arguments(folder)], folder, log) as address,
+        _started([program, *_arguments(folder), *arguments, "about:blank"], folder, log) as address,
     ):
         browser = Browser(address)
         try:
@@ -239,7 +241,7 @@ def _arguments(folder: Path) -> list[str]:
     # The flags above do not cover every service of the browser, so it may resolve no other host.
     resolver_rules = "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"
     disabled_features = f"--disable-features={','.join(_UNUSED_FEATURES)}"
-    return ["--headless=new", *sandbox, *quiet, *own, disabled_features, resolver_rules, *port, "about:blank"]
+    return ["--headless=new", *sandbox, *quiet, *own, disabled_features, resolver_rules, *port]
 
 
 def _address(file: Path, process: subprocess.Popen[bytes]) -> str:
