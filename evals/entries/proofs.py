@@ -163,6 +163,13 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "install-upgrade",
+        "In the lab, 0.4.0's pods are upgraded; an alert reaches its verdict with a scripted model; a replica is killed",
+        "evals.install.upgrade.proof",
+        servers=True,
+    ),
+    Entry(
+        "proof",
         "install-outages",
         "In the lab, twenty askers through a killed replica, an upgrade and a database outage; then a restore",
         "evals.install.outages",

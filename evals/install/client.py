@@ -19,7 +19,7 @@ from urllib.request import HTTPCookieProcessor, HTTPSHandler, ProxyHandler, Requ
 from evals.lab.scenarios import LabError
 from interlock.core.formats.json_view import JsonView
 
-_SECONDS = 200
+_SECONDS = 400
 _MOST_FORMS = 4
 
 

@@ -24,7 +24,7 @@ APPROVALS = "https://approvals.ops.example.com"
 TEAM = "Without init"
 TRAEFIK = "traefik=3.7.1"
 _DATABASE = ("-n", "database")
-_NAMES = ("interlock.ops", "approvals.ops", "id", "models", "git", "aws", "providers")
+_NAMES = ("interlock.ops", "approvals.ops", "id", "models", "git", "forge", "aws", "providers")
 CERTIFICATES = """
 key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 7'
 openssl req -x509 $key -subj /CN=company -keyout ca.key -out ca.crt -addext keyUsage=keyCertSign
@@ -131,6 +131,8 @@ def open_company(lab: Lab) -> Iterator[Company]:
 def _add_names(lab: Lab) -> None:
     hosts = f"{NODE_IP} {' '.join(f'{name}.example.com' for name in _NAMES)}\n10.96.0.50 db.example.com"
     corefile = lab.get("-n", "kube-system", "configmap/coredns").get_text("data", "Corefile")
+    if hosts in corefile:
+        return
     patch = {"data": {"Corefile": f"{corefile}example.com:53 {{\nhosts {{\n{hosts}\n}}\n}}\n"}}
     lab.kubectl("-n", "kube-system", "patch", "configmap/coredns", "--patch", json.dumps(patch))
     lab.kubectl("-n", "kube-system", "rollout", "restart", "deployment/coredns")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import os
 import shlex
@@ -20,9 +21,10 @@ from typing import Any, TypeVar
 import click
 
 from evals.bench.report import Figure
-from evals.lab.cluster import KIT, Cluster, ClusterOptions, open_cluster, report
+from evals.lab.cluster import KIT, Cluster, report
 from evals.lab.deploy import deployed, inject_faults
 from evals.lab.judge import grade
+from evals.lab.merges.score import node
 from evals.lab.programs import run
 from evals.lab.scenarios import App, LabError, load_app
 from evals.places import ROOT
@@ -37,12 +39,19 @@ BUILT = "registry.example.com/interlock:lab"
 IMAGES = ("docker.io/library/interlock:0.5.0", "registry.example.com/interlock:0.5.0")
 """The chart's default as containerd spells it, and the image of the page's values."""
 HELM = "kubernetes-helm=4.2.0"
+_CTR = ("ctr", "-n", "k8s.io")
+_DESCRIBE_SOURCES = """
+paths=(-- ':!docs' ':!evals' ':!tests')
+git ls-files --stage "${paths[@]}"
+git diff "${paths[@]}"
+git ls-files --others --exclude-standard "${paths[@]}" | git hash-object --stdin-paths
+"""
 _Value = TypeVar("_Value")
 
 cache_option = click.option(
     "--cache",
     type=click.Path(file_okay=False, path_type=Path),
-    help="Keep programs, images and the layers of the build in this folder for the next run.",
+    help="Keep programs, images and the layers of the build in this folder for the next run. A node that runs there is used.",
 )
 
 
@@ -90,10 +99,44 @@ class Lab:
             process.wait()
 
     def load_image(self, *build_options: str) -> None:
-        """Build the image of this checkout, and give it to the node under the page's names."""
-        report("building the image")
-        self.kit("load.sh", self.kit("interlock.sh", *build_options).strip())
-        self.kit("in.sh", "ctr", "-n", "k8s.io", "images", "tag", "--force", BUILT, *IMAGES)
+        """Build the image of this checkout unless the node has it, and give it the page's names."""
+        sources = run(["bash", "-ec", _DESCRIBE_SOURCES], cwd=ROOT)
+        digest = hashlib.sha256(repr((sources, build_options)).encode()).hexdigest()
+        image = f"{BUILT}-{digest[:12]}"
+        if not self.has_image(image):
+            report("building the image")
+            self.kit("load.sh", self.kit("interlock.sh", *build_options).strip())
+            self.tag_image(BUILT, image)
+        self.tag_image(image, BUILT, *IMAGES)
+
+    def has_image(self, image: str) -> bool:
+        return image in self.kit("in.sh", *_CTR, "images", "list", "--quiet").split()
+
+    def tag_image(self, image: str, *names: str) -> None:
+        self.kit("in.sh", *_CTR, "images", "tag", "--force", image, *names)
+
+    def uninstall_release(self, *other_namespaces: str) -> None:
+        """Remove Interlock and these namespaces, so that the node can be used again."""
+        self.shell(f"helm uninstall interlock -n {NAMESPACE} --ignore-not-found")
+        self.kubectl("delete", "namespace", "--ignore-not-found", NAMESPACE, *other_namespaces)
+
+    def measure_memory(self, pod: str) -> float:
+        """Return the working set in MiB, as the kubelet computes it: all memory of the cgroup but inactive files."""
+        files = ("/sys/fs/cgroup/memory/memory.usage_in_bytes", "/sys/fs/cgroup/memory/memory.stat")
+        usage, *lines = self.kubectl("exec", pod, "--", "cat", *files).splitlines()
+        statistics = dict(line.split() for line in lines)
+        return (int(usage) - int(statistics["total_inactive_file"])) / 2**20
+
+    def read_container_status(self, pod: str) -> JsonView:
+        """Return the status of Interlock's own container."""
+        statuses = self.get(f"pod/{pod}").get_children("status", "containerStatuses")
+        return next(status for status in statuses if status.get_text("name") == "interlock")
+
+    def kill_replica(self, pod: str) -> None:
+        """Send SIGKILL to every process of Interlock's container."""
+        report(f"killing {pod}")
+        container_id = self.read_container_status(pod).get_text("containerID").rpartition("/")[2]
+        self.kit("in.sh", *_CTR, "tasks", "kill", "--all", "--signal=SIGKILL", container_id)
 
     def is_right(self, brief: str) -> bool:
         """Whether an answer about the broken application names its cause and nothing false."""
@@ -111,7 +154,7 @@ def open_lab(cache: Path | None, *, loads_image: bool = True) -> Iterator[Lab]:
     """Start the node, load the image and break the application; a `LabError` becomes the command's error."""
     app = load_app("shop")
     try:
-        with open_cluster(app, ClusterOptions(cache=cache)) as cluster:
+        with node(app, cache) as cluster:
             lab = create_home(app, cluster)
             if loads_image:
                 lab.load_image()

@@ -29,7 +29,6 @@ from evals.lab.scenarios import LabError
 _RESTRICTED = "pod-security.kubernetes.io/enforce=restricted"
 _PACKAGES = "/opt/interlock/lib/python3.11/site-packages"
 _PREVIEW = "system:serviceaccount:interlock:interlock-preview"
-_MIB = 1024 * 1024
 
 
 @click.command()
@@ -72,9 +71,11 @@ def one_pod(lab: Lab) -> Iterator[Figure]:
     commands = page.commands("One pod")
     yield at_most("commands", len(commands), 3, "commands")
     lab.shell(commands[0])
-    yield measured("idle memory", _memory(lab), "MiB", "memory is the container's working set")
+    yield measured(
+        "idle memory", lab.measure_memory("interlock-chat-0"), "MiB", "memory is the container's working set"
+    )
     yield fact("one pod answers rightly", lab.is_right(brief := _ask_the_pod(lab)), f"one pod: {brief}")
-    yield measured("memory after a question", _memory(lab), "MiB")
+    yield measured("memory after a question", lab.measure_memory("interlock-chat-0"), "MiB")
     account = f"--as=system:serviceaccount:{NAMESPACE}:interlock-chat"
     writes = lab.shell(
         f"kubectl auth can-i --list {account} | grep -v selfsubject | grep -cE 'create|patch|update|delete|^secrets' || true"
@@ -165,10 +166,3 @@ def _ask(lab: Lab, forward: str, token: str, question: str) -> str:
         tab = chromium.tab()
         browser.paste_token(tab, f"http://localhost:{port}", token)
         return browser.ask(tab, question)
-
-
-def _memory(lab: Lab) -> float:
-    """Return the working set as the kubelet computes it: all memory of the cgroup but inactive files."""
-    files = ("/sys/fs/cgroup/memory/memory.usage_in_bytes", "/sys/fs/cgroup/memory/memory.stat")
-    usage, *lines = lab.kubectl("exec", "interlock-chat-0", "--", "cat", *files).splitlines()
-    return (int(usage) - int(dict(line.split() for line in lines)["total_inactive_file"])) / _MIB

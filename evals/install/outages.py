@@ -136,17 +136,12 @@ def roll_back(company: Company) -> Iterator[Figure]:
 def _outages(company: Company) -> None:
     lab = company.lab
     time.sleep(25)
-    cluster.report("killing a replica")
-    container = (
-        lab.get("pod/interlock-chat-1").get_children("status", "containerStatuses")[0].get_text("containerID")
-    )
-    ctr = ("ctr", "-n", "k8s.io")
-    lab.kit("in.sh", *ctr, "tasks", "kill", "--all", "--signal=SIGKILL", container.rpartition("/")[2])
+    lab.kill_replica("interlock-chat-1")
     time.sleep(10)
     lab.kubectl("wait", "pod/interlock-chat-1", "--for=condition=Ready", "--timeout=300s")
     time.sleep(15)
     cluster.report("upgrading")
-    lab.kit("in.sh", *ctr, "images", "tag", "--force", BUILT, _NEXT_IMAGE)
+    lab.tag_image(BUILT, _NEXT_IMAGE)
     values = page.block(TEAM, "yaml")
     (lab.home / "values.yaml").write_text(values.replace(IMAGES[1], _NEXT_IMAGE), encoding="utf-8")
     lab.shell(page.block("Upgrade"))

@@ -111,10 +111,10 @@ def slack(company: Company, email: str, manifest: object = None) -> Iterator[tup
 
 
 @contextmanager
-def git_server(company: Company) -> Iterator[None]:
+def git_server(company: Company, runbook: str = RUNBOOK) -> Iterator[None]:
     """Serve one runbook, and a link to a secret of the chat, to whoever has the token."""
     lab, token = company.lab, secrets.token_hex(16)
-    lab.variables |= {"GIT_TOKEN": token, "RUNBOOK": RUNBOOK}
+    lab.variables |= {"GIT_TOKEN": token, "RUNBOOK": runbook}
     lab.shell(_REPOSITORY)
     server = of_tests("fakes.git_server").GitServer(lab.home / "git", token)
     with of_tests("fakes.http_service").served(server, keep_alive=False) as url:

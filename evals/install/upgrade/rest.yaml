@@ -42,6 +42,11 @@ kind: Service
 metadata: {name: prices}
 spec: {selector: {app: prices}, ports: [{port: 8000}]}
 ---
+apiVersion: v1
+kind: Service
+metadata: {name: checkout}
+spec: {selector: {app: checkout}, ports: [{port: 8000}]}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: checkout}
@@ -60,3 +65,16 @@ spec:
           readinessProbe: {tcpSocket: {port: 8000}, periodSeconds: 3}
           volumeMounts: [{name: code, mountPath: /code}]
       volumes: [{name: code, configMap: {name: code}}]
+---
+# The target of the changes that are requested before the upgrade.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: reports}
+spec:
+  selector: {matchLabels: {app: reports}}
+  template:
+    metadata: {labels: {app: reports}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+        - {name: reports, image: "registry.example.com/shop/app:1.4.0", command: [sleep, "86400"]}

@@ -23,12 +23,19 @@ def name_alert(scenario: Scenario) -> str:
 
 
 @contextmanager
-def send_alerts(lab: RepairLab, laptop: Lab) -> Iterator[None]:
-    """Alert Interlock for the length of the block."""
+def run_alertmanager(laptop: Lab) -> Iterator[str]:
+    """Yield the address of an Alertmanager that sends its alerts to the chat's Service."""
     token = base64.b64decode(laptop.get("secret/interlock-keys").get_text("data", "alertmanager-token"))
     chat_port = free_port()
     laptop.kit("forward.sh", "interlock/interlock-chat:8080", str(chat_port))
     with alertmanager(laptop.home, chat_port, token.decode()) as url:
+        yield url
+
+
+@contextmanager
+def send_alerts(lab: RepairLab, laptop: Lab) -> Iterator[None]:
+    """Alert Interlock for the length of the block."""
+    with run_alertmanager(laptop) as url:
         port = url.rpartition(":")[2]
         laptop.kit("expose.sh", port)
         _add_rules(lab, f"{NODE_IP}:{port}")

@@ -1,0 +1,1 @@
+"""The proof `install-upgrade`: the pods of the last release are upgraded with their data, and then used."""

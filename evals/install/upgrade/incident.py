@@ -1,0 +1,102 @@
+"""One Slack thread, from an alert through a runbook, a SQL count, advice and an approval to its verdict."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from datetime import UTC, datetime
+
+from evals.bench.report import Figure
+from evals.install.company import APPROVALS, CHAT
+from evals.install.lab import fact, until
+from evals.install.upgrade import shop
+from evals.install.upgrade.installation import Installation
+from evals.lab.cluster import report
+from evals.lab.repairs.people import COLLEAGUES, ON_CALL, SLACK_USERS
+from evals.lab.repairs.thread import Thread, find_alert_thread
+from evals.lab.scenarios import LabError
+from tests.fakes.openai_server import Json
+from tests.fakes.slack_rules import shown
+
+_VERDICT_PATTERN = "Fixed:|This did not help:|The symptom is back:|Not known whether this helped:"
+
+
+def check_incident(installation: Installation) -> Iterator[Figure]:
+    """Break the shop, mend it from the alert's thread, and print that thread."""
+    with shop.send_alerts(installation.lab):
+        shop.break_shop(installation.lab)
+        thread = until("the alert", lambda: find_alert_thread(installation.slack, shop.ALERT), 300)
+        assert thread
+        try:
+            yield from _follow_runbook(installation, thread)
+            change_id = until("the request", thread.find_change_id)
+            yield from _check_advice(installation, thread, change_id)
+            yield from _check_approval(installation, thread, change_id)
+        finally:
+            report("\n\n".join(map(shown, thread.list_messages())))
+
+
+def _follow_runbook(installation: Installation, thread: Thread) -> Iterator[Figure]:
+    _, path = _wait_for_text(thread, r"for this alert is (\S+\.md)")
+    yield fact("the triage finds the runbook in Git", path.endswith("price-list.md"))
+    end = datetime.now(UTC).replace(microsecond=0)
+    thread.write_reply(ON_CALL, f"<@U0BOT> follow {path}, and count until {end:%Y-%m-%dT%H:%M:%SZ}")
+    answer, label = _wait_for_text(thread, r"(?s)Offered.*?\[(Request: [^\]]+)\]")
+    _, count = _wait_for_text(thread, r"(\d*) orders failed")
+    true_count = shop.count_failed_orders(installation.lab, end)
+    detail = f"failed orders: {count} by SQL, {true_count} by kubectl"
+    yield fact("the SQL count equals kubectl's", true_count > 0 and count == str(true_count), detail)
+    installation.slack.press(SLACK_USERS[ON_CALL], answer, label)
+
+
+def _check_advice(installation: Installation, thread: Thread, change_id: str) -> Iterator[Figure]:
+    _, quoted_size = _wait_for_text(thread, r"(?s)Second opinion: 1 concern.*PRICE_LIST_MB\W+(\d+)")
+    config_map = installation.lab.get("-n", shop.SHOP, "configmap/prices")
+    yield fact(
+        "the card's advice quotes the live ConfigMap",
+        quoted_size == config_map.get_text("data", "PRICE_LIST_MB"),
+    )
+    yield fact("two replicas retry failed advice once", installation.model.fix_advice_call_count == 2)
+    advice_url = f"{CHAT}/changes/{change_id}"
+    approver = installation.open_session(COLLEAGUES[0], APPROVALS)
+    approval_page = approver.send(f"{APPROVALS}/changes/{change_id}").text
+    approver.sign_in(CHAT, COLLEAGUES[0])
+    advice_page = approver.send(advice_url).text
+    yield fact(
+        "the approval page links to the advice",
+        f'href="{advice_url}"' in approval_page and "1 concern" in advice_page,
+    )
+
+
+def _check_approval(installation: Installation, thread: Thread, change_id: str) -> Iterator[Figure]:
+    lab = installation.lab
+    refusal = ""
+    try:
+        installation.people.approve_change(change_id, ON_CALL)
+    except LabError as error:
+        refusal = str(error)
+    yield fact("the requester cannot approve", bool(refusal), refusal)
+    yield fact(
+        "nothing changes before the approval",
+        shop.read_memory_limit(lab) == "48Mi" and not shop.is_shop_healthy(lab),
+    )
+    state = installation.execute_change(change_id)
+    yield fact(
+        "the approval sets the runbook's limit",
+        state == "SUCCEEDED" and shop.read_memory_limit(lab) == shop.RUNBOOK_MEMORY,
+    )
+    _, verdict = _wait_for_text(thread, _VERDICT_PATTERN, seconds=900)
+    yield fact("the verdict is fixed, and orders succeed", verdict == "Fixed:" and shop.is_shop_healthy(lab))
+
+
+def _wait_for_text(thread: Thread, pattern: str, seconds: float = 240) -> tuple[Json, str]:
+    """Return the first message that matches, and the text of the pattern's group."""
+
+    def list_matches() -> list[tuple[Json, str]]:
+        return [
+            (message, text)
+            for message in thread.list_messages()
+            for text in re.findall(pattern, shown(message))
+        ]
+
+    return until(f"a message with {pattern}", list_matches, seconds)[0]
