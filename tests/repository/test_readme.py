@@ -83,8 +83,8 @@ def test_the_demo_runs_from_the_wheel_from_the_alert_to_the_audit_record(
     interlock, demo_environment, repo_root, tmp_path
 ):
     assert "make demo" in COMMANDS
-    demo = re.search(r"\$\(BIN\)/interlock (ask .*)", (repo_root / "Makefile").read_text())[1]
-    answer = run_program([interlock, *shlex.split(demo)], demo_environment, tmp_path)
+    assert "$(BIN)/interlock demo\n" in (repo_root / "Makefile").read_text()
+    answer = run_program([interlock, "demo"], demo_environment, tmp_path)
     for fact in (
         "PaymentsDeclined",
         "declined_issuer",
