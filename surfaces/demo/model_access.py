@@ -11,7 +11,8 @@ from interlock.agent.llm.access import require_trusted_address
 from interlock.agent.settings import AgentSettings
 from interlock.core.settings import load_settings
 
-_ACCESS_KEYS = ("model", "base_url", "models", "context_tokens")
+# A slow model needs its time limits too, and the message about a timeout advises raising them.
+_ACCESS_KEYS = ("model", "base_url", "models", "context_tokens", "max_seconds", "call_seconds")
 
 
 def dump_agent_section(settings: AgentSettings) -> dict[str, Any]:

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from interlock.surfaces.demo.model_access import load_model_access
 from tests.fakes.model_protocols import Answer
 from tests.fakes.model_providers import KEY, standing_in
 from tests.support.model_settings import build_agent_section
@@ -62,3 +63,9 @@ def test_an_address_that_waits_for_trust_sends_the_key_nowhere(
     assert outcome.code != 0
     assert "interlock config trust" in outcome.err
     assert server.requests == []
+
+
+@pytest.mark.parametrize("key", ["max_seconds", "call_seconds"])
+def test_a_slow_model_keeps_its_time_limit(monkeypatch, key):
+    monkeypatch.setenv(f"INTERLOCK_AGENT__{key.upper()}", "1800")
+    assert load_model_access("ollama:slow")[key] == 1800
