@@ -146,7 +146,7 @@ def _owner(store: Store) -> int | None:
     """The process that works on an incident."""
     with store.read() as connection:
         row = connection.execute(job.select().where(job.c.name.startswith("incident:"))).first()
-    found = re.search(r":(\d+):\d+$", row.owner or "") if row else None
+    found = re.search(r":(\d+):", row.owner or "") if row else None
     return int(found[1]) if found else None
 
 
