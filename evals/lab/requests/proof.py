@@ -112,7 +112,7 @@ class RequestLab:
         until(lambda: self.tab.script("!!document.querySelector('button[value=approve]')"))
         page_text: str = self.tab.text()
         click.echo(f"--- Page\n{page_text}", err=True)
-        approve_on_page(self.tab, self.team, "this is safe")
+        approve_on_page(self.tab, "this is safe")
         return page_text
 
 
