@@ -156,6 +156,10 @@ def _kill_and_reap_process(process: subprocess.Popen[bytes]) -> None:
     """
     _kill_process_group(process)
     process.wait()
+    # As the first process of a container, Interlock inherits the program's children, which would stay zombies.
+    with contextlib.suppress(ChildProcessError):
+        while True:
+            os.waitpid(-process.pid, 0)
 
 
 def _kill_process_group(process: subprocess.Popen[bytes]) -> None:
