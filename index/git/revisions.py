@@ -85,8 +85,9 @@ def find_merge_base(repository: Repository, name: str, commit: str) -> str:
         raise
     except (NotServed, NotFound):
         raise NotFound(
-            f"the clone has no common history of {name} and {commit[:12]}",
-            hint="check the name, which is origin/BRANCH in CI; a shallow clone needs `git fetch --unshallow`",
+            f"the clone has no branch or commit {name}, or it shares no history with {commit[:12]}",
+            hint="`git branch --all` lists the names; in CI it is origin/BRANCH; "
+            "a shallow clone needs `git fetch --unshallow`",
         ) from None
 
 

@@ -119,6 +119,8 @@ def _open_first_change(
                 _print_comparison(target, review, short_form.file)
                 yield runtime, evidence, address_names
                 return
+    if short_form.file and not (short_form.root / short_form.file).exists():
+        raise BadInput(f"{short_form.file} does not exist", hint="check the name, or leave it out")
     comparisons = ", and ".join(target.description for target in short_form.targets)
     reason = f"compared {comparisons}" if comparisons else "the clone has no parent of that commit"
     raise BadInput(

@@ -94,10 +94,14 @@ def _expand_revision(git: Repository, name: str, base: ReviewBase) -> ShortForm:
 
 def _list_latest_changes(git: Repository, base: ReviewBase) -> tuple[ReviewTarget, ...]:
     parent_branch = _find_parent_branch(git, base, git.commit)
-    targets = [ReviewTarget("your uncommitted edits with the last commit", "", parent_branch)]
     if parent_branch:
-        targets.append(ReviewTarget(f"this branch with {parent_branch}", f"{parent_branch}..HEAD"))
-    elif _find_commit(git, "HEAD^"):
+        # Together, because a stray file must not hide the commits. Only a change of settings reaches the second.
+        return (
+            ReviewTarget(f"this branch and any uncommitted edits with {parent_branch}", f"{parent_branch}.."),
+            ReviewTarget(f"this branch with {parent_branch}", f"{parent_branch}..HEAD"),
+        )
+    targets = [ReviewTarget("your uncommitted edits with the last commit", "")]
+    if _find_commit(git, "HEAD^"):
         targets.append(ReviewTarget("the last commit with its parent", "HEAD^..HEAD"))
     return tuple(targets)
 

@@ -41,7 +41,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
 
 @click.command(
     epilog="\b\nExamples:\n"
-    "  interlock review                     (your edits, or else this branch, or else the last commit)\n"
+    "  interlock review                     (this branch and your edits, or else the last commit)\n"
     "  interlock review HEAD                (one commit)\n"
     "  interlock review main.tf             (the latest change, if it edits this file)\n"
     "  terraform plan -out=plan.bin && terraform show -json plan.bin | interlock review\n"

@@ -52,7 +52,8 @@ def commit_on_branch(clone):
     ("make_change", "long_form", "short_forms"),
     [
         (edit_work_tree, "--work-tree", ["", "main.tf", "../dns/main.tf"]),
-        (commit_on_branch, "main..HEAD", ["", "main.tf", "change"]),
+        (commit_on_branch, "main..", ["", "main.tf"]),
+        (commit_on_branch, "main..HEAD", ["change"]),
         (commit_on_main, "HEAD^..HEAD", ["", "HEAD", "@"]),
     ],
 )
@@ -68,6 +69,27 @@ def test_a_short_review_in_a_subfolder_equals_the_long_one(
         assert json.loads(result.out) | {"title": ""} == long_review | {"title": ""}
     printed_arguments = re.search(r"`interlock (.*?)`", result.err)[1]
     assert interlock(*shlex.split(printed_arguments), *GATE).out == result.out
+
+
+@pytest.mark.parametrize("name", ["README.md", "notes.txt"])
+def test_an_unrelated_edit_hides_no_commit_of_the_branch(interlock, clone, name):
+    commit_on_branch(clone)
+    (clone / name).write_text("Ask about the zones.\n")
+    assert interlock("review", *GATE).code == 5
+
+
+def test_a_review_of_the_wrong_thing_names_the_right_command(interlock, clone):
+    commit_on_branch(clone)
+    run_git(clone, "switch", "-q", "main")
+    hint_by_argument = {
+        "change": "git switch --detach change",
+        "master..HEAD": "no branch or commit master",
+        "cloud/mian.tf": "cloud/mian.tf does not exist",
+        ".": "`interlock review` without a folder",
+    }
+    for argument, hint in hint_by_argument.items():
+        assert hint in interlock("review", argument).err
+    assert "No change was compared" in interlock("review", "cloud").out.splitlines()[0]
 
 
 def test_a_short_review_takes_no_settings_from_the_branch(interlock, clone):

@@ -78,12 +78,19 @@ def test_it_says_that_there_is_no_plan_and_why(folder: Path) -> None:
 def test_code_without_fault_passes_only_if_every_file_was_read(tmp_path: Path) -> None:
     folder = configuration(tmp_path, 'resource "terraform_data" "a" {}\n')
     result = review_code_without_plan(folder)
-    assert result.summary == "Nothing in these files needs a second look: 1 object declared."
+    assert result.verdict == "pass"
+    assert "1 object declared" in result.summary
     configuration(folder, 'resource "x" {\n', "broken.tf")
     result = review_code_without_plan(folder)
     assert result.verdict == "review"
     assert "broken.tf" in result.summary
     assert any("broken.tf has a broken grammar" in limit for limit in result.limits)
+
+
+def test_a_module_that_was_not_read_prevents_a_pass(tmp_path: Path) -> None:
+    result = review_code_without_plan(configuration(tmp_path, 'module "db" {\n  source = "acme/db/aws"\n}\n'))
+    assert result.verdict == "review"
+    assert result.summary.startswith("1 module could not be read")
 
 
 def test_a_folder_without_code_is_refused(tmp_path: Path) -> None:

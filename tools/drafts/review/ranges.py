@@ -16,6 +16,7 @@ from interlock.core.formats.git_address import GitAddress
 from interlock.core.formats.pull_request_links import PullRequestLink
 from interlock.index.git import Repository
 from interlock.index.git.clone import fetch_extra_refs
+from interlock.index.git.fetch_time import add_fetch_time
 from interlock.index.git.revisions import find_merge_base, list_commit_ids, read_revisions, resolve_revision
 from interlock.tools.drafts.editing.repository import DraftRepository, open_draft_repository
 from interlock.tools.drafts.editing.revert import find_merge_commit
@@ -152,8 +153,11 @@ def resolve_range(git: Repository, revisions: str) -> CommitRange:
     base_name, head_name = split_range(revisions)
     try:
         head = head_name and resolve_revision(git, head_name)
-    except NotFound as error:
-        raise NotFound(error.message, hint="check that branch out, or name its pull request") from None
+    except NotFound:
+        raise NotFound(
+            add_fetch_time(f"no commit {head_name} in the history of the checked-out branch", git),
+            hint=f"check that branch out (`git switch --detach {head_name}`), or name its pull request",
+        ) from None
     base = find_merge_base(git, base_name, head or git.commit)
     return CommitRange(revisions if head else f"the work tree since {base_name}", base, head)
 

@@ -47,7 +47,11 @@ def read_terraform_code(folder: Path) -> tuple[dict[str, bytes], ModuleTree]:
         }
         pending_folders = (called_folders | set(tree.installed_folders)) - read_folders
     if not any(name.endswith(CODE_FILE_SUFFIXES) for name in files):
-        raise BadInput(f"{folder} holds no .tf files", hint="name a plan, or the folder of a configuration")
+        raise BadInput(
+            f"{folder} holds no .tf files",
+            hint="name a plan, or the folder of a configuration; "
+            "`interlock review` without a folder reviews your change, also of Helm and Kustomize",
+        )
     return files, tree
 
 

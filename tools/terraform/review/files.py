@@ -86,8 +86,15 @@ def review_code_without_plan(
     draft_review = _combine_reviews(reviews)
     declared_count_text = format_count(sum(draft_review.counts.values()), "object")
     summary = draft_review.summary
-    if draft_review.verdict == "pass":
-        summary = f"Nothing in these files needs a second look: {declared_count_text} declared."
+    verdict = draft_review.verdict
+    if verdict == "pass":
+        summary = (
+            f"No rule objects to these files as they stand: {declared_count_text} declared. "
+            "No change was compared: `interlock review` without a folder finds what your edits remove or weaken."
+        )
+        if tree.missing_modules:
+            verdict = "review"
+            summary = f"{format_count(len(tree.missing_modules), 'module')} could not be read. {summary}"
     limits = [
         NO_PLAN_NOTICE,
         *team_files.notes,
@@ -99,7 +106,13 @@ def review_code_without_plan(
             f"{format_count(unevaluated_count, 'setting')} that the rules look at come from expressions, and were not judged"
         )
     return draft_review.model_copy(
-        update={"format_version": "", "summary": summary, "changes": (), "limits": tuple(limits)}
+        update={
+            "format_version": "",
+            "verdict": verdict,
+            "summary": summary,
+            "changes": (),
+            "limits": tuple(limits),
+        }
     )
 
 
