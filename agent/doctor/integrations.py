@@ -67,7 +67,7 @@ def check_integrations(settings: Settings) -> Iterator[Health]:
     """Name the maturity of the integrations in use, and warn of each missing extra or program."""
     integrations = list_used_integrations(settings)
     if names := ", ".join(integration.name for integration in integrations if integration.real):
-        yield Health(_CHECK_NAME, "ok", f"tested against the real service: {names}")
+        yield Health(_CHECK_NAME, "ok", f"Interlock's own tests have run against: {names}")
     if names := ", ".join(integration.name for integration in integrations if not integration.real):
         hint = "compare their first answers with the service; `interlock doctor --report FILE` helps to report a bug"
         yield Health(_CHECK_NAME, "ok", f"previews, never tested against the real service: {names}", hint)

@@ -144,10 +144,9 @@
       security: true
       change: A gateway's key could go to the provider's public address.
       action: Rotate the key if you used it with `--demo --model`, or with a file that waited for `config trust`.
-    - settings: [knowledge.sources, knowledge.folders]
-      security: true
-      change: A password under a table's column or after a bold label was not redacted.
-      action: Rotate any that your runbooks hold.
+    - security: true
+      change: A password under a table's column or after a bold label was not redacted, nor was an API key of 8 to 15 digits.
+      action: Rotate any that your runbooks, logs or settings hold.
     - settings: [policy, approvals.enabled, "*.readers"]
       security: true
       change: A repeated key silently removed a freeze or an access list, and a pattern in a rule matched nothing. They now apply.

@@ -19,6 +19,7 @@ from interlock.core.evidence.provenance import CallRecord, Fingerprint
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
+from interlock.core.text.wording import format_count
 from interlock.tools.knowledge.access import build_source_access_predicate
 from interlock.tools.knowledge.change_views import ChangeArgs, ChangeFiles, ChangeOpener
 from interlock.tools.knowledge.folders import KnowledgeSource
@@ -189,9 +190,9 @@ class KnowledgeBaseSource(Source):
         library = self.runtime.knowledge
         options, _ = library.ways()
         for index_state in (read_index_status(source, options) for source in library.sources()):
-            size_summary = (
-                f"{index_state.source.path}: {index_state.files} files, {index_state.chunks} sections"
-            )
+            file_count = format_count(index_state.files, "file")
+            section_count = format_count(index_state.chunks, "section")
+            size_summary = f"{index_state.source.path}: {file_count}, {section_count}"
             if index_state.problem:
                 hint = (
                     "run `interlock index build`; a service with the local embedding model does this itself"

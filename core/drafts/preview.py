@@ -267,13 +267,16 @@ class ChangePreview(StrictModel):
             names.append(folder if folder and fnmatchcase(folder, unit) else unit)
         return replace(group, units=tuple(names))
 
-    def iter_remarks(self) -> Iterator[str]:
-        yield from (f"warning: {text}" for text in self.warning_texts)
+    def iter_remarks(self, invalid_label: str = "warning") -> Iterator[str]:
+        invalid_texts = {warning.text for warning in self.warnings if warning.kind == "invalid"}
+        for text in self.warning_texts:
+            label = invalid_label if text in invalid_texts else "warning"
+            yield f"{label}: {text}"
         yield from (f"not previewed: {gap}" for gap in self.gaps)
 
-    def iter_effect_lines(self) -> Iterator[str]:
+    def iter_effect_lines(self, invalid_label: str = "warning") -> Iterator[str]:
         """Yield everything but the file diffs as plain text."""
-        yield from self.iter_remarks()
+        yield from self.iter_remarks(invalid_label)
         for heading, lines in self.group_effects():
             yield heading
             yield from (f"  {line}" for line in lines)

@@ -428,7 +428,7 @@ class ServiceReader:
         if status in (401, 403):
             return Forbidden(
                 f"{name} refuses our credential (HTTP {status}){explanation}",
-                hint="check its secret in the settings, and what that login may read",
+                hint="check that the settings name a secret for it, and what that login may read",
             )
         if 300 <= status < 400:
             return ServiceRefused(

@@ -137,6 +137,8 @@ def _count_passed_checks(diagnosis: Evidence) -> str:
     report = diagnosis.parse_data(DiagnosisReport)
     passed_lines = report.report[::-1][slice(*report.passed_offsets)]
     lines = [line for line in diagnosis.full_text.split("\n") if line not in passed_lines]
+    if report.verdict.state == "unknown" and not report.findings:  # the checks may have had nothing to read
+        return "\n".join(line for line in lines if f"{line}." != report.brief)
     return "\n".join([*lines, f"{len(passed_lines)} checks found nothing in what was read"])
 
 

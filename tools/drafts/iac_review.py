@@ -31,7 +31,7 @@ class IacReview(TypedTool[IacReviewArgs, ChangeReview]):
         diffs = (f"{file.operation} {file.path}\n{file.diff.rstrip()}" for file in review.preview.files)
         lines = list(review.iter_lines())
         if review.change:
-            lines.append(f'iac_grep and iac_read show more with change="{review.change}"')
+            lines.append(f'iac_grep and iac_read, if you have them, show more with change="{review.change}"')
         return "\n".join([*lines, *diffs])
 
 

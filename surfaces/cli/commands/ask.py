@@ -8,6 +8,7 @@ import click
 
 from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import RuntimeOptions, add_answer_options
+from interlock.surfaces.cli.runbook_hint import print_runbook_hint
 from interlock.surfaces.cli.startup.first_status import load_code_with_status
 
 if TYPE_CHECKING:
@@ -92,7 +93,9 @@ def ask(
             runtime.ask(user_question, continued=continued), as_json=as_json, full=full, chart=chart
         )
         if not as_json:
-            _require_source_for_answer(runtime, parse_stored_answer(answer))
+            parsed_answer = parse_stored_answer(answer)
+            _require_source_for_answer(runtime, parsed_answer)
+            _label_shipped_runbooks(runtime, parsed_answer)
         if not as_json and (proposal := parse_stored_answer(answer).note):
             from interlock.surfaces.cli.notes import prompt_for_note
 
@@ -171,3 +174,8 @@ def _require_source_for_answer(runtime: Runtime, answer: Answer) -> None:
             "no cluster is configured",
             hint="run `interlock init`, or add --replay demo to try a recorded incident",
         )
+
+
+def _label_shipped_runbooks(runtime: Runtime, answer: Answer) -> None:
+    if answer.find_last_evidence("runbook_search") and not (runtime.replay or runtime.knowledge.folders):
+        print_runbook_hint()

@@ -75,7 +75,7 @@ def doctor(
     _write_report(report_path, health_findings, settings)
     failed_checks = [finding.name for finding in health_findings if finding.state == "fail"]
     if failed_checks:
-        raise InterlockError(f"unhealthy: {', '.join(failed_checks)}")
+        raise InterlockError(f"unhealthy: {', '.join(dict.fromkeys(failed_checks))}")
 
 
 def _print_findings(findings: list[Health], *, as_json: bool) -> None:

@@ -281,7 +281,8 @@ def init(
     click.echo(f"wrote {output}; the doctor tries it now\n")
     context.invoke(doctor, config=output, replay=None, cluster_url=None, knowledge=(), as_json=False)
     click.echo("\nto let people approve edits of objects later: interlock init --edits")
-    click.echo('\nnext: interlock ask "what is broken?", interlock chat, or interlock serve --open')
+    question = '"what is broken?"' if choices.clusters else "help"
+    click.echo(f"\nnext: interlock ask {question}, interlock chat, or interlock serve --open")
 
 
 def _validate_option_groups(options: Mapping[str, object]) -> None:

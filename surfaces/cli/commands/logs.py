@@ -164,7 +164,8 @@ def logs(
         for evidence, lines in _poll_new_log_lines(runtime, args, since, follow=follow):
             if evidence.limits != reported_limits:
                 _print_incomplete_search_warning(evidence)
-            _print_log_lines(lines, as_json=as_json, timestamps=timestamps)
+            has_file_times = bool(paths) and any(line.get("at") for line in lines)
+            _print_log_lines(lines, as_json=as_json, timestamps=timestamps or has_file_times)
             _print_new_search_limits(evidence, reported_limits)
             reported_limits = evidence.limits
         if _is_search_incomplete(evidence):

@@ -42,6 +42,8 @@ def find_manual_page(reference: str) -> Path:
     matches = [page_name for page_name in pages if page_name.endswith(f"/{name}")]
     if not matches:
         raise UnknownName("page", name, pages, fallback_hint="`interlock manual` lists the pages")
+    if f"guides/{name}" in matches:
+        return pages[f"guides/{name}"]
     if len(matches) > 1:
         raise BadInput(f"several pages are named {name}", hint=f"choose {' or '.join(matches)}")
     return pages[matches[0]]

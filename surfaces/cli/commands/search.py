@@ -16,6 +16,7 @@ from interlock.core.formats.text_file import read_text_file
 from interlock.core.text.invisible_chars import escape_control_chars
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
+from interlock.surfaces.cli.runbook_hint import print_runbook_hint
 
 if TYPE_CHECKING:
     from pydantic import JsonValue
@@ -71,6 +72,8 @@ def search(
     if not hits:
         hint = "" if has_knowledge_folders else "; add a folder with --knowledge DIR or in interlock.yaml"
         click.echo(f"nothing found{hint}")
+    elif not has_knowledge_folders:
+        print_runbook_hint()
     for limit in limits:
         click.echo(f"limit: {limit}", err=True)
 

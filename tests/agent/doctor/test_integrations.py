@@ -188,7 +188,7 @@ def test_the_doctor_names_previews_and_missing_programs(monkeypatch):
         "main": {"kind": "datadog", "url": "http://127.0.0.1:1", "google": "false"},
     }
     assert [finding.detail for finding in check_integrations(Settings({"logs": {"sources": stores}}))] == [
-        "tested against the real service: journald",
+        "Interlock's own tests have run against: journald",
         "previews, never tested against the real service: Datadog",
         "journald needs the program journalctl",
     ]

@@ -12,6 +12,7 @@ from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.hcl.blocks import parse_hcl_file
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN, has_secret_marker
 from interlock.core.text.wording import format_name_list
@@ -40,7 +41,7 @@ from interlock.tools.rendering.kubernetes.kustomize_plugins import SECRET_PLUGIN
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 from interlock.tools.rendering.kubernetes.packed_charts import is_packed_chart
 from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
-from interlock.tools.rendering.terraform.roots import TerraformRoot
+from interlock.tools.rendering.terraform.roots import LIBRARY_FOLDERS, TerraformRoot
 
 INERT_FILE_NAMES = (".gitignore", "LICENSE", "LICENSE.txt", "NOTICE", "COPYING")
 _UNREAD_GAP = "no chart, overlay or Terraform root was found that reads it"
@@ -167,6 +168,12 @@ def _explain_unread_file(file: ChangedFile, failed_parents: Sequence[tuple[Targe
     """Name the failed parent that most likely deploys the file, or else the setting that can declare it."""
     if file.path.removesuffix(".json").endswith(".tfvars"):
         return "; rendering.roots can say which root does"
+    library_folders = [name for name in file.path.split("/") if name in LIBRARY_FOLDERS]
+    if library_folders and file.path.endswith(CODE_FILE_SUFFIXES):
+        return (
+            f", because folders in {library_folders[0]}/ do not count as deployed"
+            "; if this one is a root, name it in rendering.roots"
+        )
     if not file.path.endswith((".yaml", ".yml", ".json")) or is_project_file(file.path):
         return ""
     path_words = set(_WORD_PATTERN.findall(file.path.rpartition(".")[0].lower()))

@@ -127,13 +127,22 @@ class ChangeReview(ToolData):
             return effect.model_copy(update={"environment": f"{effect.environment} (if this is deployed)"})
         return effect
 
+    def _suggest_next_step(self) -> str:
+        if self.preview.gaps:
+            return "check the gaps below by hand; `interlock manual guides/layouts` shows how to declare what is deployed"
+        if self.coverage.is_code_only:
+            return "check the gaps below by hand; `interlock manual guides/reviews` explains the verdict"
+        return "connect the missing cluster or plan, or judge the code alone with `--code-only`"
+
     def iter_lines(self) -> Iterator[str]:
         yield self.summary
         yield self.heading
         yield self.coverage.format_line()
         if self.verdict == "pass":
             yield NO_OBJECTION_NOTE
+        if self.verdict == "incomplete":
+            yield f"next: {self._suggest_next_step()}"
         if self.edited_settings:
             yield f"note: {describe_settings_edits(self.edited_settings)}"
         yield from self.checks.iter_lines()
-        yield from self.shown_preview.iter_effect_lines()
+        yield from self.shown_preview.iter_effect_lines(invalid_label="stop")

@@ -57,6 +57,7 @@ def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
     findings = [*_iter_argument_findings(unit), *iter_identity_findings(unit), *iter_upgrade_findings(unit)]
     findings += iter_backend_findings(unit)
     findings += _list_masked_findings(unit, findings)
+    findings = [finding for finding in findings if not _is_repeated_inside_module(finding, findings, unit)]
     if not unit.terraform or not unit.terraform.verdict:
         return findings
     if unit.terraform.is_planned:
@@ -68,6 +69,21 @@ def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
         findings = [_weigh_deletion(finding, unit.terraform.actions) for finding in findings]
     effects = set(map(_identify_effect, findings))
     return findings + [harm for harm in unit.terraform.findings if _identify_effect(harm) not in effects]
+
+
+def _is_repeated_inside_module(
+    finding: ChangeFinding, findings: Sequence[ChangeFinding], unit: UnitComparison
+) -> bool:
+    """Return whether a module call was read in full, and something in it gets the very same remark."""
+    if not finding.key or not get_block_address(finding.subject).startswith("module."):
+        return False
+    prefix = f"{finding.subject}."
+    inner_remarks = {
+        (other.rule, other.level, other.key) for other in findings if other.subject.startswith(prefix)
+    }
+    if (finding.rule, finding.level, finding.key) not in inner_remarks:
+        return False
+    return not any(call.startswith(prefix) for call in list_unread_modules(unit.after))
 
 
 def _weigh_deletion(finding: ChangeFinding, actions: Mapping[str, str]) -> ChangeFinding:

@@ -49,7 +49,7 @@ _REFERENCE_PATTERN = re.compile(r"\bvar\.([\w-]+)")
 _VARIABLE_FOLDER_PATTERN = re.compile(
     r"_?(?:envs?|environments?|stages|(?:tf)?vars|variables|configs?|workspaces)"
 )
-_LIBRARY_FOLDERS = frozenset({"modules", "examples", "vendor"})
+LIBRARY_FOLDERS = frozenset({"modules", "examples", "vendor"})
 _BACKEND_KEYS = frozenset({"key", "bucket", "storage_account_name", "prefix"})
 _CLOUD_BY_FOLDER = {"aws": "aws", "gcp": "google", "google": "google", "azure": "azure"}
 _DECLARED_NOTE = "variable files are those of rendering.roots; -var and TF_VAR_ are not read"
@@ -266,7 +266,7 @@ class _RootIndex:
         if root_clouds and file_clouds and root_clouds.isdisjoint(file_clouds):
             return False
         shared_count = len(names & declared_names)
-        if not shared_count or not _LIBRARY_FOLDERS.isdisjoint(root.split("/")):
+        if not shared_count or not LIBRARY_FOLDERS.isdisjoint(root.split("/")):
             return False
         return _get_stem(path) in SHARED_NAMES or 2 * shared_count > min(len(names), len(declared_names))
 
@@ -289,7 +289,7 @@ def _iter_environments(folder: str, paths: list[str]) -> Iterator[tuple[str, lis
             layers = [path for path in kept_files if f"{leaf_folder}/".startswith(f"{dirname(path)}/")]
             name = environment if len(leaves) == 1 else f"{environment} ({leaf_folder})"
             yield name, shared_files + sorted(layers, key=lambda path: path.count("/"))
-    if not groups and _LIBRARY_FOLDERS.isdisjoint(folder.split("/")):
+    if not groups and LIBRARY_FOLDERS.isdisjoint(folder.split("/")):
         yield split_environment(folder)[0], shared_files
 
 
