@@ -347,7 +347,7 @@ PROOFS = (
     Entry(
         "proof",
         "prove-large-log",
-        "A log of 2 GB: time, memory and exact counts, beside wc -l and drain3",
+        "A large log: time, memory and exact counts, beside wc -l and drain3",
         "evals.prove.large_log",
         fetch=needs.drain3,
     ),
@@ -383,7 +383,7 @@ PROOFS = (
     Entry(
         "proof",
         "prove-serve",
-        "20 minutes of `interlock serve` under 20 askers, of whom a third hang up",
+        "`interlock serve` under 20 askers, of whom a third hang up",
         "evals.prove.serve",
     ),
     Entry(
@@ -456,7 +456,7 @@ PROOFS = (
     Entry(
         "proof",
         "prove-token-rotation",
-        "Ten minutes of questions while tokens rotate",
+        "Questions while tokens rotate",
         "evals.prove.token_rotation",
     ),
     Entry(
