@@ -84,6 +84,12 @@ def open_review_runtime(change: LocalChange, source: RuntimeOptions) -> Iterator
     with open_base_settings(change, source.config) as (settings, base):
         for note in settings.notes:
             click.echo(f"note: {note}", err=True)
+        if any(Path(path).name in SETTINGS_FILE_NAMES for path in base.edited_paths):
+            click.echo(
+                "note: edited settings apply once they are merged; "
+                "if they are your own, `interlock config trust` applies them now",
+                err=True,
+            )
         with open_cli_runtime(
             settings=settings.replace_raw_value(("agent", "model"), source.model)
             if source.model
@@ -115,7 +121,7 @@ def _open_first_change(
             is_short_form=True,
         ) as (runtime, evidence, address_names):
             review = evidence.parse_data(ChangeReview)
-            if _has_edits(review, short_form.file):
+            if _has_edits(target, review, short_form.file):
                 _print_comparison(target, review, short_form.file)
                 yield runtime, evidence, address_names
                 return
@@ -130,11 +136,11 @@ def _open_first_change(
     )
 
 
-def _has_edits(review: ChangeReview, file: str) -> bool:
+def _has_edits(target: ReviewTarget, review: ChangeReview, file: str) -> bool:
     paths = {changed_file.path for changed_file in review.preview.files}
     if file:
         return file in paths
-    if paths and not review.head:  # `interlock init` leaves its file uncommitted
+    if paths and not target.revisions:  # `interlock init` leaves its file uncommitted
         return not paths.issubset(SETTINGS_FILE_NAMES)
     return bool(paths or review.preview.gaps)
 

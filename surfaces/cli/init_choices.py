@@ -99,6 +99,8 @@ def _find_and_print_folders(output: Path) -> tuple[Path, ...]:
     if not discovered_folders.is_complete:
         click.echo("there are too many folders here to look into all; run it in your repository")
     folders = select_source_folders(Path.cwd(), discovered_folders)
+    if not folders:
+        click.echo("to search the pages in this folder, put `knowledge: {folders: [.]}` into the settings")
     if clones := [str(folder) for folder in folders if (folder / ".git").exists()]:
         click.echo(f"read as a whole: {', '.join(clones)}")
     if output.resolve().parent == Path.cwd():

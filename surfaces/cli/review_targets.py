@@ -95,11 +95,9 @@ def _expand_revision(git: Repository, name: str, base: ReviewBase) -> ShortForm:
 def _list_latest_changes(git: Repository, base: ReviewBase) -> tuple[ReviewTarget, ...]:
     parent_branch = _find_parent_branch(git, base, git.commit)
     if parent_branch:
-        # Together, because a stray file must not hide the commits. Only a change of settings reaches the second.
-        return (
-            ReviewTarget(f"this branch and any uncommitted edits with {parent_branch}", f"{parent_branch}.."),
-            ReviewTarget(f"this branch with {parent_branch}", f"{parent_branch}..HEAD"),
-        )
+        # Together, because a stray file must not hide the commits.
+        description = f"this branch and any uncommitted edits with {parent_branch}"
+        return (ReviewTarget(description, f"{parent_branch}.."),)
     targets = [ReviewTarget("your uncommitted edits with the last commit", "")]
     if _find_commit(git, "HEAD^"):
         targets.append(ReviewTarget("the last commit with its parent", "HEAD^..HEAD"))
@@ -114,10 +112,11 @@ def _find_parent_branch(git: Repository, base: ReviewBase, commit: str) -> str:
                 return ""
             full_name = git.read("rev-parse", "--symbolic-full-name", name).decode().strip()
             return re.sub(r"^refs/(heads|remotes)/", "", full_name or name)
-    if base == ReviewBase.from_target_branch({}) and not git.read("rev-parse", "--remotes"):
-        return ""  # a repository without a remote may call its branch anything
+    has_one_tip = len(set(git.read("rev-parse", "--branches").split())) <= 1
+    if base == ReviewBase.from_target_branch({}) and has_one_tip and not git.read("rev-parse", "--remotes"):
+        return ""  # a repository without a remote may call its only branch anything
     raise BadInput(
-        "the default branch is not in this clone, or shares no history with this one",
+        "found no default branch in this clone that shares history with this one",
         hint="name it with --base BRANCH; a shallow clone needs that branch and `git fetch --unshallow`",
     )
 

@@ -78,6 +78,22 @@ def test_an_unrelated_edit_hides_no_commit_of_the_branch(interlock, clone, name)
     assert interlock("review", *GATE).code == 5
 
 
+def test_an_unknown_default_branch_hides_no_commit(interlock, clone):
+    run_git(clone, "branch", "-m", "trunk")
+    commit_on_branch(clone)
+    result = interlock("review", *GATE)
+    assert result.code == 2
+    assert "--base BRANCH" in result.err
+    assert interlock("review", "--base", "trunk", *GATE).code == 5
+
+
+def test_edits_that_undo_the_branch_leave_no_change(interlock, clone):
+    run_git(clone, "switch", "-qc", "change")
+    commit_files(clone, {"cloud/main.tf": PUBLIC_DATABASE})
+    (clone / "cloud/main.tf").write_text(PRIVATE_DATABASE)
+    assert "found no change" in interlock("review", *GATE).err
+
+
 def test_a_review_of_the_wrong_thing_names_the_right_command(interlock, clone):
     commit_on_branch(clone)
     run_git(clone, "switch", "-q", "main")

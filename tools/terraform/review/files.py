@@ -94,7 +94,7 @@ def review_code_without_plan(
         )
         if tree.missing_modules:
             verdict = "review"
-            summary = f"{format_count(len(tree.missing_modules), 'module')} could not be read. {summary}"
+            summary = f"{format_count(len(tree.missing_modules), 'module')} could not be read; `terraform init` installs modules. {summary}"
     limits = [
         NO_PLAN_NOTICE,
         *team_files.notes,
