@@ -42,7 +42,6 @@ NEED_BY_POSTPONED_ENTRY = {
     "install": "the lab",
     "install-upgrade": "the lab",
     "lab-history": "the lab",
-    "prove-checks": "a real API server",
     "prove-grep": "public clones",
     "prove-log-stores": "OpenSearch, VictoriaLogs and Loki",
     "prove-mcp-presets": "the MCP servers of Grafana and PagerDuty",

@@ -42,7 +42,16 @@ from tests.tools.diagnose.incident_examples import (
     metrics_at,
     statements,
 )  # fmt: skip
-from tests.tools.diagnose.object_examples import EXAMPLES, NOTES, SIDES, SPOKEN, every_example, space_of, web
+from tests.tools.diagnose.object_examples import (
+    EXAMPLES,
+    NOTES,
+    PORTS,
+    SIDES,
+    SPOKEN,
+    every_example,
+    space_of,
+    web,
+)
 from tests.tools.metrics.history import serving
 
 if TYPE_CHECKING:
@@ -50,6 +59,8 @@ if TYPE_CHECKING:
 
 Counted = Literal["troubles", "notes", "all"]
 COLUMNS = "{:26}{:12}{:12}{}"
+LIMITED_CONTAINER = {**PORTS, "resources": {"limits": {"memory": "256Mi"}}}
+"""The check `child_killed` skips containers without a memory limit."""
 
 
 @dataclass(frozen=True)
@@ -113,7 +124,7 @@ def one_cluster() -> Dump:
     said = {space_of(check, side): (line,) for check, (*_, line, _) in SPOKEN.items() for side in SIDES}
     for each in OF_LOGS:
         for side, lines in zip(SIDES, list_example_lines(each), strict=True):
-            web(d, space_of(each.id, side))
+            web(d, space_of(each.id, side), spec=LIMITED_CONTAINER if each.id == "child_killed" else PORTS)
             said[space_of(each.id, side)] = lines
     for space, lines in said.items():
         d.log(space, "web-aaa-bbb", *((2.0 * place, line) for place, line in enumerate(lines)))
