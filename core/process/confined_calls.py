@@ -21,7 +21,13 @@ from functools import wraps
 from typing import Any, ParamSpec, TypeVar, cast, get_type_hints
 
 from interlock.core import errors
-from interlock.core.cancellation import BackgroundCall, Stopped, raise_if_stopped
+from interlock.core.cancellation import (
+    BackgroundCall,
+    Stop,
+    Stopped,
+    get_current_stop_signal,
+    raise_if_stopped,
+)
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.process.channel import MAX_MESSAGE_BYTES, BrokenChannel, Channel, parse_value
@@ -58,8 +64,10 @@ class ConfinedCaller:
         stream = parent_socket.makefile("rwb")
         try:
             channel = Channel(stream, stream, self.max_bytes)
-            channel.send_message(name, arguments)
-            with self.confine_parsers():
+            # After a stop the child may never start, so nothing else would end the wait for it.
+            stop = get_current_stop_signal() or Stop()
+            with stop.register_abort_callback(lambda: _wake_parent(child_socket)), self.confine_parsers():
+                channel.send_message(name, arguments)
                 result = _serve_child(channel, {handler.__name__: handler for handler in handlers})
             return cast(_T, parse_value(result, result_type))
         except BrokenChannel as error:
@@ -69,6 +77,7 @@ class ConfinedCaller:
             with parent_socket, suppress(OSError):
                 stream.close()
             child.wait()
+            child_socket.close()
         raise_if_stopped()
         with suppress(Stopped):
             reason = child.peek_result() or reason
@@ -86,8 +95,7 @@ class ConfinedCaller:
             except InterlockError as error:
                 return error.message
             finally:
-                with suppress(OSError):  # this wakes the parent even if a copy of the socket is left
-                    child_socket.shutdown(socket.SHUT_RDWR)
+                _wake_parent(child_socket)
         return ""
 
 
@@ -152,6 +160,12 @@ def answer_call(descriptor: int) -> None:
             channel.send_message(_ERROR, (type_names, error.message, error.hint or ""))
         else:
             channel.send_message(_RESULT, result)
+
+
+def _wake_parent(child_socket: socket.socket) -> None:
+    """End the parent's reads and writes, even if a copy of the socket is left."""
+    with suppress(OSError):
+        child_socket.shutdown(socket.SHUT_RDWR)
 
 
 def _serve_child(channel: Channel, handlers: Mapping[str, Handler]) -> object:

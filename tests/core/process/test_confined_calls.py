@@ -11,6 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from interlock.core.audit.keys import load_or_create_signing_key
+from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.process.channel import (
     MAX_DOCUMENT_BYTES,
@@ -127,3 +128,10 @@ def test_a_wrong_answer_is_refused(answer, reason):
 
     with pytest.raises(InterlockError, match=reason):
         ConfinedCaller(send_answer).call_function("module:function", int, [double_number])
+
+
+def test_a_call_that_is_stopped_before_its_process_starts_does_not_wait_for_it(tmp_path):
+    stop = Stop()
+    stop.set()
+    with use_stop_signal(stop), pytest.raises(Stopped):
+        read_in_child(tmp_path / "file")
