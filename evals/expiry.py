@@ -48,7 +48,6 @@ NEED_BY_POSTPONED_ENTRY = {
     "prove-platforms": "MLflow, Airflow, Feast and Gitea",
     "prove-shipped-logs": "OpenSearch, Loki and three log shippers",
     "prove-values": "public clones",
-    "ready": "a real API server",
 }
 """Entries that are due, with what their run needs. They expire with the next minor version."""
 

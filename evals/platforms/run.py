@@ -1,7 +1,7 @@
 """Asks the built-in model about real MLflow, Airflow and Feast, and follows a change back through real Gitea.
 
 INSTALLED holds an environment for each server: `mlflow`, `airflow`, `feast` (pip) and `gitea` (conda-forge).
-The REST registry of Feast 0.67 needs FastAPI 0.129, installed with `--no-deps`.
+The REST registry of Feast runs with FastAPI 0.129, installed with `--no-deps`.
 """
 
 from __future__ import annotations
@@ -94,7 +94,7 @@ def _airflow(installed: Path, folder: Path) -> Outcomes:
             "why did the nightly training fail?",
             r"fraud_nightly_training failed.* in fit.*merchant_risk has 100% nulls",
         )
-        yield _says(runtime, "did the ledger export DAG finish?", r"^I cannot tell: ledger_export is paused")
+        yield _says(runtime, "did the ledger export DAG finish?", r"^ledger_export is paused\.$")
         yield _says(runtime, "did the churn DAG in Airflow fail?", r"^I cannot tell")
 
 
