@@ -38,8 +38,6 @@ NEED_BY_POSTPONED_ENTRY = {
     "azure": "a folder of Microsoft's examples and recordings",
     "bench-hidden-values": "public clones, and a model to label them",
     "bench-indexing": "a public clone and an earlier installation",
-    "bench-serve": "an idle machine",
-    "install": "the lab",
     "install-upgrade": "the lab",
     "lab-history": "the lab",
     "prove-grep": "public clones",
