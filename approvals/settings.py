@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 
 from pydantic import Field, SecretStr, StringConstraints, model_validator
 
-from interlock.approvals.edit_settings import EditSettings
+from interlock.approvals.edit_settings import NO_EDITS, EditSettings
 from interlock.approvals.forge_writes import DEFAULT_BRANCH_PREFIX, ForgeKind
 from interlock.approvals.tasks.settings import TaskSettings
 from interlock.approvals.tasks.template import TaskName, require_image_digest
@@ -353,7 +353,7 @@ class ApprovalsSettings(StrictModel):
         description="Interlock's own image, as `NAME@sha256:...`. The shipped tasks and the HTTP requests "
         "run in it.",
     )
-    edits: EditSettings = Field(default_factory=EditSettings.model_construct)
+    edits: EditSettings = Field(default_factory=lambda: NO_EDITS.model_copy(deep=True))
     verify_seconds: int = Field(
         300,
         ge=1,

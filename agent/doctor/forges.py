@@ -33,7 +33,9 @@ def check_forge_health(runtime: SourceServices) -> Iterator[Health]:
         return
     if approvals_settings.split:
         if list_forge_secrets(approvals_settings, runtime.environment):
-            hint = "give it to `interlock approvals` alone; in that service's own pod, this warning is expected"
+            hint = (
+                "give it to `interlock approvals` alone; in that service's own pod, this warning is expected"
+            )
             yield Health(
                 FORGE_CHECK_NAME,
                 "warn",

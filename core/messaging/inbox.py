@@ -12,10 +12,22 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from functools import cache
 from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import ColumnElement, Connection, Row, Update, insert, or_, select, update
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    GenerativeSelect,
+    Row,
+    Update,
+    bindparam,
+    insert,
+    or_,
+    select,
+    update,
+)
 from sqlalchemy.exc import IntegrityError
 
 from interlock.core.cancellation import Stopped
@@ -64,6 +76,24 @@ def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -
             received_at=format_stored_time(now),
             due_at=format_stored_time(now),
         )
+    )
+
+
+@cache
+def _build_next_delivery_query() -> GenerativeSelect:
+    """Idle workers run this query every second, and building it costs more than running it."""
+    is_unleased = or_(inbox.c.leased_until.is_(None), inbox.c.leased_until <= bindparam("now"))
+    earlier = inbox.alias("before")
+    earlier_in_lane = select(earlier.c.id).where(
+        earlier.c.lane == inbox.c.lane, earlier.c.finished_at.is_(None), earlier.c.id < inbox.c.id
+    )
+    return (
+        select(inbox)
+        .where(inbox.c.finished_at.is_(None), inbox.c.kind.in_(bindparam("kinds", expanding=True)))
+        .where(inbox.c.id.not_in(bindparam("running_ids", expanding=True)))
+        .where(inbox.c.due_at <= bindparam("now"), is_unleased, ~earlier_in_lane.exists())
+        .order_by(inbox.c.id)
+        .limit(1)
     )
 
 
@@ -116,25 +146,20 @@ class Inbox:
         A delivery is skipped while an earlier one with the same `lane` is unfinished. Return None if there is
         none to lease. The caller still works on `running_ids`, even if it renewed their leases too late.
         """
-        now = self._clock.now()
-        is_unleased = or_(inbox.c.leased_until.is_(None), inbox.c.leased_until <= format_stored_time(now))
-        earlier = inbox.alias("before")
-        earlier_in_lane = select(earlier.c.id).where(
-            earlier.c.lane == inbox.c.lane, earlier.c.finished_at.is_(None), earlier.c.id < inbox.c.id
-        )
-        next_delivery_query = (
-            select(inbox)
-            .where(inbox.c.finished_at.is_(None), inbox.c.kind.in_(kinds), inbox.c.id.not_in(running_ids))
-            .where(inbox.c.due_at <= format_stored_time(now), is_unleased, ~earlier_in_lane.exists())
-            .order_by(inbox.c.id)
-            .limit(1)
-        )
+        next_delivery_query = _build_next_delivery_query()
+        parameters = {
+            "now": format_stored_time(self._clock.now()),
+            "kinds": list(kinds),
+            "running_ids": list(running_ids),
+        }
         with self._store.read() as connection:
             # Check with a read first. On SQLite a write would make every idle worker wait for the others.
-            if connection.execute(next_delivery_query).first() is None:
+            if connection.execute(next_delivery_query, parameters).first() is None:
                 return None
         with self._store.write() as connection:
-            row = connection.execute(next_delivery_query.with_for_update(skip_locked=True)).first()
+            row = connection.execute(
+                next_delivery_query.with_for_update(skip_locked=True), parameters
+            ).first()
             if row is None:
                 return None
             connection.execute(
