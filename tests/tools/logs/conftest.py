@@ -72,3 +72,13 @@ def opensearch() -> Iterator[str]:
             yield stack.enter_context(real_servers.opensearch())
         except real_servers.NotNamed as missing:
             pytest.skip(str(missing))
+
+
+@pytest.fixture(scope="module")
+def real_loki() -> Iterator[str]:
+    """The address of a real Loki."""
+    with ExitStack() as stack:
+        try:
+            yield stack.enter_context(real_servers.loki())
+        except real_servers.NotNamed as missing:
+            pytest.skip(str(missing))

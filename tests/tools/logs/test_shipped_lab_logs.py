@@ -5,8 +5,7 @@ from __future__ import annotations
 import json
 import re
 import uuid
-from collections.abc import Iterator
-from contextlib import ExitStack, closing
+from contextlib import closing
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -138,15 +137,6 @@ def test_the_documented_shape_into_the_stand_in_of_loki(shipper: str, lab: Lab, 
         loki.tenants["fake"] = [Entry(line.nanoseconds, *ENTRIES[shipper](line)) for line in own]
         counts |= count(source, own)
     assert counts == lab.counts
-
-
-@pytest.fixture(scope="module")
-def real_loki() -> Iterator[str]:
-    with ExitStack() as stack:
-        try:
-            yield stack.enter_context(real_servers.loki())
-        except real_servers.NotNamed as missing:
-            pytest.skip(str(missing))
 
 
 @pytest.mark.parametrize("shipper", ENTRIES)

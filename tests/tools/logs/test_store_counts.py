@@ -12,7 +12,7 @@ from tests.fakes.elastic_server import Elastic
 from tests.fakes.loki_server import Loki
 from tests.fakes.splunk_server import Splunk
 from tests.tools.logs.conftest import minutes_ago, nanoseconds
-from tests.tools.logs.shelves import ElasticShelf, Written
+from tests.tools.logs.shelves import ElasticShelf, LokiShelf, Written
 from tests.tools.sql.conftest import ANA, CY, PASSWORD, POLICY, POLICY_HEADER, call_sql, select_rows
 
 pytestmark = pytest.mark.system
@@ -84,6 +84,15 @@ def test_a_real_opensearch_counts_what_the_table_of_lines_holds(product, opensea
     shelf.write(generate_lines(3_000))
     runtime = product({"prod": {**shelf.settings, "labels": {"team": "pay"}}})
     assert len(compare_counts(runtime, "prod", CY)) > 2_000
+    compare_counts(runtime, "prod", CY, step=420, text="timed out", condition="namespace = 'shop'")
+
+
+@pytest.mark.prove
+def test_a_real_loki_counts_what_the_table_of_lines_holds(product, real_loki):
+    shelf = LokiShelf(url=real_loki)
+    shelf.write(generate_lines(600))
+    runtime = product({"prod": {**shelf.settings, "labels": {"team": "pay"}}})
+    assert len(compare_counts(runtime, "prod", CY)) > 400
     compare_counts(runtime, "prod", CY, step=420, text="timed out", condition="namespace = 'shop'")
 
 
