@@ -41,7 +41,6 @@ NEED_BY_POSTPONED_ENTRY = {
     "install-upgrade": "the lab",
     "lab-history": "the lab",
     "prove-grep": "public clones",
-    "prove-log-stores": "OpenSearch, VictoriaLogs and Loki",
     "prove-mcp-presets": "the MCP servers of Grafana and PagerDuty",
     "prove-platforms": "MLflow, Airflow, Feast and Gitea",
     "prove-shipped-logs": "OpenSearch, Loki and three log shippers",
