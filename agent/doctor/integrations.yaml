@@ -305,11 +305,11 @@ Clouds and machine learning:
   MLflow:
     page: mlflow.md
     settings: [platforms.sources.NAME.kind=mlflow]
-    real: {service: MLflow 3.17, proof: prove-platforms}
+    real: {service: MLflow 3.19, proof: prove-platforms}
   Feast:
     page: feast.md
     settings: [platforms.sources.NAME.kind=feast]
-    real: {service: Feast 0.67, proof: prove-platforms}
+    real: {service: Feast 0.69, proof: prove-platforms}
   Delta Lake:
     page: delta-lake.md
     settings: [platforms.sources.NAME.kind=delta]
