@@ -42,7 +42,6 @@ NEED_BY_POSTPONED_ENTRY = {
     "lab-history": "the lab",
     "prove-grep": "public clones",
     "prove-mcp-presets": "the MCP servers of Grafana and PagerDuty",
-    "prove-platforms": "MLflow, Airflow, Feast and Gitea",
     "prove-shipped-logs": "OpenSearch, Loki and three log shippers",
     "prove-values": "public clones",
 }
