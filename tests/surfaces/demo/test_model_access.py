@@ -67,5 +67,5 @@ def test_an_address_that_waits_for_trust_sends_the_key_nowhere(
 
 @pytest.mark.parametrize("key", ["max_seconds", "call_seconds"])
 def test_a_slow_model_keeps_its_time_limit(monkeypatch, key):
-    monkeypatch.setenv(f"INTERLOCK_AGENT__{key.upper()}", "1800")
-    assert load_model_access("ollama:slow")[key] == 1800
+    monkeypatch.setenv(f"INTERLOCK_AGENT__{key.upper()}", "500")
+    assert load_model_access("ollama:slow")[key] == 500
