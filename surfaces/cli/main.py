@@ -14,6 +14,7 @@ import os
 import platform
 import sys
 from importlib.metadata import EntryPoint, PackageNotFoundError, distribution, entry_points
+from itertools import pairwise
 
 import click
 
@@ -26,19 +27,10 @@ from interlock.surfaces.cli.startup.tuning import tune_process
 
 ENTRY_POINT_GROUP = "interlock.commands"
 EXIT_INTERRUPTED = 130
-_CHAT_OPTIONS = frozenset(
-    {
-        "--demo",
-        "--reset-demo",
-        "--model",
-        "--replay",
-        "--config",
-        "--cluster",
-        "--cluster-url",
-        "--knowledge",
-        "--continue",
-    }
+_CHAT_VALUE_OPTIONS = frozenset(
+    {"--model", "--replay", "--config", "--cluster", "--cluster-url", "--knowledge"}
 )
+_CHAT_OPTIONS = _CHAT_VALUE_OPTIONS | {"--demo", "--reset-demo", "--continue"}
 _QUESTION_WORDS = frozenset(
     {"why", "what", "which", "when", "where", "who", "how", "is", "are", "does", "did"}
 )
@@ -86,9 +78,11 @@ class EntryPointCommands(click.Group):
     def _is_chat_without_command(self, args: list[str]) -> bool:
         if not args:
             return True
-        return args[0].partition("=")[0] in _CHAT_OPTIONS and _find_command_entry_points().keys().isdisjoint(
-            args
-        )
+        if args[0].partition("=")[0] not in _CHAT_OPTIONS:
+            return False
+        # An option's value may be the name of a command, as in `--replay demo`.
+        other_words = (word for previous, word in pairwise(args) if previous not in _CHAT_VALUE_OPTIONS)
+        return _find_command_entry_points().keys().isdisjoint(other_words)
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]
