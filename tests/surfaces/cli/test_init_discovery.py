@@ -39,6 +39,13 @@ STORE_RESPONSES = {
     "loki:3100": {"status": "success", "data": ["namespace", "pod"]},
     "tempo:3200": {"traces": [], "metrics": {}},
 }
+EMPTY_READS = {
+    "/loki/api/v1/query_range": {"status": "success", "data": {"resultType": "streams", "result": []}},
+    "/api/v1/query": {"status": "success", "data": {"resultType": "vector", "result": []}},
+    "/api/v1/rules": {"status": "success", "data": {"groups": []}},
+    "/api/v2/alerts": [],
+    "/api/v2/silences": [],
+}
 SPECS = {
     ("v1", "services", "Service"): {name: {"ports": [{"port": port}]} for name, port in PORTS.items()},
     ("argoproj.io/v1alpha1", "applications", "Application"): {
@@ -90,8 +97,9 @@ def requested_paths(interlock, tmp_path, monkeypatch):
         service = request.path.partition("/services/")[2].partition("/proxy/")[0]
         if service == "loki-gateway:80" and request.headers.get("x-scope-orgid") == "shop":
             service = "loki:3100"
-        if service == "loki:3100" and request.path.endswith("/query_range"):
-            return Reply.of({"status": "success", "data": {"resultType": "streams", "result": []}})
+        store_path = request.path.partition("/proxy")[2]
+        if service in STORE_RESPONSES and store_path in EMPTY_READS:
+            return Reply.of(EMPTY_READS[store_path])
         document = STORE_RESPONSES.get(service) or documents.get(request.path)
         return Reply.of(document) if document else Reply.of({}, 404)
 
