@@ -69,7 +69,6 @@ Models:
   Gemini:
     page: models.md
     settings: ['agent.*=google_genai:*', 'agent.*=google_vertexai:*']
-    remark: Its tests are not part of CI.
     extras: [google]
   Ollama:
     page: models.md

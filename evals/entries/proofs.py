@@ -464,7 +464,6 @@ PROOFS = (
         "providers",
         "With five providers' libraries, long reads, throttling, pings, a cut draft and a fix end in the model's answer",
         "evals.prove.providers.proof",
-        fetch=needs.fetch_google_library,
     ),
     Entry(
         "proof",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Callable
 from datetime import UTC, datetime
 from typing import Any
@@ -303,8 +304,9 @@ def test_a_secret_in_the_question_does_not_leave(ask: Ask) -> None:
     ],
 )
 def test_a_model_that_cannot_be_used_is_named_with_what_is_missing(
-    model: str, environment: dict[str, str], said: str, opened: Open
+    model: str, environment: dict[str, str], said: str, opened: Open, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setitem(sys.modules, "langchain_google_genai", None)
     with pytest.raises(BadInput, match=said) as raised:
         list(opened(environment=environment, model=model).ask(QUESTION))
     assert raised.value.hint

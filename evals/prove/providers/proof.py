@@ -1,7 +1,4 @@
-"""Asks the demo's question with default settings, for each provider and case. Keys are fake, and all is on loopback.
-
-Google's library needs a newer LangChain than the lock file has, so it runs in a process of its own.
-"""
+"""Asks the demo's question with default settings, for each provider and case. Keys are fake, and all is on loopback."""
 
 from __future__ import annotations
 
@@ -10,11 +7,9 @@ import sys
 import tempfile
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
-from multiprocessing import get_context
-from pathlib import Path
 
 import click
 
@@ -31,33 +26,25 @@ from tests.support.model_settings import MODELS, build_agent_section
 
 PROVIDERS = ("openai", "azure", "anthropic", "bedrock", "gemini")
 """These get every case. The other ways to reach a model get only the conversation."""
-_GOOGLE_PROVIDERS = ("gemini", "vertex")
 _CONVERSATION = "a conversation of three turns"
 _MODEL_NAME_AT_PROVIDER = {"azure": {"name": "gpt-6"}}
 """This deployment gets the Responses API, in whose streams Azure throttles."""
 
 
 @click.command()
-@click.option("--google", type=click.Path(path_type=Path), help="A folder with Google's library.")
 @click.option(
     "--provider", "providers", multiple=True, default=tuple(MODELS), type=click.Choice(tuple(MODELS))
 )
 @click.option("--case", "case_text", default="", help="Run only the cases whose name has this text.")
-def main(google: Path | None, providers: Sequence[str], case_text: str) -> None:
+def main(providers: Sequence[str], case_text: str) -> None:
     """Check that each case ends in the model's answer. It takes at least three minutes."""
-    locked_providers = [provider for provider in providers if provider not in _GOOGLE_PROVIDERS]
-    google_providers = [provider for provider in providers if provider in _GOOGLE_PROVIDERS]
-    with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
-        google_figures = pool.submit(run_cases, google_providers, case_text, google)
-        figures = run_cases(locked_providers, case_text) + google_figures.result()
+    figures = run_cases(providers, case_text)
     report(figures)
     sys.exit(0 if figures and all(figure.holds for figure in figures) else 1)
 
 
-def run_cases(providers: Sequence[str], case_text: str, library_folder: Path | None = None) -> list[Figure]:
+def run_cases(providers: Sequence[str], case_text: str) -> list[Figure]:
     """Start each case when the one before it waits or ends. First reads that share a core would time out."""
-    if library_folder:
-        sys.path.insert(0, str(library_folder))
     os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
     figures = [_run_conversation(provider) for provider in providers if case_text in _CONVERSATION]
     main_providers = [provider for provider in providers if provider in PROVIDERS]

@@ -106,7 +106,7 @@ def test_tool_schemas_keep_their_arguments_and_lose_what_providers_reject() -> N
         "anthropic",
         "bedrock",
         "ollama",
-        pytest.param("gemini", marks=pytest.mark.prove),
+        "gemini",
     ],
 )
 def test_a_private_authority_a_client_certificate_and_headers(

@@ -28,7 +28,6 @@ from tests.fakes.model_providers import standing_in
 from tests.support.model_settings import LIST, build_agent_section, list_then_answer
 
 QUESTION = "which deployments are there?"
-GEMINI = pytest.param("gemini", marks=pytest.mark.prove)
 
 
 def ask_after_replies(opened, provider, first_replies, *, entry=None, **agent_settings):
@@ -99,7 +98,7 @@ def test_retries_that_the_user_has_set_are_not_exceeded(opened):
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("provider", ["openai", "azure-classic", "anthropic", "foundry", "bedrock", GEMINI])
+@pytest.mark.parametrize("provider", ["openai", "azure-classic", "anthropic", "foundry", "bedrock", "gemini"])
 def test_a_ping_is_noticed_although_the_library_drops_it(provider):
     signs = []
 
@@ -148,7 +147,7 @@ def test_unchecked_arguments_that_are_not_json_go_back_to_claude(opened, provide
         ("anthropic", Failure.CUT),
         ("responses", Failure.CUT),
         ("bedrock", Failure.MALFORMED),
-        pytest.param("gemini", Failure.MALFORMED, marks=pytest.mark.prove),
+        ("gemini", Failure.MALFORMED),
     ],
 )
 def test_an_unusable_call_does_not_run_and_the_model_is_asked_again(opened, provider, failure):

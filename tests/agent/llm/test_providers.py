@@ -25,10 +25,7 @@ from tests.support.model_settings import (
 
 pytestmark = pytest.mark.system
 Open = Callable[..., Runtime]
-every_provider = pytest.mark.parametrize(
-    "provider",
-    [pytest.param(one, marks=[pytest.mark.prove] * (one in ("gemini", "vertex"))) for one in MODELS],
-)
+every_provider = pytest.mark.parametrize("provider", MODELS)
 
 
 @pytest.mark.matrix("provider")

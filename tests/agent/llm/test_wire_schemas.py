@@ -17,7 +17,6 @@ from tests.fakes.model_protocols import Answer, nodes
 from tests.fakes.model_providers import standing_in
 from tests.support.model_settings import LIST, MODELS, build_agent_section
 
-GOOGLE_PROVIDERS = ("gemini", "vertex")
 MAX_DATABRICKS_TOOLS = 32
 
 
@@ -56,10 +55,7 @@ def describe_meaning(schema, path=""):
 
 @pytest.mark.matrix(keep=3)
 @pytest.mark.system
-@pytest.mark.parametrize(
-    "provider",
-    [pytest.param(name, marks=[pytest.mark.prove] * (name in GOOGLE_PROVIDERS)) for name in MODELS],
-)
+@pytest.mark.parametrize("provider", MODELS)
 def test_every_schema_on_the_wire_means_what_ours_does(opened, provider):
     our_schemas = build_our_schemas()
     tools = [
