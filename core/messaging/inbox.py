@@ -19,8 +19,8 @@ from pydantic import JsonValue
 from sqlalchemy import (
     ColumnElement,
     Connection,
-    GenerativeSelect,
     Row,
+    Select,
     Update,
     bindparam,
     insert,
@@ -80,7 +80,7 @@ def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -
 
 
 @cache
-def _build_next_delivery_query() -> GenerativeSelect:
+def _build_next_delivery_query() -> Select[*tuple[Any, ...]]:
     """Idle workers run this query every second, and building it costs more than running it."""
     is_unleased = or_(inbox.c.leased_until.is_(None), inbox.c.leased_until <= bindparam("now"))
     earlier = inbox.alias("before")
