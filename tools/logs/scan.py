@@ -18,6 +18,7 @@ from datetime import datetime, timedelta
 from io import BufferedReader
 from itertools import chain, islice, tee
 
+from interlock.core.evidence.gaps import report_partial_read
 from interlock.core.redaction.engine import BytePattern, compile_re2_pattern
 from interlock.tools.logs.backend import LogLine, LogQuery
 from interlock.tools.logs.blocks import (
@@ -84,6 +85,7 @@ class FileScan:
         for block in _iter_file_blocks(file, lines_before):
             if block.lines_before == lines_before:
                 self._sample_first_block(block)
+                self._report_unsplit_lines(block)
             pending_blocks.append(block)
             pending_line_count += block.line_count
             # If every line matches, the newest lines are shown. Hold their blocks back for parsing, since
@@ -110,6 +112,12 @@ class FileScan:
         lines = filter(None, (self._parse_line(0, row) for row in rows))
         if self._collector.query.level and is_mostly_without_levels(lines):
             self._collector.logs_without_levels.append(self._path)
+
+    def _report_unsplit_lines(self, block: _Block) -> None:
+        """A carriage return ends no line, because progress bars use it within one."""
+        if block.line_count == 1 and not block.lines_before and b"\r" in block.content.strip():
+            problem = f"{self._path} was read as one line: convert its carriage returns to line feeds"
+            self._collector.notes.append(report_partial_read("logs", problem))
 
     def _count_or_parse_block(self, block: _Block, *, may_be_shown: bool) -> None:
         # A private key that was logged line by line can be recognised only from the surrounding lines.

@@ -199,3 +199,12 @@ def test_the_demo_prints_an_approval_that_names_a_forgotten_flag(interlock):
     change_id = shlex.split(command)[2]
     assert "add --demo" in interlock("approve", change_id).err
     assert "add --demo" in interlock(*shlex.split(command.replace("--demo", ""))).err
+
+
+@pytest.mark.parametrize(("line_end", "exit_code"), [("\n", 0), ("\r\n", 0), ("\r", 6)])
+def test_a_log_with_only_carriage_returns_is_no_all_clear(interlock, line_end, exit_code):
+    text = "2025-01-01T10:00:07Z INFO up\n2025-01-01T10:00:08Z ERROR down\n"
+    Path("app.log").write_text(text, newline=line_end)
+    result = interlock("logs", "app.log", "--level", "error")
+    assert result.code == exit_code
+    assert ("carriage return" if exit_code else "down") in result.out + result.err
