@@ -38,11 +38,9 @@ NEED_BY_POSTPONED_ENTRY = {
     "azure": "a folder of Microsoft's examples and recordings",
     "bench-hidden-values": "public clones, and a model to label them",
     "bench-indexing": "a public clone and an earlier installation",
-    "install-upgrade": "the lab",
     "lab-history": "the lab",
     "prove-grep": "public clones",
     "prove-mcp-presets": "the MCP servers of Grafana and PagerDuty",
-    "prove-shipped-logs": "OpenSearch, Loki and three log shippers",
     "prove-values": "public clones",
 }
 """Entries that are due, with what their run needs. They expire with the next minor version."""
