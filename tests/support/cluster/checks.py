@@ -208,8 +208,9 @@ def main() -> int:
         f"{sum(right)} of {len(right)} checks do as their tests expect; {len(restored.refused)} objects refused"
     )
     report([Figure("checks as expected", sum(right), "checks", str(len(right)), "their tests", all(right))])
-    complete = bool(only) or len(right) == len(load_all_checks())
-    return 0 if all(right) and complete and not restored.refused else 1
+    untried_count = 0 if only else len(load_all_checks()) - len(right)
+    report([Figure("checks without an example", untried_count, "checks", "0", "", not untried_count)])
+    return 0 if all(right) and not untried_count and not restored.refused else 1
 
 
 def _print(*lines: str) -> None:
