@@ -21,7 +21,9 @@ _ASSETS_DIR = Path(__file__).parent / "assets"
 def _read_assets(*names: str) -> str:
     """Join asset files without their indentation and comment lines, because every page carries them."""
     texts = ((_ASSETS_DIR / name).read_text(encoding="utf-8") for name in names)
-    lines = (_remove_optional_spaces(line.strip()) for text in texts for line in text.splitlines())
+    lines = (line.strip() for text in texts for line in text.splitlines())
+    if all(name.endswith(".js") for name in names):  # in CSS, a space after a bracket can select descendants
+        lines = (_remove_optional_spaces(line) for line in lines)
     return "".join(_end_line(line) for line in lines if line and not line.startswith("//"))
 
 
@@ -39,7 +41,7 @@ def _end_line(line: str) -> str:
     return line if line.endswith((";", "{", ",")) and "//" not in line else f"{line}\n"
 
 
-STYLE = re.sub(r"\s?([;{}>])\s?|(?<=[:,]) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
+STYLE = re.sub(r"\s?([;{}])\s?|(?<=[:,]) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
 LOCAL_TIMES_SCRIPT = _read_assets("times.js")
 CHAT_SCRIPT = _read_assets("times.js", "chat.js", "pictures.js", "plots.js", "live.js")
 
