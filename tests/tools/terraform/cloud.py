@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import io
 import shutil
+import ssl
 import subprocess
 import threading
 import zipfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
@@ -52,7 +53,9 @@ class _Handler(BaseHTTPRequestHandler):
         self.server.asked.append(self.path.partition("?")[0])
         if self.path == "/silent":
             self.server.waiting.set()
-            self.connection.recv(1)
+            # A killed client may reset the connection instead of closing it.
+            with suppress(ConnectionError, ssl.SSLError):
+                self.connection.recv(1)
             self.server.gone.set()
             return
         body = _module() if self.path.startswith("/m.zip") else state_of("x", "of-the-cloud").encode()
