@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise
 
-from interlock.agent.citations import CitedText
+from interlock.agent.builtin.grammar import CitedText
 
 Corruption = tuple[str, str, tuple[CitedText, ...]]
 Operator = Callable[[str, tuple[CitedText, ...], random.Random], Iterator[tuple[str, tuple[CitedText, ...]]]]

@@ -1,10 +1,7 @@
-"""Checks whether cited evidence supports a sentence: as an exact quotation, as a statement of a report, or
-fact by fact.
-"""
+"""Indexes evidence for the check, and finds the lines that a sentence copies or relies on."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
@@ -13,59 +10,18 @@ from interlock.agent.citations.sentences import unquote_evidence_line
 from interlock.core.evidence.model import Evidence
 
 if TYPE_CHECKING:
-    from interlock.agent.citations import CitedText
     from interlock.agent.citations.lookup import IndexedText
 
 _SCOPE_ARGUMENTS = ("kind", "namespace", "workload", "labels", "minutes", "since_minutes")
 _LINES_PER_CLAIM = 3
-_LOG_QUOTE_PATTERN = re.compile(
-    r"^(?:(?P<at>\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)Z )?(?:[A-Z][A-Za-z]+ )?(?P<who>\S+) (?:logged|reports) [“\"](?P<words>.{12,})[”\"]\.?$"
-)
 
 
-def is_supported_by_citations(text: str, citations: Sequence[tuple[str, Evidence]]) -> bool:
-    """Return whether the cited evidence supports a sentence.
-
-    An exact quotation of a whole line is accepted, and so is a statement of a report. If the sentence is a
-    report's inference from other cited evidence, its names and numbers must appear in that evidence. Any
-    other sentence goes through the claim check.
-    """
-    from interlock.agent.citations import check_claim, one_occurrence
-
-    if _is_exact_evidence_quote(text, citations):
+def is_copy_of_line(text: str, evidence: Evidence) -> bool:
+    """Return whether a sentence is a whole quoted line, a whole table row or a whole field of the evidence."""
+    quoted_line = unquote_evidence_line(text)
+    if quoted_line and quoted_line in collect_normalized_lines(evidence):
         return True
-    stating_reports = [
-        evidence
-        for _, evidence in citations
-        if evidence.kind == "report" and text in _collect_normalized_lines(evidence)
-    ]
-    if stating_reports:
-        other_evidence = [evidence for _, evidence in citations if evidence not in stating_reports]
-        return not other_evidence or (
-            _has_evidence_for_all_values(text, other_evidence)
-            and one_occurrence(text, _build_selected_cited_texts(citations, other_evidence))
-        )
-
-    return check_claim(text, _build_all_cited_texts(citations)).verified
-
-
-def is_copied_from_evidence(text: str, citations: Sequence[tuple[str, Evidence]]) -> bool:
-    """Return whether a sentence is a line, or part of a line, of the evidence that it cites."""
-    from interlock.agent.citations.lookup import remove_echoes
-
-    return _is_exact_evidence_quote(text, citations) or any(
-        text.rstrip(".") in remove_echoes(evidence.full_text, evidence.echoes) for _, evidence in citations
-    )
-
-
-def _is_exact_evidence_quote(text: str, citations: Sequence[tuple[str, Evidence]]) -> bool:
-    line = unquote_evidence_line(text)
-    if line and any(line in _collect_normalized_lines(evidence) for _, evidence in citations):
-        return True
-    return any(
-        _is_verified_log_quote(text, evidence) or _matches_whole_row_or_field(text, evidence)
-        for _, evidence in citations
-    )
+    return _matches_whole_row_or_field(text, evidence)
 
 
 def index_evidence(evidence: Evidence) -> IndexedText:
@@ -81,7 +37,7 @@ def index_evidence(evidence: Evidence) -> IndexedText:
         "\n".join(
             [
                 evidence.full_text,
-                " ".join([_describe_evidence_scope(evidence) or "", *scope_terms]),
+                " ".join([describe_evidence_scope(evidence) or "", *scope_terms]),
                 *evidence.limits,
             ]
         ),
@@ -107,23 +63,7 @@ def prepend_omitted_cited_lines(evidence: Evidence, claims: Sequence[str]) -> Ev
     return replace(evidence, text="\n".join([*omitted_lines, evidence.text])) if omitted_lines else evidence
 
 
-def _build_all_cited_texts(citations: Sequence[tuple[str, Evidence]]) -> list[CitedText]:
-    return _build_selected_cited_texts(citations, [evidence for _, evidence in citations])
-
-
-def _build_selected_cited_texts(
-    citations: Sequence[tuple[str, Evidence]], selected_evidence: Sequence[Evidence]
-) -> list[CitedText]:
-    from interlock.agent.citations import CitedText
-
-    return [
-        CitedText(display_id, evidence.text, evidence.kind, _describe_evidence_scope(evidence))
-        for display_id, evidence in citations
-        if evidence in selected_evidence
-    ]
-
-
-def _describe_evidence_scope(evidence: Evidence) -> str | None:
+def describe_evidence_scope(evidence: Evidence) -> str | None:
     """Describe the scope of the evidence: its cluster, for logs also the namespace and time window, and then
     its subject.
 
@@ -142,56 +82,13 @@ def _describe_evidence_scope(evidence: Evidence) -> str | None:
 def _matches_whole_row_or_field(text: str, evidence: Evidence) -> bool:
     """Return whether the text is a whole table row, or a whole field that follows the name of its object."""
     if evidence.kind == "object" and evidence.subject and text.startswith(f"{evidence.subject}: "):
-        return " ".join(text.removeprefix(f"{evidence.subject}: ").split()) in _collect_normalized_lines(
+        return " ".join(text.removeprefix(f"{evidence.subject}: ").split()) in collect_normalized_lines(
             evidence
         )
-    return evidence.kind == "table" and " ".join(text.split()) in _collect_normalized_lines(evidence)
+    return evidence.kind == "table" and " ".join(text.split()) in collect_normalized_lines(evidence)
 
 
-def _is_verified_log_quote(text: str, evidence: Evidence) -> bool:
-    """Return whether a sentence of the form `WHO logged "words"` is an exact quotation.
-
-    One line must contain the quoted words. That line must come from WHO's log, mention WHO, or belong to the
-    object WHO.
-    """
-    quote_match = _LOG_QUOTE_PATTERN.match(text)
-    if not quote_match or evidence.kind not in ("log", "event", "object"):
-        return False
-    if quote_match["at"] and quote_match["at"] not in evidence.text.replace(" ", "T"):
-        return False
-    quoted_text, (namespace, _, speaker) = (
-        " ".join(quote_match["words"].split()),
-        quote_match["who"].rpartition("/"),
-    )
-    if (
-        namespace
-        and evidence.args.get("namespace") != namespace
-        and f"{namespace}/{speaker}" not in evidence.subject
-    ):
-        return False
-    lines = (" ".join(line.split()) for line in evidence.text.split("\n"))
-    is_object = evidence.kind == "object"
-    return any(
-        quoted_text in line
-        and _contains_whole_name(speaker, evidence.subject if is_object else f"{evidence.subject} {line}")
-        for line in lines
-    )
-
-
-def _contains_whole_name(name: str, text: str) -> bool:
-    return re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text) is not None
-
-
-def _has_evidence_for_all_values(text: str, sources: Sequence[Evidence]) -> bool:
-    from interlock.agent.citations.lookup import find_missing_values
-    from interlock.agent.citations.values import extract_checkable_values
-
-    return not find_missing_values(
-        extract_checkable_values(text, english=False), list(map(index_evidence, sources))
-    )
-
-
-def _collect_normalized_lines(evidence: Evidence) -> set[str]:
+def collect_normalized_lines(evidence: Evidence) -> set[str]:
     """Return the lines of the evidence with whitespace collapsed.
 
     Lines of documents and logs are also included without their first word, which is their location.

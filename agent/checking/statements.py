@@ -6,24 +6,20 @@ Mechanism: values are looked up or recalculated without a model, and a reviewing
 a second reading. The author's own label for a statement is ignored.
 
 Guarantee: every value of a verified statement is in its evidence. A value that is in no evidence fails its
-statement, unless the reviewer says that this specific value is only proposed or is a general term.
+statement, unless the reviewer says that this specific value is only proposed or is a general term. Only an exact
+copy of a whole line is verified without the reviewer.
 """
 
 from __future__ import annotations
 
 import re
-import unicodedata
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from interlock.agent.answers.answer import ClaimKind
-from interlock.agent.answers.claim_support import (
-    is_copied_from_evidence,
-    is_supported_by_citations,
-)
+from interlock.agent.answers.claim_support import is_copy_of_line
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.checking.key_values import has_unstated_setting
 from interlock.agent.checking.note_conflicts import cites_team_notes, format_competing_evidence
 from interlock.agent.checking.review_lines import ReviewBudget, select_review_lines
 from interlock.agent.checking.second_reading import (
@@ -45,7 +41,6 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.text.repeated_paths import drop_repeated_paths
 from interlock.core.text.wording import shorten_with_ellipsis
 
-_CLAUSE_SEPARATOR_PATTERN = re.compile(r"[;:] |, (?:and|but|while|where|so) |\bbecause\b")
 _NESTED_KINDS = ("document", "object", "report")
 """In these kinds of evidence, the words of a statement may belong to another block or to a comment."""
 _PROSE_KINDS = ("document", "log")
@@ -55,8 +50,6 @@ _CODE_SPAN_PATTERN = re.compile(r"`[^`]+`\.?")
 _MAX_REPEATED_LEAD_IN_LENGTH = 80
 _MAX_LIMITS = 4
 _MAX_PRECEDING_STATEMENTS = 2
-_MAX_LITERAL_CHECK_LENGTH = 600
-"""The literal check tries many ways to split a statement, which takes minutes for a few thousand characters."""
 
 
 class Outcome(Enum):
@@ -173,45 +166,20 @@ class StatementChecker:
     def _can_verify_without_review(self, statement: Statement) -> bool:
         if statement.lead_ins or cites_team_notes(statement.cited_ids, self.evidence):
             return False
-        # The literal check judges each clause separately, so it would accept a real name that is used in the
-        # wrong clause.
-        cited_evidence = [
-            (evidence_id, evidence)
-            for evidence_id in statement.cited_ids
-            if (evidence := self.evidence.find_by_display_id(evidence_id))
-        ]
-        is_simple = not _CLAUSE_SEPARATOR_PATTERN.search(statement.text) or is_copied_from_evidence(
-            statement.text, cited_evidence
-        )
-        return is_simple and self._matches_cited_evidence_literally(statement)
+        return self._is_copy_of_cited_line(statement)
 
-    def _matches_cited_evidence_literally(self, statement: Statement) -> bool:
-        cited_evidence = [
-            (evidence_id, evidence)
-            for evidence_id in statement.cited_ids
-            if (evidence := self.evidence.find_by_display_id(evidence_id))
-        ]
-        if _has_symbol(statement.text) or _is_only_names(statement.text):
+    def _is_copy_of_cited_line(self, statement: Statement) -> bool:
+        cited_evidence = list(filter(None, map(self.evidence.find_by_display_id, statement.cited_ids)))
+        if _is_only_names(statement.text):
             return False
-        needs_quotation = any(evidence.kind in _PROSE_KINDS for _, evidence in cited_evidence)
+        needs_quotation = any(evidence.kind in _PROSE_KINDS for evidence in cited_evidence)
         if needs_quotation and not _has_quotation_form(statement.text):
             return False
-        is_nested = any(evidence.kind in _NESTED_KINDS for _, evidence in cited_evidence)
-        if is_nested:
-            return any(_is_copy_of_active_line(statement, evidence) for _, evidence in cited_evidence)
-        if needs_quotation:
-            return is_copied_from_evidence(statement.text, cited_evidence)
-        if statement.lead_ins:
+        if any(evidence.kind in _NESTED_KINDS for evidence in cited_evidence):
+            return any(_is_copy_of_active_line(statement, evidence) for evidence in cited_evidence)
+        if statement.lead_ins and not needs_quotation:
             return False
-        # The literal check finds the words of a key, whatever its value is.
-        has_open_setting = any(
-            has_unstated_setting(statement.text, evidence) for _, evidence in cited_evidence
-        )
-        if has_open_setting and not is_copied_from_evidence(statement.text, cited_evidence):
-            return False
-        if len(statement.text) > _MAX_LITERAL_CHECK_LENGTH:
-            return is_copied_from_evidence(statement.text, cited_evidence)
-        return bool(cited_evidence) and is_supported_by_citations(statement.text, cited_evidence)
+        return any(is_copy_of_line(statement.text, evidence) for evidence in cited_evidence)
 
     def _build_finding_from_verdict(
         self,
@@ -221,7 +189,7 @@ class StatementChecker:
         answer_evidence_ids: Sequence[str],
     ) -> Finding:
         exemptions = verdict.exemptions if verdict else {}
-        if verdict is None and self._matches_cited_evidence_literally(statement):
+        if verdict is None and self._is_copy_of_cited_line(statement):
             return Finding(Outcome.VERIFIED, statement.cited_ids)
         if verdict is None and (earlier_failure := self._find_earlier_failure(statement)):
             return earlier_failure
@@ -294,12 +262,6 @@ class StatementChecker:
         if note_statements:
             blocks.append(format_competing_evidence(note_statements, self.evidence))
         return blocks
-
-
-def _has_symbol(text: str) -> bool:
-    """A symbol, such as a green dot, says something that the literal check does not read."""
-    categories = (unicodedata.category(character) for character in text if not character.isascii())
-    return any(category.startswith("S") for category in categories)
 
 
 def _is_only_names(text: str) -> bool:

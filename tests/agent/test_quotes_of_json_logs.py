@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.agent.answers.claim_support import is_supported_by_citations
+from interlock.agent.builtin.claim_support import is_supported_by_citations
 from interlock.agent.builtin.reply_check import is_grounded_in_sources
 from interlock.core.evidence.model import Evidence, generate_evidence_id
 

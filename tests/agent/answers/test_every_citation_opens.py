@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from evals.corruptions import corruptions
-from interlock.agent.answers.claim_support import is_supported_by_citations
+from interlock.agent.builtin.claim_support import is_supported_by_citations
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
@@ -120,7 +120,7 @@ def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path
 @pytest.mark.matrix(keep=0)
 @pytest.mark.parametrize("opened", OURS, indirect=True, ids=lambda path: path.name)
 def test_corrupted_answers_are_all_rejected(opened: Runtime) -> None:
-    from interlock.agent.citations import CitedText
+    from interlock.agent.builtin.grammar import CitedText
 
     answer, evidence = told(opened)
     tried, accepted = 0, []

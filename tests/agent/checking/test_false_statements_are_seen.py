@@ -133,11 +133,11 @@ def test_the_reviewer_gets_the_one_row_that_differs():
         ("table", "NAME  DELETION_PROTECTION\nshop-r0  {}"),
     ],
 )
-def test_without_a_review_only_a_true_column_verifies_its_words(kind, template, value):
+def test_without_a_review_the_words_of_a_setting_verify_nothing(kind, template, value):
     checker = create_checker(template.format(value), kind=kind)
     checker.ask_reviewer = lambda _: ""
     result = verify_answer_against_evidence("`shop-r0` has deletion protection [E1].", checker)
-    assert result.reply.claims[0].verified == (value == "true" and kind == "table")
+    assert not result.reply.claims[0].verified
 
 
 @pytest.mark.parametrize(

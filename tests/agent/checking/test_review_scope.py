@@ -45,7 +45,7 @@ def test_a_label_or_symbol_reaches_the_reviewer_with_its_statement(answer, revie
         ("log", LOG, f'"{LOG}"', True),
         ("document", RUNBOOK, "The standby takes over without data loss", False),
         ("document", RUNBOOK, 'a.md:2 "The standby takes over without data loss."', True),
-        ("table", PODS, "`web-2` is in CrashLoopBackOff", True),
+        ("table", PODS, "`web-2` is in CrashLoopBackOff", False),
     ],
 )
 def test_only_a_quotation_of_a_log_or_document_skips_the_review(kind, text, statement, skips_review):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.citations import CitedText
+from interlock.agent.builtin.grammar import CitedText
 
 POD = CitedText(
     "E1",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.citations import CitedText, check_claim
+from interlock.agent.builtin.grammar import CitedText, check_claim
 
 # (cited, faithful claim, the same with one fact turned; "@E4 ..." cites other evidence instead)
 TABLE: list[tuple[str, str, list[str]]] = [

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from evals.corruptions import OPERATORS, corruptions
-from interlock.agent.citations import CitedText, check_claim
+from interlock.agent.builtin.grammar import CitedText, check_claim
 
 NAMES = ["ledger", "cart", "mailer", "quoter", "tiles", "ingest", "geo"]
 SPACES = ["shop", "billing", "maps", "core-infra"]

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.agent.citations import CitedText, SourceKind, check_claim, extract_facts
+from interlock.agent.builtin.grammar import CitedText, SourceKind, check_claim, extract_facts
 
 KINDS: tuple[SourceKind, ...] = ("object", "log", "event", "table", "document", "report")
 
@@ -78,9 +78,11 @@ def test_a_claim_cited_to_nothing_or_saying_nothing_is_not_verified() -> None:
 
 
 def test_the_check_imports_nothing_but_the_standard_library(repo_root: Path) -> None:
-    for file in (repo_root / "agent/citations").glob("*.py"):
+    for file in (*repo_root.glob("agent/citations/*.py"), *repo_root.glob("agent/builtin/grammar/*.py")):
         tree = ast.parse(file.read_text(encoding="utf-8"))
         named = {n.module or "" for n in ast.walk(tree) if isinstance(n, ast.ImportFrom)}
         named |= {a.name for n in ast.walk(tree) if isinstance(n, ast.Import) for a in n.names}
         foreign = {m for m in named if m.split(".")[0] not in sys.stdlib_module_names}
-        assert all(m.startswith("interlock.agent.citations") or m == "interlock.agent" for m in foreign), file
+        assert all(
+            m.startswith(("interlock.agent.citations", "interlock.agent.builtin.grammar")) for m in foreign
+        ), file

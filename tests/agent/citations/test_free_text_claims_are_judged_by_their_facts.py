@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.citations import CitedText, check_claim
+from interlock.agent.builtin.grammar import CitedText, check_claim
 
 ACCEPTED = [
     ("E1", "The cart container in cart-5d8f-q2 keeps restarting (8 restarts so far) and is in a crash loop."),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.citations import CitedText, check_claim
+from interlock.agent.builtin.grammar import CitedText, check_claim
 
 STATEFUL = """StatefulSet shop/db
 apiVersion: apps/v1

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.agent.citations import CitedText, check_claim
+from interlock.agent.builtin.grammar import CitedText, check_claim
 
 POD = CitedText(
     "E1",

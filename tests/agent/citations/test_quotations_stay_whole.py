@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.agent.citations import CitedText, one_occurrence
+from interlock.agent.builtin.grammar import CitedText, one_occurrence
 
 EVENT = CitedText(
     "E1", "2026-07-03T10:31:05Z Warning Failed: no key URL in ConfigMap marina/checkin", "event"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.agent.citations.order import _extract_time_of_day
+from interlock.agent.builtin.grammar.order import _extract_time_of_day
 from interlock.agent.citations.quantities import _parse_compound_duration
 
 

@@ -9,12 +9,10 @@ import pytest
 from pydantic import JsonValue
 
 from evals.runner import ASKER, opened
-from interlock.agent.answers.claim_support import (
-    is_supported_by_citations,
-    prepend_omitted_cited_lines,
-)
+from interlock.agent.answers.claim_support import prepend_omitted_cited_lines
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.parts import Table
+from interlock.agent.builtin.claim_support import is_supported_by_citations
 from interlock.agent.builtin.model import Reply, Section, Statement
 from interlock.agent.builtin.reply_check import verify_and_render_reply
 from interlock.agent.checking.review_lines import select_review_lines

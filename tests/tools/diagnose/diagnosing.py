@@ -11,8 +11,8 @@ from typing import Any, TypeAlias
 
 from evals.questions.traffic import CountedReads, SentRequest
 from interlock.agent.alerts.alert import Alert, parse_alert
-from interlock.agent.answers.claim_support import is_supported_by_citations
-from interlock.agent.citations import CitedText, check_claim
+from interlock.agent.builtin.claim_support import is_supported_by_citations
+from interlock.agent.builtin.grammar import CitedText, check_claim
 from interlock.core.audit import AuditLog
 from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.clusters.reader import ClusterReader

@@ -12,10 +12,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import lru_cache
 
+from interlock.agent.builtin.grammar.events import EVENT_COUNT_PATTERN, FIRST_SEEN_PATTERN
+from interlock.agent.builtin.grammar.model import CitedText, EvidenceRecord, Field, Token
+from interlock.agent.builtin.grammar.tokenizer import split_identifier_into_words, tokenize_text
 from interlock.agent.citations import lexicon
-from interlock.agent.citations.events import EVENT_COUNT_PATTERN, FIRST_SEEN_PATTERN
-from interlock.agent.citations.model import CitedText, EvidenceRecord, Field, Token
-from interlock.agent.citations.tokenizer import split_identifier_into_words, tokenize_text
 
 _PATH_VALUE_PATTERN = re.compile(
     r"^\s*(?P<path>[A-Za-z_][\w./@-]*(?:\[[^\]\n]*\][\w./@-]*)*)\s*(?::|=)\s+(?P<value>\S.*)$"

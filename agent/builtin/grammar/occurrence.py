@@ -13,7 +13,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from interlock.agent.citations.model import CitedText
+from interlock.agent.builtin.grammar.model import CitedText
 
 _TIMESTAMP_PATTERN = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?=[.Z+-])")
 _PATH_VALUE_PATTERN = re.compile(r"^(?P<path>\S+): (?P<value>.*)$")

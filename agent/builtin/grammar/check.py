@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from interlock.agent.citations.clauses import (
+from interlock.agent.builtin.grammar.clauses import (
     extract_joining_words,
     is_clause_checkable,
     list_clause_splits,
@@ -18,14 +18,25 @@ from interlock.agent.citations.clauses import (
     list_content_tokens,
     split_clauses,
 )
-from interlock.agent.citations.facts import extract_sortable_times
-from interlock.agent.citations.match import is_token_in_record, iter_clause_problems, list_clause_problems
-from interlock.agent.citations.model import CitationResult, CitedText, Clause, EvidenceRecord, Problem, Token
-from interlock.agent.citations.occurrence import verify_condition_transition
-from interlock.agent.citations.quantifiers import collect_clause_words
+from interlock.agent.builtin.grammar.facts import extract_sortable_times
+from interlock.agent.builtin.grammar.match import (
+    is_token_in_record,
+    iter_clause_problems,
+    list_clause_problems,
+)
+from interlock.agent.builtin.grammar.model import (
+    CitationResult,
+    CitedText,
+    Clause,
+    EvidenceRecord,
+    Problem,
+    Token,
+)
+from interlock.agent.builtin.grammar.occurrence import verify_condition_transition
+from interlock.agent.builtin.grammar.quantifiers import collect_clause_words
+from interlock.agent.builtin.grammar.record_index import build_record_index
+from interlock.agent.builtin.grammar.records import merge_evidence_records, split_source_into_records
 from interlock.agent.citations.quantities import split_ratio
-from interlock.agent.citations.record_index import build_record_index
-from interlock.agent.citations.records import merge_evidence_records, split_source_into_records
 
 _MAX_SPLIT_DEPTH = 3
 ClauseResult = tuple[list[Problem], EvidenceRecord | None]

@@ -9,12 +9,11 @@ import re
 from collections.abc import Iterator
 from itertools import pairwise
 
-from interlock.agent.citations import lexicon
-from interlock.agent.citations.clauses import list_clause_subjects, list_content_tokens
-from interlock.agent.citations.events import find_event_problems
-from interlock.agent.citations.model import Clause, EvidenceRecord, Problem, Token
-from interlock.agent.citations.numbers import build_missing_text_problem, find_number_problems
-from interlock.agent.citations.order import (
+from interlock.agent.builtin.grammar.clauses import list_clause_subjects, list_content_tokens
+from interlock.agent.builtin.grammar.events import find_event_problems
+from interlock.agent.builtin.grammar.model import Clause, EvidenceRecord, Problem, Token
+from interlock.agent.builtin.grammar.numbers import build_missing_text_problem, find_number_problems
+from interlock.agent.builtin.grammar.order import (
     detect_addition_or_removal,
     find_recorded_change_direction,
     find_swapped_name_roles,
@@ -22,16 +21,17 @@ from interlock.agent.citations.order import (
     find_value_change_problems,
     has_matching_change,
 )
-from interlock.agent.citations.quantifiers import find_quantifier_problems
-from interlock.agent.citations.record_index import (
+from interlock.agent.builtin.grammar.quantifiers import find_quantifier_problems
+from interlock.agent.builtin.grammar.record_index import (
     RecordIndex,
     build_record_index,
     collect_lookup_keys,
     fold_case_and_quotes,
     mentions_object_kind,
 )
-from interlock.agent.citations.signs import find_negation_problems
-from interlock.agent.citations.tokenizer import DANGLING_NEGATION_KEY, split_identifier_into_words
+from interlock.agent.builtin.grammar.signs import find_negation_problems
+from interlock.agent.builtin.grammar.tokenizer import DANGLING_NEGATION_KEY, split_identifier_into_words
+from interlock.agent.citations import lexicon
 
 _CONTAINER_NAME_PATTERN = re.compile(
     r"(?:containers|initContainers|[cC]ontainerStatuses)[\[{]([a-z0-9][a-z0-9-]*)[\]}]"

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
-from interlock.agent.citations.model import Clause, Problem
-from interlock.agent.citations.record_index import RecordIndex
+from interlock.agent.builtin.grammar.model import Clause, Problem
+from interlock.agent.builtin.grammar.record_index import RecordIndex
 
 FIRST_SEEN_PATTERN = re.compile(r" \(first seen (?P<at>[^)]+)\)")
 EVENT_COUNT_PATTERN = re.compile(r" x(?P<count>\d+):")

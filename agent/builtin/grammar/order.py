@@ -8,8 +8,8 @@ import re
 from collections.abc import Iterator
 from itertools import pairwise
 
-from interlock.agent.citations.model import Clause, Problem, Token
-from interlock.agent.citations.record_index import RecordIndex
+from interlock.agent.builtin.grammar.model import Clause, Problem, Token
+from interlock.agent.builtin.grammar.record_index import RecordIndex
 
 ChangePair = tuple[Token, Token]
 _DIRECTIONAL_WORDS = frozenset(

@@ -9,10 +9,10 @@ import re
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 
+from interlock.agent.builtin.grammar.model import CitedText, EvidenceRecord, Field, Token
+from interlock.agent.builtin.grammar.tokenizer import tokenize_text
 from interlock.agent.citations import lexicon
-from interlock.agent.citations.model import CitedText, EvidenceRecord, Field, Token
 from interlock.agent.citations.quantities import Quantity, split_ratio
-from interlock.agent.citations.tokenizer import tokenize_text
 
 Weights = dict[str, float]
 _STATES_IMPLIED_BY_PATH = frozenset({"run", "pending", "terminate"})

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.agent.citations.clauses import parse_clause
-from interlock.agent.citations.model import EvidenceRecord
+from interlock.agent.builtin.grammar.clauses import parse_clause
+from interlock.agent.builtin.grammar.model import EvidenceRecord
+from interlock.agent.builtin.grammar.tokenizer import tokenize_text
 from interlock.agent.citations.quantities import Quantity, get_time_sort_key
-from interlock.agent.citations.tokenizer import tokenize_text
 
 
 @dataclass(frozen=True)

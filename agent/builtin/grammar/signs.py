@@ -5,11 +5,11 @@ If the record does both, the mention with the most similar context decides.
 
 from __future__ import annotations
 
+from interlock.agent.builtin.grammar.model import Clause, Problem, Token
+from interlock.agent.builtin.grammar.numbers import weigh_clause_context
+from interlock.agent.builtin.grammar.record_index import Mention, RecordIndex, score_weight_overlap
 from interlock.agent.citations import lexicon
-from interlock.agent.citations.model import Clause, Problem, Token
-from interlock.agent.citations.numbers import weigh_clause_context
 from interlock.agent.citations.quantities import split_ratio
-from interlock.agent.citations.record_index import Mention, RecordIndex, score_weight_overlap
 
 _PRESENT_TIME_WORDS = frozenset({"current", "currently", "now"})
 

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import re
 
-from interlock.agent.citations.model import Clause, Problem
+from interlock.agent.builtin.grammar.model import Clause, Problem
+from interlock.agent.builtin.grammar.record_index import RecordIndex
 from interlock.agent.citations.quantities import split_ratio
-from interlock.agent.citations.record_index import RecordIndex
 
 _UNIVERSAL_QUANTIFIERS = frozenset({"all", "every", "each", "both", "entire", "whole", "always"})
 _QUANTIFIER_PATTERNS = {

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from interlock.agent.citations import lexicon
-from interlock.agent.citations.model import Clause, Problem, Token
-from interlock.agent.citations.quantities import Quantity, split_ratio
-from interlock.agent.citations.record_index import (
+from interlock.agent.builtin.grammar.model import Clause, Problem, Token
+from interlock.agent.builtin.grammar.record_index import (
     RecordIndex,
     Weights,
     collect_lookup_keys,
     score_weight_overlap,
     weigh_nearby_words,
 )
+from interlock.agent.citations import lexicon
+from interlock.agent.citations.quantities import Quantity, split_ratio
 
 _STRUCTURED_SOURCE_KINDS = ("object", "table")
 # A word labels a number if it is at most four words away and no comma or conjunction is between them.

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import re
 
+from interlock.agent.builtin.grammar.model import Clause, Token
+from interlock.agent.builtin.grammar.tokenizer import tokenize_text
 from interlock.agent.citations import lexicon
-from interlock.agent.citations.model import Clause, Token
-from interlock.agent.citations.tokenizer import tokenize_text
 
 _CITATION_PATTERN = re.compile(r"\s*[\[(]\s*E\d+(?:\s*,\s*E\d+)*\s*[\])]")
 _CLAUSE_BOUNDARY_PATTERN = re.compile(

@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from interlock.agent.builtin.grammar.model import Token
 from interlock.agent.citations import lexicon
-from interlock.agent.citations.model import Token
 from interlock.agent.citations.quantities import QUANTITY_PATTERN, parse_quantity
 
 _PHRASE_REPLACEMENTS = tuple(
