@@ -17,13 +17,13 @@ from functools import cache
 from interlock.agent.answers.answer import UNVERIFIED_PREFIX, CheckedReply, ClaimOut
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.parts import Part, Sentences, Steps, redact_answer_part, render_part_markdown
+from interlock.agent.builtin.cautions import annotate_parts, describe_quoted_commands
 from interlock.agent.builtin.claim_support import is_supported_by_citations
 from interlock.agent.builtin.model import Reply, Section, Statement
 from interlock.agent.builtin.render import render_brief
 from interlock.agent.citations.lookup import IndexedText, find_missing_values, normalize_line_for_comparison
 from interlock.agent.citations.sentences import quote_evidence_line
 from interlock.agent.citations.values import extract_checkable_values
-from interlock.agent.commands.cautions import annotate_parts, describe_quoted_commands
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.diagnosis import parse_diagnosis

@@ -1,14 +1,14 @@
-"""Writes warnings above the commands of an answer, whichever model or runbook they come from.
+"""Adds contexts and warnings to the commands of an answer.
 
-Threat: a reader pastes a command that destroys something, or that reaches the wrong cluster. Mechanism: the
+Threat: a reader pastes a command that destroys stored data, or that reaches the wrong cluster. Mechanism: the
 warning becomes part of the answer's text and typed parts, so no surface can show the command without it.
-Guarantee: code is edited only to name its cluster. Commands without a known harm get at most one line.
+Guarantee: in a language model's answer, a warning is a line of its own, and code is edited only to name its cluster.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX, CheckedReply
@@ -16,72 +16,118 @@ from interlock.agent.answers.parts import Code, Part, Sentences, Steps, Table
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.commands.documented import drop_documented_judgements
 from interlock.agent.commands.effects.judge import DATA_LANGUAGES, judge_code
-from interlock.agent.commands.effects.model import Effect, Judgement
+from interlock.agent.commands.effects.model import OMITTED_NAME, Effect, Judgement
+from interlock.agent.commands.kubectl import parse_kubectl_command
 from interlock.agent.commands.snippets import Snippet, close_open_fences, find_snippets
 
+_MAX_NAMED_LOSSES = 2
 _FENCE_PATTERN = re.compile(r"```|~~~")
 
 
 def add_command_cautions(reply: CheckedReply, contexts: ClusterContexts) -> CheckedReply:
     """Return a language model's reply with warnings and contexts in its text, its brief and its parts."""
-    brief = reply.brief
-    inline_code = {snippet.code for snippet in find_snippets(reply.text) if snippet.form == "span"}
-    for code in sorted(inline_code, key=len, reverse=True):
-        annotated_code = annotate_markdown(f"`{code}`", contexts)
-        if annotated_code != f"`{code}`" and f"`{code}" not in brief:
-            brief = brief.replace(code, annotated_code)
+    snippets = find_snippets(reply.text)
     claims = [
         claim.model_copy(update={"text": contexts.add_context_flags(claim.text)[0]})
         if claim.kind == "code" and not claim.verified
         else claim
         for claim in reply.claims
     ]
-    return replace(
+    reply = replace(
         reply,
         claims=claims,
-        text=annotate_markdown(reply.text, contexts),
-        brief=brief,
-        parts=tuple(annotate_parts(reply.parts, contexts)),
+        text=_annotate_markdown(reply.text, contexts),
+        brief=_annotate_brief(reply.brief, snippets, contexts),
+        parts=tuple(add_warnings_to_parts(reply.parts, contexts, _annotate_markdown, _format_warning)),
     )
+    for warning in _list_closing_warnings(snippets, contexts):
+        reply = _append_line(reply, f"> {warning}")
+    return reply
 
 
 def add_command_footnote(reply: CheckedReply, documents: str) -> CheckedReply:
-    """End a reply with one line if a block of its code may change something that could be requested instead.
+    """End a reply with one line if its code is known to make a change, which could be requested instead.
 
-    Commands that `documents` show get no line, and neither does a command that a sentence only mentions.
+    Unless it destroys data, a command gets no line if `documents` show it or a sentence only mentions it.
     """
-    blocks = [snippet for snippet in find_snippets(reply.text) if snippet.form in ("fence", "indented")]
-    if not any(
-        drop_documented_judgements(block, _list_quiet_judgements(block), documents) for block in blocks
-    ):
-        return reply
-    footnote = "*Pasting a command skips approval and the audit log.*"
-    text = f"{close_open_fences(reply.text)}\n\n{footnote}"
-    parts = (*reply.parts, Sentences(sentences=(footnote,))) if reply.parts else ()
+    if any(_needs_footnote(snippet, documents) for snippet in find_snippets(reply.text)):
+        return _append_line(reply, "*Pasting a command skips approval and the audit log.*")
+    return reply
+
+
+def _needs_footnote(snippet: Snippet, documents: str) -> bool:
+    judgements = judge_snippet(snippet)
+    if any(judgement.destroys_data for judgement in judgements):
+        return True
+    changes = [judgement for judgement in judgements if judgement.effect in (Effect.CHANGES, Effect.DESTROYS)]
+    return snippet.is_block and bool(drop_documented_judgements(snippet, changes, documents))
+
+
+def _append_line(reply: CheckedReply, line: str) -> CheckedReply:
+    text = f"{close_open_fences(reply.text)}\n\n{line}"
+    parts = (*reply.parts, Sentences(sentences=(line,))) if reply.parts else ()
     return replace(reply, text=text, parts=parts)
 
 
-def _list_quiet_judgements(snippet: Snippet) -> list[Judgement]:
-    return [
-        judgement
-        for judgement in _judge_snippet(snippet)
-        if judgement.effect is Effect.UNKNOWN
-        or (judgement.effect is Effect.CHANGES and not judgement.consequence)
-    ]
-
-
-def annotate_markdown(markdown: str, contexts: ClusterContexts) -> str:
-    """Put a warning above each block that needs one. Code within a sentence gets it in brackets."""
+def _annotate_markdown(markdown: str, contexts: ClusterContexts) -> str:
     pieces = []
     position = 0
     for snippet in find_snippets(markdown):
-        source = markdown[snippet.start : snippet.end]
-        pieces += [markdown[position : snippet.start], _annotate_snippet(source, snippet, contexts)]
+        source, notes = _add_context(markdown[snippet.start : snippet.end], snippet, contexts)
+        if snippet.is_block and (warning := _format_warning(judge_snippet(snippet), notes)):
+            source = put_warning_above_block(warning, source, snippet)
+        pieces += [markdown[position : snippet.start], source]
         position = snippet.end
     return "".join([*pieces, markdown[position:]])
 
 
-def annotate_parts(parts: Sequence[Part], contexts: ClusterContexts) -> Iterator[Part]:
+def _annotate_brief(brief: str, snippets: Sequence[Snippet], contexts: ClusterContexts) -> str:
+    """A brief is also shown alone, so it ends with the warnings of its own commands."""
+    own_snippets = [snippet for snippet in snippets if not snippet.is_block and snippet.code in brief]
+    commands = {snippet.code: _add_context(snippet.code, snippet, contexts)[0] for snippet in own_snippets}
+    if commands:
+        pattern = "|".join(map(re.escape, sorted(commands, key=len, reverse=True)))
+        brief = re.sub(pattern, lambda match: commands[match[0]], brief)
+    return " ".join([brief, *_list_closing_warnings(own_snippets, contexts)])
+
+
+def _list_closing_warnings(snippets: Sequence[Snippet], contexts: ClusterContexts) -> list[str]:
+    """Return a line for each distinct command within a sentence that needs a warning."""
+    warnings = []
+    for snippet in snippets:
+        if snippet.is_block:
+            continue
+        command, notes = _add_context(snippet.code, snippet, contexts)
+        if loss := _describe_data_loss(judge_snippet(snippet)):
+            warnings.append(" ".join([f"{DANGER_PREFIX}`{command}` {loss}.", *notes]))
+        elif notes:
+            warnings.append(" ".join([f"{CAUTION_PREFIX}`{command}`:", *notes]))
+    return list(dict.fromkeys(warnings))
+
+
+def _add_context(source: str, snippet: Snippet, contexts: ClusterContexts) -> tuple[str, list[str]]:
+    if contexts.context_by_cluster and _is_command_to_run(snippet):
+        return contexts.add_context_flags(source)
+    return source, []
+
+
+def _is_command_to_run(snippet: Snippet) -> bool:
+    """Tell a command from data, from prose that begins with a program, and from a name such as `kubectl apply`."""
+    if snippet.language.lower() in DATA_LANGUAGES:
+        return False
+    if snippet.form == "span" and snippet.code.startswith("kubectl "):
+        command = parse_kubectl_command(snippet.code.split())
+        return bool(command.operands or command.flags)
+    may_be_prose = snippet.form == "line" and " -" not in snippet.code
+    return bool(judge_snippet(snippet)) or ("kubectl" in snippet.code and not may_be_prose)
+
+
+def add_warnings_to_parts(
+    parts: Sequence[Part],
+    contexts: ClusterContexts,
+    annotate_markdown: Callable[[str, ClusterContexts], str],
+    format_warning: Callable[[Sequence[Judgement], Sequence[str]], str],
+) -> Iterator[Part]:
     """Yield the parts with their warnings. The warning for a `Code` part is the part before it."""
 
     def annotate_texts(texts: Sequence[str]) -> tuple[str, ...]:
@@ -104,29 +150,21 @@ def annotate_parts(parts: Sequence[Part], contexts: ClusterContexts) -> Iterator
                 yield part
 
 
-def describe_quoted_commands(markdown: str, contexts: ClusterContexts) -> str:
-    """Return one warning for a quotation that must stay as it was written, or '' if it needs none."""
-    snippets = find_snippets(markdown)
-    judgements = [judgement for snippet in snippets for judgement in _judge_snippet(snippet)]
-    notes = []
-    if any(contexts.add_context_flags(snippet.code)[0] != snippet.code for snippet in snippets):
-        cluster = contexts.cluster or "that you mean"
-        notes.append(f"These commands name no cluster: add the context of the cluster {cluster}.")
-    return format_warning(list(dict.fromkeys(judgements)), notes)
+def _format_warning(judgements: Sequence[Judgement], notes: Sequence[str]) -> str:
+    if loss := _describe_data_loss(judgements):
+        return " ".join([f"{DANGER_PREFIX}This {loss}.", *notes])
+    return CAUTION_PREFIX + " ".join(notes) if notes else ""
 
 
-def format_warning(judgements: Sequence[Judgement], notes: Sequence[str] = ()) -> str:
-    """Say what is lost or interrupted. Return '' for reads, ordinary changes and unknown commands."""
-    sentences = [f"This {judgement.consequence}." for judgement in judgements if judgement.needs_warning]
-    if sentences:
-        sentences.append("Pasting it skips approval.")
-    text = " ".join([*sentences, *notes])
-    if any(judgement.effect is Effect.DESTROYS for judgement in judgements):
-        return DANGER_PREFIX + text
-    return CAUTION_PREFIX + text if text else ""
+def _describe_data_loss(judgements: Sequence[Judgement]) -> str:
+    losses = [judgement.consequence for judgement in judgements if judgement.destroys_data]
+    description = ", and ".join(losses)
+    if len(losses) > _MAX_NAMED_LOSSES or OMITTED_NAME in description:
+        return "destroys stored data"
+    return description
 
 
-def _judge_snippet(snippet: Snippet) -> list[Judgement]:
+def judge_snippet(snippet: Snippet) -> list[Judgement]:
     judgements = judge_code(snippet.code, snippet.language)
     if snippet.form == "line":
         # The line may be prose, so only known commands count.
@@ -135,18 +173,8 @@ def _judge_snippet(snippet: Snippet) -> list[Judgement]:
     return judgements
 
 
-def _annotate_snippet(source: str, snippet: Snippet, contexts: ClusterContexts) -> str:
-    judgements = _judge_snippet(snippet)
-    if not judgements and "kubectl" not in snippet.code:
-        return source
-    notes: list[str] = []
-    if snippet.language.lower() not in DATA_LANGUAGES:
-        source, notes = contexts.add_context_flags(source)
-    warning = format_warning(judgements, notes)
-    if not warning:
-        return source
-    if snippet.form in ("span", "line"):
-        return f"{source} ({warning})"
+def put_warning_above_block(warning: str, source: str, snippet: Snippet) -> str:
+    """Return the source of a block below a quotation with the warning, at the same depth of a list."""
     if snippet.form == "indented":
         margin = source[: len(source) - len(source.lstrip())].expandtabs(4)[:-4]
         return f"{margin}> {warning}\n\n{source}"

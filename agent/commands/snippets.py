@@ -27,6 +27,10 @@ class Snippet:
     language: str = ""
     is_closed: bool = True
 
+    @property
+    def is_block(self) -> bool:
+        return self.form in ("fence", "indented")
+
 
 def find_snippets(markdown: str) -> list[Snippet]:
     """Return the code of a text in order. The place of a block includes its fences and indentation."""

@@ -53,12 +53,17 @@ _VALUE_FLAGS_BY_WRAPPER = {
 _WRAPPERS_WITH_OPERAND = ("timeout", "ssh", "chroot")
 _PREAMBLE_PATTERN = re.compile(r"do|done|then|else|elif|if|fi|while|until|[!{}]|[A-Za-z_]\w*=.*", re.DOTALL)
 _STATEMENT_FLAG_PATTERN = re.compile(r"-[A-Za-z]*[ceQ]|--(?:command|execute|eval|query)")
-_BARE_SQL_PATTERN = re.compile(r"^[ \t]*(?:drop|truncate|delete|update|alter|select)\s[^;]*", re.I | re.M)
+_BARE_SQL_PATTERN = re.compile(
+    r"^[ \t]*(?:drop|truncate|delete|update|alter|select|insert(?= overwrite)|vacuum(?= \S+ retain))\s[^;]*",
+    re.I | re.M,
+)
 _BARE_REDIS_PATTERN = re.compile(r"^[ \t]*FLUSH(?:ALL|DB)[ \t]*(?:ASYNC)?$", re.M)
 _KEY_PATTERN = re.compile(r"^[\w-]++=")
 _MESSAGE_FLAGS = ("-m", "-am", "--message", "--title", "--body", "--description", "--comment", "--reason")
 _UNSEEN_CODE = Judgement(
-    Effect.DESTROYS, "runs code that you have not seen, which can destroy whatever you may change"
+    Effect.DESTROYS,
+    "runs code that you have not seen, which can destroy whatever you may change",
+    affects_data=False,
 )
 
 

@@ -7,20 +7,23 @@ from interlock.agent.commands.kubectl import KubectlCommand
 
 _SELECTION_FLAGS = frozenset({"--all", "-A", "--all-namespaces", "-l", "--selector", "--field-selector"})
 _POD_KINDS = frozenset({"po", "pod", "pods"})
-_LOSS_BY_KINDS = {
+_DATA_LOSS_BY_KINDS = {
     ("ns", "namespace", "project"): "with every workload, Secret and volume claim in it",
     ("pvc", "pv", "persistentvolumeclaim", "persistentvolume"): "and the data on the volumes, unless their reclaim policy is Retain",
     ("crd", "customresourcedefinition"): "with every object of that kind in the cluster",
     ("secret", "cm", "configmap"): "with the values in it",
+}  # fmt: skip
+_LOSS_BY_KINDS = {
+    **_DATA_LOSS_BY_KINDS,
     ("deploy", "deployment", "sts", "statefulset", "ds", "daemonset", "all"): "with its pods and its rollout history",
     ("svc", "service", "ing", "ingress"): "with its address, so that its traffic stops",
     ("po", "pod", "job"): "with the running work, local files and logs",
 }  # fmt: skip
 _VERB_RULES = (
-    EffectRule(r"(?:replace|apply) .*--force", Effect.DESTROYS, "may delete the objects, with their state, to create them again"),
-    EffectRule(r"apply .*--prune", Effect.DESTROYS, "deletes the objects that the files do not list"),
-    EffectRule(r"(?:patch|replace) .*finalize(?:rs)?", Effect.DESTROYS, "lets a deletion finish without its protection or clean-up"),
-    EffectRule(r"drain .*--(?:delete-emptydir-data|delete-local-data|force)", Effect.DESTROYS, "evicts all pods of the node, and loses their local data or the pods that have no controller"),
+    EffectRule(r"(?:replace|apply) .*--force", Effect.DESTROYS, "may delete the objects, with their state, to create them again", affects_data=False),
+    EffectRule(r"apply .*--prune", Effect.DESTROYS, "deletes the objects that the files do not list", affects_data=False),
+    EffectRule(r"(?:patch|replace) .*finalize(?:rs)?", Effect.DESTROYS, "lets a deletion finish without its protection or clean-up", affects_data=False),
+    EffectRule(r"drain .*--(?:delete-emptydir-data|delete-local-data|force)", Effect.DESTROYS, "evicts all pods of the node, and loses their local data or the pods that have no controller", affects_data=False),
     EffectRule(r"drain|taint .*NoExecute", Effect.CHANGES, "evicts the pods of the node"),
     EffectRule(r"scale .*--replicas=0", Effect.CHANGES, "stops all pods of the workload"),
     EffectRule(r"(?:apply|create) .*https?://.*", Effect.UNKNOWN, "the downloaded manifest"),
@@ -44,7 +47,9 @@ def judge_kubectl(command: KubectlCommand) -> Judgement:
 def _judge_deletion(command: KubectlCommand) -> Judgement:
     if not command.operands:
         return Judgement(
-            Effect.DESTROYS, "deletes every object in the given files, with the data that they own"
+            Effect.DESTROYS,
+            "deletes every object in the given files, with the data that they own",
+            affects_data=False,
         )
     typed_operands = [operand for operand in command.operands if "/" in operand] or command.operands[0].split(
         ","
@@ -63,4 +68,6 @@ def _judge_deletion(command: KubectlCommand) -> Judgement:
     target = quote_name(" ".join(command.operands))
     if is_selection:
         target = f"all selected {target}"
-    return Judgement(Effect.DESTROYS, f"deletes {target} {next(losses, 'with everything that it owns')}")
+    loss = next(losses, "with everything that it owns")
+    affects_data = any(kinds.intersection(names) for names in _DATA_LOSS_BY_KINDS)
+    return Judgement(Effect.DESTROYS, f"deletes {target} {loss}", affects_data=affects_data)

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import IntEnum
 
+OMITTED_NAME = "(see the command)"
 _PLAIN_NAME_PATTERN = re.compile(r"[\w./$~:@*,= {}-]{1,100}")
 
 
@@ -27,6 +28,12 @@ class Judgement:
 
     effect: Effect
     consequence: str = ""
+    affects_data: bool = True
+    """False if what the command destroys is not known to be stored data."""
+
+    @property
+    def destroys_data(self) -> bool:
+        return self.effect is Effect.DESTROYS and self.affects_data
 
     @property
     def needs_warning(self) -> bool:
@@ -40,6 +47,7 @@ class EffectRule:
     pattern: str
     effect: Effect
     consequence: str = ""
+    affects_data: bool = True
 
 
 def apply_first_rule(rules: Iterable[EffectRule], text: str, flags: int = 0) -> Judgement | None:
@@ -47,7 +55,7 @@ def apply_first_rule(rules: Iterable[EffectRule], text: str, flags: int = 0) -> 
     for rule in rules:
         if match := re.match(rf"(?:{rule.pattern})(?![\w-])", text, flags | re.DOTALL):
             names = [quote_name(name) for name in match.groups("")]
-            return Judgement(rule.effect, rule.consequence.format(*names))
+            return Judgement(rule.effect, rule.consequence.format(*names), affects_data=rule.affects_data)
     return None
 
 
@@ -56,4 +64,4 @@ def quote_name(name: str) -> str:
     name = name.strip(" \"'`")
     if _PLAIN_NAME_PATTERN.fullmatch(name):
         return f"`{name}`"
-    return "(see the command)"
+    return OMITTED_NAME

@@ -13,10 +13,12 @@ from interlock.agent.commands.effects.model import Effect, EffectRule, Judgement
 _TERRAFORM = r"(?:terraform|tofu|terragrunt)(?: -\S+| run-all| run)*"
 _GIT = r"git(?: -[Cc] \S+| --\S+)*"
 _HTTP = r"(?:curl|wget|http)"
+_STATE_LOSS = "removes or overwrites Terraform's record of resources, or the lock that protects it"
 _RULES = (
     EffectRule(rf"{_TERRAFORM} (?:destroy|apply .*-destroy)", Effect.DESTROYS, "destroys the resources of the Terraform state, or the targeted ones, with their data"),
     EffectRule(rf"{_TERRAFORM} (?:taint|apply .*-replace)", Effect.DESTROYS, "has Terraform destroy the resource, with its data, and create it again"),
-    EffectRule(rf"{_TERRAFORM} (?:state (?:rm|push)|workspace delete|force-unlock)", Effect.DESTROYS, "removes or overwrites Terraform's record of resources, or the lock that protects it"),
+    EffectRule(rf"{_TERRAFORM} (?:state (?:rm|push)|workspace delete)", Effect.DESTROYS, _STATE_LOSS),
+    EffectRule(rf"{_TERRAFORM} force-unlock", Effect.DESTROYS, _STATE_LOSS, affects_data=False),
     EffectRule(rf"{_TERRAFORM} apply", Effect.CHANGES, "applies the whole plan, including whatever it destroys"),
     EffectRule(rf"{_TERRAFORM} (?:plan|validate|output|init|graph|providers|state pull)", Effect.READS),
     EffectRule(rf"{_GIT} push.* (?:-f|--force[\w-]*|--mirror|--delete|-d|[+:]\S+)", Effect.DESTROYS, "overwrites or deletes a remote branch, with other people's commits"),
@@ -25,20 +27,22 @@ _RULES = (
     EffectRule(rf"{_GIT} (?:add|commit|push|pull|revert|checkout|switch|merge|rebase|cherry-pick|clone|tag|branch|stash|reset|restore|rm)", Effect.CHANGES),
     EffectRule(r"helm.* (?:uninstall|delete|del|un)", Effect.DESTROYS, "deletes all objects of the release, which can include volume claims, and its history"),
     EffectRule(r"az group delete", Effect.DESTROYS, "deletes the resource group with every resource and all data in it"),
-    EffectRule(r"az deployment .*--mode[ =][Cc]omplete|argocd .*--prune", Effect.DESTROYS, "deletes the resources that the code does not list"),
+    EffectRule(r"az deployment .*--mode[ =][Cc]omplete|argocd .*--prune", Effect.DESTROYS, "deletes the resources that the code does not list", affects_data=False),
     EffectRule(r"(?:rsync|aws .*sync|gcloud .*rsync) .*--delete[\w-]*|gsutil .*rsync.* -d|rclone sync", Effect.DESTROYS, "deletes the files at the destination that the source lacks"),
     EffectRule(r"(?:docker|podman)[ -]compose.* down.* (?:-v|--volumes)", Effect.DESTROYS, "deletes the volumes with their data"),
     EffectRule(r"kafka-consumer-groups(?=.* --execute).* --reset-offsets", Effect.DESTROYS, "overwrites the group's offsets, so that messages are skipped or processed again"),
     EffectRule(r"kafka-consumer-groups.* --reset-offsets", Effect.READS),
     EffectRule(r"kafka-delete-records|kafka-configs.* --add-config.*retention\.\w+", Effect.DESTROYS, "deletes the messages beyond the new limit"),
     EffectRule(r"(?:rabbitmqctl|kubeadm|talosctl).* (?:force_)?reset|patronictl.* reinit", Effect.DESTROYS, "erases the node's data and its place in the cluster"),
+    EffectRule(r"mlflow gc", Effect.DESTROYS, "erases the deleted runs and their artifacts for good"),
+    EffectRule(r"rm(?: -\S+)*+(?!.*\.\.)((?: /tmp/\S++)++)$", Effect.DESTROYS, "deletes the files {} for good", affects_data=False),
     EffectRule(r"(?:rm|shred|unlink)(?: -\S+)* (.+)", Effect.DESTROYS, "deletes the files {} for good"),
     EffectRule(r"find.* -delete|journalctl.* --vacuum-\w+", Effect.DESTROYS, "deletes the matching files for good"),
     EffectRule(r"truncate -.*|cp /dev/null|dd.* of=(?!/dev/null)\S+", Effect.DESTROYS, "overwrites the content of the file or disk"),
     EffectRule(r"(?:mkfs[.\w]*|mkswap|wipefs|blkdiscard|[lp]vremove|vgremove|lvreduce) .+", Effect.DESTROYS, "erases the data on the disk or volume"),
     EffectRule(r"dropdb .+|pg_restore.* (?:--clean|-c)|mongorestore.* --drop|flyway.* clean", Effect.DESTROYS, "drops the present data of the database"),
     EffectRule(r"pg_resetwal .+", Effect.DESTROYS, "discards the write-ahead log, with committed transactions"),
-    EffectRule(r"ip6?tables.* (?:-F|--flush)|crontab.* -r", Effect.DESTROYS, "deletes all rules or entries"),
+    EffectRule(r"ip6?tables.* (?:-F|--flush)|crontab.* -r", Effect.DESTROYS, "deletes all rules or entries", affects_data=False),
     EffectRule(rf"{_HTTP} .*(?:DELETE|_delete_by_query|delete_series)", Effect.DESTROYS, "deletes the data at that address"),
     EffectRule(rf"{_HTTP}.*(?:POST|PUT|PATCH| -[a-zA-Z]*[dFT]| --(?:data|json|form|post|upload)[\w-]*)", Effect.UNKNOWN, "this request"),
     EffectRule(r"awk .*system\(.*", Effect.UNKNOWN, "the command inside awk"),
@@ -59,6 +63,13 @@ _VERB_PROGRAM_PATTERN = re.compile(
     r"|terraform|tofu|terragrunt|pulumi|cdk|systemctl|service|gh|glab|databricks|ceph|rbd|zfs|zpool|mc|rclone|restic|nodetool"
     r"|patronictl|mysqladmin|promtool|amtool|apt|apt-get|dnf|yum|celery|airflow"
 )
+_DATA_DELETION_PATTERN = re.compile(
+    r"(?:aws.* s3|gcloud.* storage|gsutil|bq|mc|rbd|databricks fs)(?: -\S+)* r[mb] |(?:zfs|zpool|pulumi|cdk) destroy "
+    r"|aws.* delete-(?:db-instance|db-cluster|table|volume|[\w-]*snapshot|file-system|objects?) "
+    r"|(?:az|gcloud).* (?:disks?|snapshots?|db|databases?|sql instances|[\w-]*server|storage \w+) delete(?:-batch)? "
+    r"|(?:docker|podman) volume |(?:kafka-topics|rclone|restic|mysqladmin) |etcdctl.* del |rabbitmqctl.* \w+_queue "
+)
+"""Matches the deletions of these programs that are known to reach stored data. The others rest on a verb alone."""
 VERB_PATTERN_BY_EFFECT = {
     Effect.DESTROYS: r"(?:batch-|force[-_])?(?:delete|del|destroy|terminate|purge|prune|rm|rmi|rb|remove|uninstall|drop|flush|wipe|erase|forget|truncate|deregister|schedule-key-deletion)",
     Effect.CHANGES: r"create|update|upgrade|install|set|put|add|apply|edit|patch|modify|alter|scale|resize|restart|reboot|reload|start|stop|enable|rollback|sync|reconcile|suspend|resume|import|cp|push|pull|login|tag|renew|defrag|switchover|save",
@@ -104,7 +115,7 @@ def _judge_verb(program: str, arguments: Sequence[str]) -> Judgement | None:
     for index, (effect, verb) in enumerate(verbs):
         # AWS names a service before each verb, and `logs` is one of them.
         if effect is Effect.DESTROYS and (index == 0 or verb.isalpha() or program == "aws"):
-            return Judgement(
-                effect, f"removes what {quote_name(verb)} selects in {program}, with any data in it"
-            )
+            consequence = f"removes what {quote_name(verb)} selects in {program}, with any data in it"
+            deletion = _DATA_DELETION_PATTERN.match(" ".join([program, *arguments, ""]))
+            return Judgement(effect, consequence, affects_data=bool(deletion))
     return Judgement(verbs[0][0]) if verbs else None

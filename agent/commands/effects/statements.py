@@ -11,13 +11,15 @@ _SQL_NOISE_PATTERN = re.compile(r"'[^']*'|--[^\n]*|/\*[^*]*\*/")
 _SQL_PREFIX = r"(?:(?:with|do|explain \(?analyze)\b.*?\b)?"
 _PROMPT_PATTERN = re.compile(r"^[ \t]*+(?:[\w.:@\[\]-]*+(?: \[[\w()-]*+\])?[=*!]*+>|[\w-]++[=*!]*+#) ", re.M)
 SQL_RULES = (
-    EffectRule(r"drop (?:index|view|trigger|function|role|user) .*", Effect.DESTROYS, "drops a definition that queries or logins may need"),
+    EffectRule(r"drop (?:index|view|trigger|function|role|user) .*", Effect.DESTROYS, "drops a definition that queries or logins may need", affects_data=False),
     EffectRule(r"drop (?:table|database|schema|keyspace|tablespace|materialized view|owned by|subscription|publication|extension|sequence|type) (?:if exists )?(.+?)(?: cascade)?$", Effect.DESTROYS, "drops {} with all its data"),
     EffectRule(r"truncate (?!-)(?:table )?(.+?)(?: restart identity)?(?: cascade)?$", Effect.DESTROYS, "deletes all rows of {}"),
     EffectRule(rf"{_SQL_PREFIX}delete (?:\w+ )?from (\S+) .*\bwhere", Effect.DESTROYS, "deletes the matching rows of {}"),
     EffectRule(rf"{_SQL_PREFIX}delete (?:\w+ )?from (\S+)", Effect.DESTROYS, "deletes all rows of {}"),
     EffectRule(rf"{_SQL_PREFIX}update (\S+) (?:\w+ )?set .*\bwhere", Effect.CHANGES, "overwrites values in the matching rows of {}"),
     EffectRule(rf"{_SQL_PREFIX}update (\S+) (?:\w+ )?set", Effect.DESTROYS, "overwrites values in all rows of {}"),
+    EffectRule(rf"{_SQL_PREFIX}(?:insert overwrite(?: table| into)?|create or replace table) (\S+)", Effect.DESTROYS, "replaces rows that {} holds now"),
+    EffectRule(r"vacuum (?!.* dry run)(\S+) .*\bretain", Effect.DESTROYS, "deletes the older versions of {} for good"),
     EffectRule(r"alter table (\S+) .*\b(?:drop(?! not null| default| constraint)|delete where|truncate)", Effect.DESTROYS, "drops a part of {} with its data"),
     EffectRule(r"select .*pg_drop_replication_slot|purge (?:binary|master) logs|reset (?:master|binary logs|slave|replica)", Effect.DESTROYS, "discards the log or position that replicas need to catch up"),
     EffectRule(r"select .*pg_(?:terminate|cancel)_backend", Effect.CHANGES, "rolls back the open transactions of these sessions"),

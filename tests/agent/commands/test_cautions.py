@@ -6,9 +6,10 @@ import pytest
 
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.builtin.cautions import annotate_markdown
 from interlock.agent.checking.claims import verify_answer_against_evidence
 from interlock.agent.checking.statements import StatementChecker
-from interlock.agent.commands.cautions import add_command_footnote, annotate_markdown
+from interlock.agent.commands.cautions import add_command_cautions, add_command_footnote
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.commands.review import CommandReview, CommandWarning
 from interlock.agent.commands.snippets import drop_unfinished_code, find_snippets
@@ -46,7 +47,7 @@ def test_each_cluster_command_gets_its_context(command, expected):
 
 
 def annotate_answer(text, runbook=""):
-    reply = CheckedReply(annotate_markdown(text, ClusterContexts()), claims=[], brief="")
+    reply = add_command_cautions(CheckedReply(text, claims=[], brief=""), ClusterContexts())
     return add_command_footnote(reply, runbook).text
 
 
@@ -63,14 +64,14 @@ def test_unknown_commands_and_ordinary_changes_share_one_line():
     [
         ("export HUB=maps\ndeployer deploy $HUB staging", True),
         ("./release.sh staging", True),
-        ("deployer wipe maps", False),
-        ("deployer deploy maps\ndeployer wipe maps", False),
-        ("deployer deploy $(pick-hub --any)", False),
-        ("./other.sh staging", False),
+        ("helm rollback maps", False),
+        ("deployer deploy maps\nhelm rollback maps", False),
+        ("deployer deploy $(helm rollback maps)", False),
+        ("helm upgrade maps ./chart", True),
     ],
 )
 def test_a_command_of_the_cited_runbook_gets_no_line(code, is_quiet):
-    runbook = "ops.md:3 Run `deployer deploy <cluster> <hub>`.\nops.md:4 scripts/release.sh $ENV"
+    runbook = "ops.md:3 Run `deployer deploy <cluster> <hub>`.\nops.md:4 scripts/release.sh $ENV\nops.md:5 helm upgrade $HUB"
     text = f"```sh\n{code}\n```"
     assert (annotate_answer(text, runbook) == text) == is_quiet
 
@@ -93,9 +94,9 @@ def test_a_destructive_command_of_the_runbook_keeps_its_warning():
         ("make destroy", "Caution: This may delete"),
     ],
 )
-def test_no_document_silences_a_destructive_command_of_an_unknown_program(template, command, warning):
+def test_the_built_in_model_warns_of_a_destructive_command_of_an_unknown_program(template, command, warning):
     text = template.format(command)
-    assert warning in annotate_answer(text, runbook=text)
+    assert warning in annotate_markdown(text, ClusterContexts())
 
 
 def test_a_command_that_a_sentence_only_mentions_gets_no_line():
@@ -109,14 +110,14 @@ def test_a_rehearsal_of_an_unknown_program_gets_no_warning():
 
 
 def test_a_documented_wrapper_does_not_vouch_for_another_command():
-    runbook = "aws-vault exec dev -- deployer validate"
-    assert "Pasting" in annotate_answer("```sh\naws-vault exec dev -- migrator up\n```", runbook)
-    assert "Pasting" not in annotate_answer("```sh\naws-vault exec qa -- deployer validate\n```", runbook)
+    runbook = "kubectl exec a -- touch ready"
+    assert "Pasting" in annotate_answer("```sh\nkubectl exec a -- mv b c\n```", runbook)
+    assert "Pasting" not in annotate_answer("```sh\nkubectl exec b -- touch ready\n```", runbook)
 
 
 def test_the_line_never_becomes_a_part_of_the_code():
-    block = find_snippets(annotate_answer("Run:\n```sh\n./sync.sh"))[-1]
-    assert block.code.strip() == "./sync.sh"
+    block = find_snippets(annotate_answer("Run:\n```sh\nhelm rollback web"))[-1]
+    assert block.code.strip() == "helm rollback web"
 
 
 @pytest.mark.parametrize("opening", ["```sh\n", "~~~~sh\n", "1. ```sh\n   "])
@@ -151,3 +152,55 @@ def test_no_cut_leaves_half_a_command(template):
         remaining_text = drop_unfinished_code(text[:length])
         assert "kubectl" not in remaining_text or command in remaining_text
     assert drop_unfinished_code(text) == text
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "terraform apply",
+        "terraform force-unlock 7",
+        "rm -f /tmp/out.json",
+        "helm repo remove old",
+        "make destroy",
+        "kubectl drain a",
+        "kubectl delete job a",
+        "docker rm web",
+        "VACUUM events RETAIN 0 HOURS DRY RUN",
+    ],
+)
+def test_a_language_model_gets_no_warning_where_no_data_is_known_to_be_lost(command):
+    reply = CheckedReply(f"Another `{command}` is due.\n\n```sh\n{command}\n```", claims=[], brief=command)
+    assert add_command_cautions(reply, ClusterContexts()) == reply
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "VACUUM events RETAIN 0 HOURS",
+        "INSERT OVERWRITE events SELECT 1",
+        "mlflow gc --older-than 1d",
+        "rm -rf /tmp/a /data",
+        "rm -rf /tmp/../data",
+        "kubectl delete deploy,pvc <name>",
+        "aws s3 rm s3://a --recursive",
+        "aws rds delete-db-instance --db-instance-identifier a",
+        "kafka-topics.sh --delete --topic a",
+        "aws-vault exec prod -- terraform destroy",
+    ],
+)
+def test_a_loss_of_data_gets_one_line_above_its_block_or_at_the_end(command):
+    block = f"```sh\n{command}\n```"
+    warning, shown_block, footnote = annotate_answer(block).split("\n\n")
+    assert warning.startswith("> Danger: This ")
+    assert "see the command" not in warning
+    assert shown_block == block
+    sentence = f"Use `{command}` later, because `{command}` is slow."
+    shown_sentence, warning, footnote = annotate_answer(sentence).split("\n\n")
+    assert shown_sentence == sentence
+    assert warning.startswith(f"> Danger: `{command}` ")
+    assert footnote.startswith("*Pasting")
+
+
+@pytest.mark.parametrize("text", ["Somebody ran `kubectl rollout undo`.", "- kubectl shows three pods"])
+def test_prose_about_a_program_gets_no_context(text):
+    assert add_command_cautions(CheckedReply(text, claims=[], brief=""), STAGING).text == text
