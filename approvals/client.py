@@ -254,7 +254,7 @@ class ChangeClient(ChangeViewer):
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         typed_args, target_sources = self._add_seen_target(principal, typed_args)
         effective_policy = self._get_policy()
-        context = replace(context, rates_by_effect=effective_policy.changes.rate_by_effect)
+        context = context.apply_switches(effective_policy.changes)
         preview = known_action.preview_offline(
             typed_args, context, allow_owned=self.can_bypass_gitops(target.cluster)
         )

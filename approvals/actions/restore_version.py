@@ -161,7 +161,12 @@ class RestoreVersion(Action[RestoreVersionArgs]):
     ) -> Assessment:
         if not context.rates_by_effect:
             return Assessment()
-        return assess_effect(self.resolve_target(args), diff, observed.related_objects)
+        return assess_effect(
+            self.resolve_target(args),
+            diff,
+            observed.related_objects,
+            accepts_variables=context.accepts_variables,
+        )
 
     @override
     def write(self, args: RestoreVersionArgs, observed: ObservedState) -> Patch:

@@ -55,7 +55,7 @@ class ClusterConnection:
 
     def apply_switches(self, switches: ChangeSwitches) -> ClusterConnection:
         """Return the connection with a context that rates changes as the policy says."""
-        return replace(self, context=replace(self.context, rates_by_effect=switches.rate_by_effect))
+        return replace(self, context=self.context.apply_switches(switches))
 
 
 class ClusterConnector(Protocol):

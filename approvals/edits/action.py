@@ -47,8 +47,10 @@ class ContentEdit(Action[EditArgsT]):
         if objects := diff.changes[0].objects:
             reject_new_privileges(args.target, *objects, context.edits)
         if context.rates_by_effect and observed.object.uid:  # An object to create has none.
-            return assess_effect(args.target, diff, observed.related_objects)
-        return assess_changed_fields(args.target, diff)
+            return assess_effect(
+                args.target, diff, observed.related_objects, accepts_variables=context.accepts_variables
+            )
+        return assess_changed_fields(args.target, diff, accepts_variables=context.accepts_variables)
 
     @override
     def reduce_diff(self, args: EditArgsT, diff: Diff) -> Diff:

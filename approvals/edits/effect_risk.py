@@ -1,6 +1,7 @@
 """Rates an edit or a restore as the named actions with the same effect are rated, under `rate_by_effect`.
 
-Guarantee: a field gets a lower risk only if a named action of that risk can make the same change.
+Guarantee: a field gets a lower risk only if a named action of that risk can make the same change, or if
+`urgent_fixes` accepts it as a variable's new value.
 """
 
 from __future__ import annotations
@@ -9,7 +10,12 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from interlock.approvals.edits.field_rules import WORKLOADS, assess_changed_fields, is_medium_risk
+from interlock.approvals.edits.field_rules import (
+    WORKLOADS,
+    assess_changed_fields,
+    collect_variable_paths,
+    is_medium_risk,
+)
 from interlock.approvals.framework.field_checks import map_images_by_container
 from interlock.approvals.framework.model import Assessment, Risk, Target, find_highest_risk
 from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
@@ -26,7 +32,9 @@ _CONTAINER_FIELD = re.compile(
 )
 
 
-def assess_effect(target: Target, diff: Diff, revision_objects: Sequence[KubeObject]) -> Assessment:
+def assess_effect(
+    target: Target, diff: Diff, revision_objects: Sequence[KubeObject], *, accepts_variables: bool = False
+) -> Assessment:
     """Rate the difference of an existing object. The rules of the implied actions still apply."""
     templates = [revision.template for revision in list_revisions(revision_objects) if revision.number]
     _, after = diff.changes[0].objects or ({}, {})
@@ -35,6 +43,10 @@ def assess_effect(target: Target, diff: Diff, revision_objects: Sequence[KubeObj
         change.path: _rate_field(target.kind, change, templates, is_rollback=is_rollback)
         for change in diff.changes
     }
+    variable_paths = collect_variable_paths(target.kind, diff) if accepts_variables else frozenset()
+    sets_variable = any(risk_by_path[path] == "high" for path in variable_paths)
+    for path in variable_paths:
+        risk_by_path[path] = "medium"
     risk = find_highest_risk(*risk_by_path.values())
     implied_actions = {
         replace(implied, risk=risk) if implied.action == "restore-version" and risk != "high" else implied
@@ -44,6 +56,7 @@ def assess_effect(target: Target, diff: Diff, revision_objects: Sequence[KubeObj
         risk,
         tuple(sorted(implied_actions)),
         replaces_action_risk=True,
+        sets_variable=sets_variable,
         minor_paths=frozenset(path for path, field_risk in risk_by_path.items() if field_risk != "high"),
     )
 

@@ -25,6 +25,7 @@ from interlock.approvals.framework.field_checks import (
 from interlock.approvals.framework.model import Assessment, Risk, Target
 from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
 from interlock.approvals.framework.workloads import WORKLOAD_RESOURCES, reject_paused_rollout
+from interlock.core.assessment.bounds import FieldPath
 from interlock.core.assessment.documents import get_image, list_all_containers
 from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.clusters.objects import KubeObject
@@ -67,15 +68,35 @@ _ACTION_BY_DELETED_KIND: dict[str, tuple[str, Risk]] = {
 }
 
 
-def assess_changed_fields(target: Target, diff: Diff) -> Assessment:
+def assess_changed_fields(target: Target, diff: Diff, *, accepts_variables: bool = False) -> Assessment:
     """Rate a patch or a creation, and list the named actions that it amounts to."""
+    variable_paths = collect_variable_paths(target.kind, diff) if accepts_variables else frozenset()
     implied_actions = {
-        ImpliedAction(action, risk, target.namespace)
+        ImpliedAction(action, "medium" if change.path in variable_paths else risk, target.namespace)
         for change in diff.changes
         for action, risk in _iter_implied_actions(target.kind, change)
     }
-    is_routine = all(is_medium_risk(target.kind, change) for change in diff.changes)
-    return Assessment("medium" if is_routine else "high", tuple(sorted(implied_actions)))
+    is_routine = all(
+        change.path in variable_paths or is_medium_risk(target.kind, change) for change in diff.changes
+    )
+    return Assessment(
+        "medium" if is_routine else "high", tuple(sorted(implied_actions)), sets_variable=bool(variable_paths)
+    )
+
+
+def collect_variable_paths(resource: str, diff: Diff) -> frozenset[FieldPath]:
+    """Return the fields in which an existing variable gets a new literal value."""
+    if resource not in (*WORKLOADS, _CRONJOBS):
+        return frozenset()
+    return frozenset(change.path for change in diff.changes if _sets_literal_value(change))
+
+
+def _sets_literal_value(change: FieldChange) -> bool:
+    if not isinstance(change.before, str) or not isinstance(change.after, str):
+        return False
+    if "$(" in change.after:  # Kubernetes puts another variable there, which may hold a Secret.
+        return False
+    return re.fullmatch(rf"{_CONTAINER}\.env\[[^]]+\]\.value", change.dotted_path) is not None
 
 
 def assess_deletion(target: Target) -> Assessment:

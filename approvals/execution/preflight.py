@@ -29,11 +29,13 @@ from interlock.approvals.policy.checks import (
     ProposalInvalid,
     RetryLater,
     enforce_freezes_and_caps,
+    get_proposal_approval_requirements,
     require_unexpired_proposal,
     require_valid_proposal,
 )
 from interlock.approvals.policy.decision import decide_who_must_sign
 from interlock.approvals.policy.effective_policy import EffectivePolicy, PolicyLoader, build_action_scope
+from interlock.approvals.policy.exact_undo import is_safe_undo
 from interlock.approvals.policy.night_gate import NightGate, judge_night_effect
 from interlock.approvals.policy.recent_bounds import add_recent_changes
 from interlock.approvals.registry import find_action
@@ -61,7 +63,7 @@ from interlock.core.errors import (
     Unreachable,
 )
 from interlock.core.formats.canonical_json import Digest
-from interlock.core.policy.changes import over_cap, owned_allowed
+from interlock.core.policy.changes import need, over_cap, owned_allowed
 from interlock.core.text.untrusted import Untrusted
 
 
@@ -363,7 +365,8 @@ def _check_access_and_target_state(validated: ValidatedProposal, record: Sequenc
     signed_scope = build_action_scope(proposal)
     current_risk = assessment.raise_risk(action.assess_risk(args))
     assessment = replace(assessment, risk=current_risk, replaces_action_risk=False)
-    if signed_scope.apply_assessment(assessment) != signed_scope:
+    is_unsafe_undo = proposal.undo_quorum and not is_safe_undo(preview)
+    if is_unsafe_undo or signed_scope.apply_assessment(assessment) != signed_scope:
         raise ProposalInvalid("the same change falls under stricter rules now", "stale")
     _require_bearable_load(validated, preview)
     return preview
@@ -376,6 +379,10 @@ def _require_bearable_load(validated: ValidatedProposal, preview: Preview) -> No
     attributes = replace(policy.build_attributes_from_proposal(proposal), pods=preview.radius.pod_count)
     if cap_violation := over_cap(policy.changes, attributes, (), proposal.made_at):
         raise RetryLater(cap_violation)
+    if need(policy.changes, attributes).quorum > get_proposal_approval_requirements(proposal, policy).quorum:
+        raise RetryLater(
+            f"the change would now touch {attributes.pods} pods, which needs more approvers; request it again"
+        )
     if preview.radius.ended_count and not set(preview.assessment.list_harm_digests()).issubset(
         proposal.harms
     ):

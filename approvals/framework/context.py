@@ -22,6 +22,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import ObjectRelations
 from interlock.core.errors import BadInput
+from interlock.core.policy.change_rules import ChangeSwitches
 
 Fields = Mapping[str, JsonValue]
 
@@ -54,6 +55,12 @@ class ActionContext:
     edits: EditSettings = field(default_factory=EditSettings)
     rates_by_effect: bool = False
     """The policy's switch `rate_by_effect`."""
+    accepts_variables: bool = False
+    """Whether a variable's value is rated like a ConfigMap's, under the policy's switch `urgent_fixes`."""
+
+    def apply_switches(self, switches: ChangeSwitches) -> ActionContext:
+        """Return the context that rates changes as the policy's switches say."""
+        return replace(self, rates_by_effect=switches.rate_by_effect, accepts_variables=switches.urgent_fixes)
 
     def with_grants(self, settings: ApprovalsSettings) -> ActionContext:
         """Return the context with the edits, tasks and steps that the settings enable."""

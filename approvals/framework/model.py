@@ -134,6 +134,8 @@ class Assessment:
     """With `replaces_action_risk`, the changed fields that are not high risk."""
     exceeds_routine_growth: bool = False
     """Whether a bound grows too much for a routine change, together with its recent changes."""
+    sets_variable: bool = False
+    """Whether a variable's new value is medium risk only because of `urgent_fixes`."""
 
     def list_harm_digests(self) -> tuple[Digest, ...]:
         """Return what a proposal signs of the findings that set the risk."""

@@ -191,12 +191,13 @@ class EffectivePolicy:
 
     def build_attributes_from_proposal(self, proposal: Proposal) -> ChangeAttributes:
         """Build the attributes of a proposal that the change rules evaluate."""
-        return self.build_change_attributes(
+        attributes = self.build_change_attributes(
             build_action_scope(proposal),
             automated=proposal.automated,
             break_glass=proposal.break_glass,
             pods=proposal.pods,
         )
+        return replace(attributes, undo_quorum=proposal.undo_quorum)
 
 
 @dataclass(frozen=True)

@@ -61,6 +61,8 @@ def judge_night_effect(preview: Preview) -> NightEffect:
         return "grants-right"
     if preview.assessment.has_gaps or not preview.versions or any(map(_relabels_pod, preview.versions)):
         return "has-gaps"
+    if preview.assessment.sets_variable:
+        return "sets-variable"
     return "harmless"
 
 

@@ -88,7 +88,7 @@ def _had_full_quorum(entry: RecordEntry, effective_policy: EffectivePolicy) -> b
     """Return whether a change had the approvers that it would need today at high risk."""
     if any(decision.night_alert for decision in entry.decisions):
         return False
-    high_risk_proposal = replace(entry.proposal, risk="high", routine=False)
+    high_risk_proposal = replace(entry.proposal, risk="high", routine=False, undo_quorum=0)
     requirements = get_proposal_approval_requirements(high_risk_proposal, effective_policy)
     has_groups = set(requirements.groups).issubset(entry.need.get_string_list("groups"))
     return has_groups and (entry.need.get_int("quorum") or 0) >= requirements.quorum

@@ -20,6 +20,7 @@ from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.model import ArgsT, Preview
 from interlock.approvals.policy.checks import compute_proposal_terms, get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, authorize_change_request
+from interlock.approvals.policy.exact_undo import add_undo_terms
 from interlock.approvals.policy.night_gate import judge_night_effect
 from interlock.approvals.policy.recent_bounds import add_recent_changes, list_small_changes
 from interlock.approvals.registry import find_action
@@ -100,9 +101,8 @@ class ProposalBuilder:
         preview = add_recent_changes(preview, record, effective_policy)
         scope = scope.apply_assessment(preview.assessment)
         authorize_change_request(effective_policy, requester, scope, break_glass=request.break_glass)
-        pod_count = preview.radius.pod_count
         attributes = effective_policy.build_change_attributes(
-            scope, automated=request.automated, break_glass=request.break_glass, pods=pod_count
+            scope, automated=request.automated, break_glass=request.break_glass, pods=preview.radius.pod_count
         )
         now = self._change_store.clock.now()
         if cap_violation := over_cap(effective_policy.changes, attributes, (), now):
@@ -125,7 +125,7 @@ class ProposalBuilder:
             writes=tuple(self._signer.compute_write_digest(nonce, write) for write in preview.writes),
             other_targets=preview.other_targets,
             bounds=preview.bounds,
-            pods=pod_count,
+            pods=attributes.pods,
             requesters=(*request.requesters, *request.aliases),
             own_aliases=request.own_aliases,
             automated=request.automated,
@@ -138,9 +138,9 @@ class ProposalBuilder:
             expires_at=now,
             nonce=nonce,
         )
-        routine_reason = ""
+        quorum_reason = ""
         if _would_routine_lower_quorum(proposal, effective_policy):
-            routine_reason = describe_routine_change(
+            quorum_reason = describe_routine_change(
                 args,
                 preview,
                 scope,
@@ -149,7 +149,10 @@ class ProposalBuilder:
                     list_small_changes, record=record, effective_policy=effective_policy
                 ),
             )
-            proposal = replace(proposal, routine=bool(routine_reason))
+            proposal = replace(proposal, routine=bool(quorum_reason))
+        proposal = add_undo_terms(proposal, preview, record, effective_policy)
+        if proposal.undo_quorum:
+            quorum_reason = "it exactly undoes a change of the last 24 hours"
         requirements = get_proposal_approval_requirements(proposal, effective_policy)
         lifetime = requirements.max_age
         if action.can_wait_for_days(args):
@@ -162,9 +165,9 @@ class ProposalBuilder:
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
         owner_groups = map(escape_invisible_chars, action.list_owner_groups(args, connection.context))
         card = replace(card, owner_groups=tuple(map(self._redactor.clean_text, owner_groups)))
-        if routine_reason:
+        if quorum_reason:
             card = replace(
-                card, quorum=f"{card.quorum}; {_explain_quorum(requirements.quorum, routine_reason)}"
+                card, quorum=f"{card.quorum}; {_explain_quorum(requirements.quorum, quorum_reason)}"
             )
         if preview.versions:
             card = replace(
@@ -203,9 +206,9 @@ def _would_routine_lower_quorum(proposal: Proposal, effective_policy: EffectiveP
     return routine_requirements.quorum < usual_requirements.quorum
 
 
-def _explain_quorum(quorum: int, routine_reason: str) -> str:
+def _explain_quorum(quorum: int, quorum_reason: str) -> str:
     approvers = "one approver is" if quorum == 1 else f"{quorum} approvers are"
-    return f"{approvers} enough, because {routine_reason}"
+    return f"{approvers} enough, because {quorum_reason}"
 
 
 def _describe_freeze(freeze: Freeze, proposal: Proposal) -> str:

@@ -211,6 +211,7 @@ def _combine_assessments(previews: Sequence[StepPreview]) -> Assessment:
     return Assessment(
         implied_actions=tuple(sorted(implied_actions)),
         min_quorum=max(entry.preview.assessment.min_quorum for entry in previews),
+        sets_variable=any(entry.preview.assessment.sets_variable for entry in previews),
         step_count=len(previews),
         replaces_action_risk=True,  # The implied actions hold the risk of every step.
         has_gaps=any(entry.preview.assessment.has_gaps or not entry.preview.versions for entry in previews),

@@ -126,6 +126,10 @@ class Proposal:
     """The objects that its tasks write. They are locked while it runs."""
     terms: str = ""
     """The digest of what the policy says about this change. Without it, any other policy ends the proposal."""
+    undo_diff: str = ""
+    """The digest of the difference that would exactly undo it, under `urgent_fixes`."""
+    undo_quorum: int = 0
+    """The quorum of the change that it exactly undoes, if that is lower than its own."""
     joiners: tuple[str, ...] = ()
     """The people who asked for the same later. They come from the sealed card, and are no part of the digest."""
 
@@ -155,6 +159,8 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "bounds": [],
     "other_targets": [],
     "terms": "",
+    "undo_diff": "",
+    "undo_quorum": 0,
     "joined_change": "",
     "joined_conversations": {},
 }

@@ -25,18 +25,17 @@ from interlock.core.clusters.revisions import CHANGE_CAUSE_ANNOTATION, RESTARTED
 MAX_GROWTH_FACTOR = 4
 MAX_VERSION_AGE = timedelta(days=7)
 GROWTH_REASON = f"it raises bounds, at most {MAX_GROWTH_FACTOR} times"
-_EXCLUDING_RULES: tuple[ChangeRule, ...] = (
+EXCLUDING_RULES: tuple[ChangeRule, ...] = (
     "data-lost", "privileged", "new-access", "new-image", "public", "redirected", "weakened",
 )  # fmt: skip
 """Even a note of these rules makes a change more than routine."""
 _ASSESSED_GROUPS = ("", "apps", "autoscaling", "batch", "networking.k8s.io", "policy")
 """Of other kinds, the checks cannot tell whether a field grants or exposes something."""
-_INCIDENTAL_PATHS = (
+ROLLOUT_MARK_PATHS = (
     ("metadata", "annotations", CHANGE_CAUSE_ANNOTATION),
-    ("metadata", "finalizers"),
-    ("spec", "replicas"),
     ("spec", "template", "metadata", "annotations", RESTARTED_AT_ANNOTATION),
 )
+_INCIDENTAL_PATHS = (*ROLLOUT_MARK_PATHS, ("metadata", "finalizers"), ("spec", "replicas"))
 
 
 @dataclass(frozen=True)
@@ -63,7 +62,7 @@ def is_reached_from_outside(service: KubeObject) -> bool:
 
 def has_excluding_finding(findings: Iterable[ChangeFinding]) -> bool:
     """Return whether a finding makes the change more than routine."""
-    return any(finding.is_harm or finding.rule in _EXCLUDING_RULES for finding in findings)
+    return any(finding.is_harm or finding.rule in EXCLUDING_RULES for finding in findings)
 
 
 def list_routine_reasons(
@@ -87,7 +86,7 @@ def list_routine_reasons(
     reasons = sorted(set(reason_by_path.values()))
     if not other_changes:
         return reasons
-    if _can_expose_without_finding(KubeObject(after)):
+    if can_expose_without_finding(KubeObject(after)):
         return []
     for version in earlier_versions:
         if now - version.used_at > MAX_VERSION_AGE or not _is_return(other_changes, before, version.content):
@@ -97,7 +96,7 @@ def list_routine_reasons(
     return []
 
 
-def _can_expose_without_finding(subject: KubeObject) -> bool:
+def can_expose_without_finding(subject: KubeObject) -> bool:
     if subject.kind == "Service":  # Any other port or target is then reached from outside the cluster.
         return is_reached_from_outside(subject)
     return subject.get_text("apiVersion").rpartition("/")[0] not in _ASSESSED_GROUPS

@@ -23,6 +23,7 @@ from interlock.core.strict_model import StrictModel
 Risk = Literal["low", "medium", "high"]
 Channel = Literal["cli", "web", "slack"]
 TWO_PERSON_QUORUM = 2
+BUILT_IN_POD_CAP = 50
 MAX_APPROVAL_DAYS = 7
 """A change is followed for 14 days, so a draft that is approved last still has a week for its merge."""
 MAX_NIGHT_ALERT_AGE = timedelta(hours=12)
@@ -52,6 +53,7 @@ class ChangeAttributes:
 
     `environments` are the environments of its cluster. `namespace` is "" for a cluster-wide change.
     `is_routine` says that all its high-risk parts are bounded growth or a return to recent values.
+    `undo_quorum` is the quorum of the change that it exactly undoes, or 0.
     """
 
     action: str
@@ -67,6 +69,7 @@ class ChangeAttributes:
     min_quorum: int = 1
     step_count: int = 1
     is_routine: bool = False
+    undo_quorum: int = 0
 
     def list_parts(self) -> list[ChangeAttributes]:
         """Return this change, and each implied action as a change of its own."""
@@ -270,7 +273,7 @@ class Defaults(StrictModel):
     medium: MediumRiskRequirements = MediumRiskRequirements.model_construct()
     high: HighRiskRequirements = HighRiskRequirements.model_construct()
     executions_per_hour: NonNegativeLimit = 20
-    pods: NonNegativeLimit = 50
+    pods: NonNegativeLimit = BUILT_IN_POD_CAP
 
 
 class ChangeSwitches(StrictModel):
@@ -302,6 +305,13 @@ class ChangeSwitches(StrictModel):
         description="A person who asked something else in a Slack thread can still approve a change, if Interlock "
         "builds the same change again without their words. That takes up to three more model calls.",
     )
+    urgent_fixes: bool = Field(
+        default=False,
+        exclude_if=operator.not_,
+        description="A change of more than 50 pods needs the quorum of high risk, instead of being denied. A new "
+        "literal value of an existing variable is medium risk. An exact undo within a day needs only the quorum "
+        "of its change.",
+    )
     approval_days: int = Field(
         default=0,
         strict=True,
@@ -322,6 +332,7 @@ STARTING_SWITCHES = {
     "rate_by_effect": True,
     "bystanders_may_approve": True,
     "requesters_per_change": True,
+    "urgent_fixes": True,
 }
 """What `interlock init` writes for a new team."""
 
@@ -376,6 +387,13 @@ class ChangePolicy(ChangeSwitches):
             if duplicate_names:
                 raise ValueError(f"two {kind} are called {duplicate_names[0]}")
         return self
+
+    @property
+    def default_pod_cap(self) -> int | None:
+        """The most pods that any change may touch. `urgent_fixes` lifts the built-in cap, never a team's own."""
+        if self.urgent_fixes and self.defaults.pods == BUILT_IN_POD_CAP:
+            return None
+        return self.defaults.pods
 
     def selections(self) -> tuple[Selection, ...]:
         """Return all rules, freezes and caps."""

@@ -92,6 +92,7 @@ def need(changes: ChangePolicy, case: ChangeAttributes) -> ApprovalRequirements:
     They are the strictest of the defaults, the matching rules and, if they apply, the break-glass settings.
     An automated change and a break-glass change need at least two people. If the policy says so, a routine
     change needs no more than the default quorum of medium risk. The other requirements of high risk stay.
+    Under `urgent_fixes`, a large workload raises the default quorum, and an exact undo lowers it.
 
     `case.solo` lowers the quorum to one, even for those, and changes nothing else. The caller is responsible
     for letting the requester approve in that case, and for noting it in the audit log.
@@ -106,7 +107,7 @@ def need(changes: ChangePolicy, case: ChangeAttributes) -> ApprovalRequirements:
     quorum = max(part.quorum or 1 for part in parts)
     channels = frozenset.intersection(*(frozenset(part.channels) for part in parts if part.channels))
     return ApprovalRequirements(
-        rule=", ".join(_list_applied_rule_names(rules, case)),
+        rule=", ".join(_list_applied_rule_names(changes, rules, case)),
         quorum=1 if case.solo else max(quorum, case.min_quorum, TWO_PERSON_QUORUM if case.automated else 1),
         groups=tuple(sorted({group for part in parts for group in part.groups})),
         channels=channels,
@@ -140,6 +141,7 @@ def compute_terms_digest(
         night_rule = None
     return compute_json_digest(
         {
+            **_build_urgent_fix_terms(changes, case),
             "deciders": [*sorted(set(decider_rules))],
             "quorum": requirements.quorum,
             "groups": [*requirements.groups],
@@ -198,7 +200,8 @@ def over_cap(
     that setting the clock back does not grant another hour's allowance.
     """
     caps = [cap for cap in changes.caps if cap.matches_change(case)]
-    max_pods, cap_name = _find_lowest_limit([(cap.pods, cap.name) for cap in caps], changes.defaults.pods)
+    default_pods = case.pods if changes.default_pod_cap is None else changes.default_pod_cap
+    max_pods, cap_name = _find_lowest_limit([(cap.pods, cap.name) for cap in caps], default_pods)
     if case.pods > max_pods:
         return f"cap {cap_name} allows {max_pods} pods an action, and {case.action} would touch {case.pods}"
     max_executions, cap_name = _find_lowest_limit(
@@ -251,15 +254,39 @@ def check_actions(changes: ChangePolicy, known: Callable[[], Collection[str]]) -
 
 def _get_risk_defaults(changes: ChangePolicy, change: ChangeAttributes) -> MinimumRequirements:
     defaults: MinimumRequirements = getattr(changes.defaults, change.risk)
+    quorum = defaults.quorum
     if change.risk == "high" and change.is_routine and changes.one_approver_for_routine:
-        quorum = min(defaults.quorum, changes.defaults.medium.quorum)
-        return defaults.model_copy(update={"quorum": quorum})
-    return defaults
+        quorum = min(quorum, changes.defaults.medium.quorum)
+    if _is_large_workload(changes, change):
+        quorum = max(quorum, changes.defaults.high.quorum, TWO_PERSON_QUORUM)
+    if change.undo_quorum and changes.urgent_fixes:
+        quorum = min(quorum, change.undo_quorum)
+    return defaults.model_copy(update={"quorum": quorum})
 
 
-def _list_applied_rule_names(rules: Iterable[ApprovalRule], change: ChangeAttributes) -> list[str]:
+def _is_large_workload(changes: ChangePolicy, change: ChangeAttributes) -> bool:
+    return changes.default_pod_cap is None and change.pods > changes.defaults.pods
+
+
+def _build_urgent_fix_terms(changes: ChangePolicy, change: ChangeAttributes) -> dict[str, str | bool]:
+    """Return nothing where the switch has no effect, so that those proposals keep their digests."""
+    terms: dict[str, str | bool] = {}
+    is_edit = any(part.action in _ACTIONS_RATED_BY_EFFECT for part in change.list_parts())
+    if changes.urgent_fixes and (is_edit or _is_large_workload(changes, change)):
+        terms["urgent_fixes"] = True
+    if change.undo_quorum:  # It follows from the rules for another change.
+        terms["undo_rules"] = changes.model_dump_json(
+            include={"defaults", "rules", "one_approver_for_routine"}
+        )
+    return terms
+
+
+def _list_applied_rule_names(
+    changes: ChangePolicy, rules: Iterable[ApprovalRule], change: ChangeAttributes
+) -> list[str]:
     rule_names = sorted(rule.name for rule in rules) or ["default"]
     flags = {"automated": change.automated, "break-glass": change.break_glass, "solo": change.solo}
+    flags["large workload"] = _is_large_workload(changes, change)
     return [*rule_names, *(flag_name for flag_name, is_set in flags.items() if is_set)]
 
 

@@ -52,6 +52,12 @@ def iter_change_rule_loosenings(old: PolicyManifest, new: PolicyManifest) -> Ite
     for name in new_changes.list_enabled_switches():
         if name not in old_changes.list_enabled_switches():
             yield f"the switch {name} is turned on"
+    if (
+        old_changes.urgent_fixes
+        and old_changes.default_pod_cap is not None
+        and new_changes.default_pod_cap is None
+    ):
+        yield "the default cap on pods is lifted"
     if new_changes.approval_days > old_changes.approval_days > 0:
         yield "approval_days is raised"
     if new_changes.request_max_age > old_changes.request_max_age:

@@ -17,7 +17,7 @@ from typing import Literal
 from interlock.core.policy.change_rules import ChangeAttributes, Channel, NightRule
 from interlock.core.policy.changes import ApprovalRequirements
 
-NightEffect = Literal["", "harmless", "loses-data", "grants-right", "has-gaps"]
+NightEffect = Literal["", "harmless", "loses-data", "grants-right", "has-gaps", "sets-variable"]
 """What the assessment of a change means for the rule. It is empty if the change was proposed without the rule."""
 NightCondition = Literal[
     "group", "requester", "permission", "action", "place", "risk", "effect", "quorum", "channel", "review", "cap",
@@ -27,6 +27,7 @@ MAX_CLOCK_SKEW = timedelta(seconds=60)
 """How far the time of a login or an alert may be ahead of Interlock's clock."""
 _SEQUENCE_ACTION = "steps"
 _REFUSAL_BY_EFFECT: dict[NightEffect, str] = {
+    "sets-variable": "this change gives a variable a new value",
     "loses-data": "this change may lose data",
     "grants-right": "this change grants a right or opens access",
 }
@@ -155,6 +156,8 @@ def _iter_requirement_refusals(case: NightCase) -> Iterator[NightRefusal]:
     requirements = case.requirements
     if requirements.quorum > 1:
         yield NightRefusal("quorum", f"rule {requirements.rule} needs {requirements.quorum} approvers")
+    if case.change.undo_quorum:
+        yield NightRefusal("quorum", "this change already needs fewer approvers, because it is an undo")
     if missing_groups := sorted(set(requirements.groups) - case.groups):
         yield NightRefusal(
             "quorum", f"rule {requirements.rule} needs an approver of {', '.join(missing_groups)}"

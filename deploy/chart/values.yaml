@@ -35,7 +35,7 @@ oidc:                           # without it: one token, admin-token of the keys
   clientSecretKey: oidc-client-secret   # the key of the client secret in that Secret
 
 access: {}                      # groups of the identity provider, for ask, request, approve, connect and operate
-changes: {}                     # beside access: {one_approver_for_routine: true, bystanders_may_approve: true, requesters_per_change: true, rate_by_effect: true, approval_days: 3}
+changes: {}                     # beside access: {one_approver_for_routine: true, bystanders_may_approve: true, requesters_per_change: true, urgent_fixes: true, rate_by_effect: true, approval_days: 3}
 policyBundle: ""                # or a ConfigMap with a signed bundle (docs/operate/policy.md)
 
 approvals:                      # the service that previews, takes decisions and executes

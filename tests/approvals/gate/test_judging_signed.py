@@ -57,6 +57,8 @@ OTHER: dict[str, Any] = {
     "routine": True,
     "writes": (),
     "bounds": (BoundChange("web", ("spec", "replicas"), 3, 2),),
+    "undo_diff": "other",
+    "undo_quorum": 1,
     "terms": "a" * 64,
     "other_targets": (PROPOSAL.target,),
     "own_aliases": ("slack:T1/U1",),

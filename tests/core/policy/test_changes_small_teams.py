@@ -33,6 +33,7 @@ def test_only_what_is_turned_on_enters_the_version_of_a_policy():
     assert added_fields == {
         "one_approver_for_routine",
         "requesters_per_change",
+        "urgent_fixes",
         "rate_by_effect",
         "bystanders_may_approve",
         "approval_days",
@@ -172,3 +173,8 @@ def test_each_field_of_the_night_rule_loosens_in_one_direction(field, strict_val
 def test_another_group_loosens_the_night_rule():
     loosenings = list_loosenings({"night_rule": NIGHT_RULE}, {"night_rule": NIGHT_RULE | {"group": "sre"}})
     assert loosenings == ["the night rule is loosened in its group"]
+
+
+def test_dropping_a_teams_pod_cap_under_urgent_fixes_is_a_loosening():
+    capped_policy = {"urgent_fixes": True, "defaults": {"pods": 100}}
+    assert list_loosenings(capped_policy, {"urgent_fixes": True}) == ["the default cap on pods is lifted"]

@@ -156,6 +156,7 @@ def test_only_a_new_team_gets_the_starting_policy(interlock, tmp_path):
             "one_approver_for_routine": is_new,
             "bystanders_may_approve": is_new,
             "requesters_per_change": is_new,
+            "urgent_fixes": is_new,
             "rate_by_effect": is_new,
         }
         assert values["approvals"]["steps"] is is_new
