@@ -183,7 +183,7 @@ def find_cited_page_url(evidence: Shown, statement: str) -> str:
     cited_locators = [
         locator
         for locator in evidence.locators
-        if isinstance(locator, FileLocator) and locator.path in statement
+        if isinstance(locator, FileLocator) and locator.path != "." and locator.path in statement
     ]
     best_locator = next(iter(cited_locators or evidence.locators), None)
     return (

@@ -218,6 +218,20 @@ def build_shown_evidence(display_id: str, evidence: Evidence) -> Shown:
     )
 
 
+def list_cited_ids(
+    claims: Sequence[ClaimOut],
+    verdict: DiagnosisOut | None,
+    parts: Sequence[Part | Offer | Chart | AnswerDraft | ResultTable],
+) -> set[str]:
+    """Return the display ids that the claims, verdict and `parts` cite."""
+    cited_ids = {display_id for claim in claims for display_id in claim.evidence}
+    cited_ids |= {display_id for part in parts for display_id in part.evidence}
+    if verdict:
+        cited_ids.update(extract_cited_ids(_join_verdict_text(verdict)))
+        cited_ids.update(display_id for entry in verdict.timeline for display_id in entry.evidence)
+    return cited_ids
+
+
 def list_cited_evidence(
     evidence_list: EvidenceList,
     claims: Sequence[ClaimOut],
@@ -228,14 +242,7 @@ def list_cited_evidence(
 
     Lines that a claim relies on are added at the top of the evidence if truncation removed them.
     """
-    cited_ids = {display_id for claim in claims for display_id in claim.evidence}
-    cited_ids |= {display_id for part in parts for display_id in part.evidence}
-    cited_ids |= set(extract_cited_ids(_join_verdict_text(verdict))) if verdict else set()
-    cited_ids |= (
-        {display_id for timeline_entry in verdict.timeline for display_id in timeline_entry.evidence}
-        if verdict
-        else set()
-    )
+    cited_ids = list_cited_ids(claims, verdict, parts)
     return [
         build_shown_evidence(
             display_id,

@@ -13,18 +13,20 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import takewhile
 
 from interlock.agent.answers.answer import UNVERIFIED_PREFIX, CheckedReply, ClaimOut
 from interlock.agent.answers.parts import Code, Part, Steps, Table
 from interlock.agent.checking.blocks import (
     Block,
+    blank_out_blocks,
     find_code_and_table_blocks,
     is_code_in_evidence,
     split_prose_into_parts,
 )
 from interlock.agent.checking.outline import Outline, PlacedStatement, parse_answer_outline
 from interlock.agent.checking.statements import Finding, Outcome, StatementChecker
-from interlock.agent.citations.sentences import extract_cited_ids, split_sentences
+from interlock.agent.citations.sentences import Sentence, extract_cited_ids, split_sentences
 from interlock.agent.citations.values import extract_checkable_values
 from interlock.agent.commands.review import Argv, CommandReview, CommandWarning
 from interlock.agent.commands.snippets import close_open_fences, drop_unfinished_code
@@ -37,6 +39,7 @@ UNREADABLE_REVIEW_NOTICE = (
     "the model's review could not be read, so only names and numbers were looked up; "
     "name a stronger model in agent.check_model"
 )
+_TITLE_LINE_PATTERN = re.compile(r"^(?:#{1,6} .*|\w+:|\*\*\w+(?: \w+)?(?::\*\*|\*\*:))$", re.MULTILINE)
 _PARAGRAPH_BREAK_PATTERN = re.compile(r"\n\s*\n")
 
 ReviewCommands = Callable[[Sequence[Argv]], Mapping[Argv, CommandReview]]
@@ -119,23 +122,29 @@ def _list_review_notices(checker: StatementChecker, findings: Sequence[Finding])
 def extract_brief(text: str) -> str:
     """Return an answer's short summary: the first sentences of its first paragraph, as plain text.
 
-    A heading above that paragraph is omitted.
+    Headings, code and tables are omitted, and so are the words that lead from a summary to the details.
     """
-    paragraphs = (
-        split_sentences(paragraph) for paragraph in _PARAGRAPH_BREAK_PATTERN.split(text.strip())[:2]
-    )
-    sentences = next((group for group in paragraphs if any(part.role == "text" for part in group)), [])
-    texts = [sentence.text.replace("`", "") for sentence in sentences if sentence.role != "note"]
+    sentences = _list_opening_sentences(text)
+    texts = [sentence.text.replace("`", "") for sentence in sentences]
     brief: list[str] = []
     for sentence in texts[:MAX_BRIEF_SENTENCES]:
         if len(" ".join([*brief, sentence])) > MAX_BRIEF_CHARACTERS:
             break
         brief.append(sentence)
     if texts and not brief:
-        first_sentence = next(sentence.text for sentence in sentences if sentence.role != "note")
+        first_sentence = sentences[0].text
         shortened_text = first_sentence[: MAX_BRIEF_CHARACTERS - 1].rsplit(" ", 1)[0]
         return drop_unfinished_code(shortened_text).replace("`", "") + "…"
     return " ".join(brief)
+
+
+def _list_opening_sentences(text: str) -> list[Sentence]:
+    prose = blank_out_blocks(text, find_code_and_table_blocks(text))
+    for paragraph in _PARAGRAPH_BREAK_PATTERN.split(_TITLE_LINE_PATTERN.sub("", prose)):
+        if sentences := [sentence for sentence in split_sentences(paragraph) if sentence.role != "note"]:
+            later_sentences = takewhile(lambda sentence: not sentence.text.endswith(":"), sentences[1:])
+            return [sentences[0], *later_sentences]
+    return []
 
 
 def _build_statement_claims(results: Sequence[tuple[PlacedStatement, Finding]]) -> list[ClaimOut]:

@@ -30,6 +30,11 @@ _LINES_PER_OTHER_STATEMENT = 3
 _EDGE_LINES = 4
 _MAX_LINES_PER_NAME = 3
 """A name that more lines contain does not point to one block."""
+MAX_SHOWN_LIMITS = 4
+_LIMITS_NOTE = (
+    "(That is the whole result. It cannot confirm a statement about all things or about an absence "
+    "where the next lines say that something was not read.)"
+)
 _OMISSION_NOTE = (
     "({} lines are not shown. Any of them may be an exception, so the lines above cannot confirm "
     "a statement about all things or about an absence, unless one of them says so itself.)"
@@ -72,7 +77,7 @@ def select_review_lines(
     whole_limit = _MAX_WHOLE_LOG_CHARACTERS if evidence.kind == "log" else _MAX_WHOLE_CHARACTERS
     is_small = len(evidence.full_text) <= whole_limit and _count_characters(lines) <= max_characters
     if citing_statements and is_small:
-        return [*lines, _OMISSION_NOTE.format("Further")] if _is_cut_by_tool(evidence) else lines
+        return [*lines, *_list_completeness_notes(evidence)]
     indexed_text = build_text_index(evidence.full_text)
     line_limit = _ROWS_PER_STATEMENT if evidence.kind in ("object", "table") else _LINES_PER_STATEMENT
     related_lines = set(required_lines)
@@ -108,8 +113,8 @@ def select_review_lines(
     selected_lines = _select_fitting_lines(lines, ranked_indexes, max_characters - len(_OMISSION_NOTE))
     if omitted_count := len(lines) - len(selected_lines):
         selected_lines.append(_OMISSION_NOTE.format(omitted_count))
-    elif _is_cut_by_tool(evidence):
-        selected_lines.append(_OMISSION_NOTE.format("Further"))
+    else:
+        selected_lines += _list_completeness_notes(evidence)
     return selected_lines
 
 
@@ -131,10 +136,14 @@ def _select_fitting_lines(
     return [lines[index] for index in sorted(indexes)]
 
 
-def _is_cut_by_tool(evidence: Evidence) -> bool:
+def _list_completeness_notes(evidence: Evidence) -> list[str]:
+    """A limit may be a mere remark, so the reviewer judges the limits that it is shown."""
+    limits = evidence.limits if evidence.kind != "report" else ()
     lacks_middle = bool(evidence.omitted_lines) and not evidence.uncut
-    has_unread_lines = bool(evidence.limits) and evidence.kind != "report"
-    return lacks_middle or has_unread_lines or any(gap.reason in ("cut", "budget") for gap in evidence.gaps)
+    is_cut = any(gap.reason in ("cut", "budget") for gap in evidence.gaps)
+    if lacks_middle or is_cut or len(limits) > MAX_SHOWN_LIMITS:
+        return [_OMISSION_NOTE.format("Further")]
+    return [_LIMITS_NOTE] if limits else []
 
 
 def _may_hold_log(evidence: Evidence) -> bool:

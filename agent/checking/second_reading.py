@@ -23,7 +23,7 @@ For a statement: its number, then one of
 - `holds`: the evidence says it, in whatever words or language, or it follows by counting or arithmetic.
 - `inference`: a fair conclusion from the evidence and from how such systems work. Nothing in the evidence contradicts it.
 - `advice`: it states no fact about this system. It is an instruction, an expected result, a heading, general knowledge, \
-or says what was inferred or could not be read.
+right arithmetic or a conclusion from the question or the answer's own example alone, or says what was inferred or could not be read.
 - `no:` and in a few words why. The evidence says the opposite or something else; a number, name, time or state belongs to \
 another thing; the arithmetic is wrong; it reports as observed what no line shows; or it says that the assistant changed \
 something.
@@ -33,7 +33,7 @@ reports need not be in the evidence. A statement also claims what its symbol, or
 
 For a value (V1, V2, ...), which a search did not find in the evidence: its label, then one of
 - `proposed`: part of a command, a setting to make, a result to expect, or a thing to look for or that is said to be absent.
-- `general`: an ordinary word, a figure of speech, a well-known technical term or constant.
+- `general`: an ordinary word, a figure of speech, a well-known technical term or constant, or a number of the answer's own example.
 - `observed`: the statement reports it as a number, time, name or quotation of this system.
 
 For item D, the result of automatic checks: `D agrees` if the answer reaches the same cause, or the same all-clear, and \

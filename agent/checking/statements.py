@@ -21,7 +21,7 @@ from interlock.agent.answers.answer import ClaimKind
 from interlock.agent.answers.claim_support import is_copy_of_line
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.checking.note_conflicts import cites_team_notes, format_competing_evidence
-from interlock.agent.checking.review_lines import ReviewBudget, select_review_lines
+from interlock.agent.checking.review_lines import MAX_SHOWN_LIMITS, ReviewBudget, select_review_lines
 from interlock.agent.checking.second_reading import (
     Reader,
     Reading,
@@ -48,7 +48,6 @@ _PROSE_KINDS = ("document", "log")
 _QUOTATION_ENDS = ('"', "”", "»")
 _CODE_SPAN_PATTERN = re.compile(r"`[^`]+`\.?")
 _MAX_REPEATED_LEAD_IN_LENGTH = 80
-_MAX_LIMITS = 4
 _MAX_PRECEDING_STATEMENTS = 2
 
 
@@ -200,20 +199,7 @@ class StatementChecker:
             return _build_failed_finding(support, f"No evidence and no calculation gives {quoted_values}.")
         if verdict and not verdict.is_accepted:
             return _build_failed_finding(support, f"A second reading says no. {verdict.reason}".strip())
-        if verdict and verdict.decision == "advice":
-            return Finding(Outcome.ACCEPTED, tuple(support.evidence_ids), "advice")
-        evidence_ids = tuple(dict.fromkeys(support.evidence_ids or answer_evidence_ids))
-        if not evidence_ids:
-            return _build_failed_finding(support, "It cites nothing.")
-        if verdict is None:
-            return Finding(Outcome.NOT_CHECKED, evidence_ids)
-        if verdict.decision == "inference":
-            return Finding(Outcome.ACCEPTED, evidence_ids, "conclusion")
-        if exemptions:
-            return Finding(
-                Outcome.ACCEPTED, evidence_ids, "advice" if "proposed" in exemptions.values() else "general"
-            )
-        return Finding(Outcome.VERIFIED, evidence_ids)
+        return _classify_unrefuted_statement(support, verdict, answer_evidence_ids)
 
     def _find_earlier_failure(self, statement: Statement) -> Finding | None:
         """A new context alone does not clear a statement that failed."""
@@ -262,6 +248,29 @@ class StatementChecker:
         if note_statements:
             blocks.append(format_competing_evidence(note_statements, self.evidence))
         return blocks
+
+
+def _classify_unrefuted_statement(
+    support: Support, verdict: Verdict | None, answer_evidence_ids: Sequence[str]
+) -> Finding:
+    if verdict and verdict.decision == "advice":
+        return Finding(Outcome.ACCEPTED, tuple(support.evidence_ids), "advice")
+    evidence_ids = tuple(dict.fromkeys(support.evidence_ids or answer_evidence_ids))
+    if verdict and not evidence_ids and support.has_calculation:
+        return Finding(Outcome.ACCEPTED, kind="general")
+    if not evidence_ids:
+        return _build_failed_finding(support, "It cites nothing.")
+    if verdict is None:
+        return Finding(Outcome.NOT_CHECKED, evidence_ids)
+    if verdict.decision == "inference":
+        return Finding(Outcome.ACCEPTED, evidence_ids, "conclusion")
+    if verdict.exemptions:
+        return Finding(
+            Outcome.ACCEPTED,
+            evidence_ids,
+            "advice" if "proposed" in verdict.exemptions.values() else "general",
+        )
+    return Finding(Outcome.VERIFIED, evidence_ids)
 
 
 def _is_only_names(text: str) -> bool:
@@ -316,7 +325,7 @@ def _format_evidence_block(evidence_id: str, evidence: Evidence, lines: Sequence
     """Format lines of evidence with the call that produced them and its limits."""
     subject_suffix = f", about {evidence.subject}" if evidence.subject else ""
     title = f"{evidence_id} is {format_tool_call(evidence)}{subject_suffix}, read at {format_time(evidence.taken_at)}:"
-    limits = (f"({format_unread(limit)})" for limit in evidence.limits[:_MAX_LIMITS])
+    limits = (f"({format_unread(limit)})" for limit in evidence.limits[:MAX_SHOWN_LIMITS])
     if evidence.kind == "document":
         lines = list(drop_repeated_paths(lines))
     return "\n| ".join([title, *lines, *limits])

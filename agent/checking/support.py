@@ -1,7 +1,7 @@
 """Finds the evidence for the values in a model's statements, without calling a model.
 
 A value is supported if the cited evidence or the question contains it, or if it can be counted or
-recalculated. If the model cited too little, the evidence that contains the value is added to the citations.
+recalculated. If the model cited too little, the evidence that contains the value supports it too.
 """
 
 from __future__ import annotations
@@ -73,6 +73,8 @@ class Support:
     """The lines from which code builds a name of the statement."""
     guessed_names: list[str] = field(default_factory=list)
     """The built names with a part that no line assigns to its variable. Only a reviewer can accept them."""
+    has_calculation: bool = False
+    """Whether the statement gives the right result of a calculation that it shows."""
 
 
 class SupportFinder:
@@ -191,6 +193,9 @@ class SupportFinder:
             if calculation is None:
                 continue
             calculated_amount, operands = calculation
+            support.has_calculation = any(
+                _matches_any_amount(value, [calculated_amount]) for value in support.values
+            )
             operands = [
                 operand for operand in operands if not _matches_any_amount(operand, calculated_amounts)
             ]
@@ -205,17 +210,16 @@ class SupportFinder:
             self._cite_evidence_for_missing_values(
                 statement, operand_support, candidate_ids, include_numbers=True
             )
-            if operand_support.missing_values:
-                support.error = (
-                    f"`{operand_support.missing_values[0].text}` of `{expression}` is in no evidence."
-                )
-            elif not any(_matches_any_amount(value, [calculated_amount]) for value in support.values) and any(
-                value.kind == "number" for value in support.values
-            ):
+            if not support.has_calculation and any(value.kind == "number" for value in support.values):
                 support.error = (
                     f"`{expression}` is {calculated_amount.size:g}, which the statement does not say."
                 )
-            calculated_amounts.append(calculated_amount)
+            if operand_support.missing_values:
+                # It may be the answer's own example. Only the reviewer can exempt its operands and its result.
+                missing_values = [*support.missing_values, *operand_support.missing_values]
+                support.missing_values = list(dict.fromkeys(missing_values))
+            else:
+                calculated_amounts.append(calculated_amount)
         support.missing_values = [
             value for value in support.missing_values if not _matches_any_amount(value, calculated_amounts)
         ]

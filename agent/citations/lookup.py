@@ -171,6 +171,8 @@ class IndexedText:
             return all(map(self._has_name, filter(None, name.split(":"))))
         if re.match(r"v?\d+\.\d", lower_name):
             return self._has_whole_word("v?" + re.escape(lower_name.removeprefix("v")))
+        if re.fullmatch(r"v\d+", lower_name):
+            return self._has_whole_word(rf"(?:{lower_name}|version[\"' :=]{{1,4}}{lower_name[1:]}(?!\.\d))")
         # The substring test is far faster than the pattern, and most evidence does not contain the name.
         return lower_name in self.folded_text and self._has_whole_word(re.escape(lower_name))
 

@@ -72,7 +72,8 @@ def _add_suspect(finding: Finding, answer: Answer, load_data: DataLoader) -> Fin
     from interlock.tools.dependencies.tool import DependencyReport
 
     activities = DependencyReport.model_validate(dependencies.raw).activities
-    activity = select_suspect_activity(activities, None if answer.is_built_in else answer.first_paragraph)
+    opening = f"{answer.brief}\n{answer.first_paragraph}"  # the first paragraph may be a heading
+    activity = select_suspect_activity(activities, None if answer.is_built_in else opening)
     if activity is None:
         return finding
     suspect = ChartMark(kind="suspect", at=activity.at, label=label_activity(activity))

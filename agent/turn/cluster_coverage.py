@@ -1,7 +1,7 @@
 """Makes an answer say which clusters it is about, and which were not read.
 
 Guarantee: with several clusters, the brief names the clusters that the question concerned but that were not read,
-and an answer from one cluster names it in its first sentence. This holds whatever a language model wrote.
+and an answer from one cluster names it. This holds whatever a language model wrote.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from interlock.agent.routing.target_cluster import TargetCluster
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CLUSTER_PREFIX
+from interlock.core.text.linear_regex import contains_whole_name
 from interlock.tools.fleet.report import FLEET_TOOLS, FleetReport, format_cluster_names
 from interlock.tools.registry import ToolRunner
 
@@ -98,12 +99,13 @@ def has_read_other_clusters(
 
 
 def name_cluster_in_model_reply(reply: CheckedReply, cluster: str) -> CheckedReply:
-    """Put the cluster before a language model's reply, unless its first sentence names it."""
-    if cluster in reply.brief.partition(". ")[0]:
-        return reply
-    heading = f"In cluster {cluster}:"
-    separator = " " if reply.text[:1].isalnum() or reply.text.startswith("**") else "\n\n"
-    return replace(reply, brief=f"{heading} {reply.brief}", text=f"{heading}{separator}{reply.text}")
+    """End a language model's text and brief with the cluster, each unless it names that cluster."""
+    sentence = f"Read in cluster {cluster}."
+    if not contains_whole_name(reply.brief, cluster):
+        reply = replace(reply, brief=f"{reply.brief} {sentence}")
+    if not contains_whole_name(reply.text, cluster):
+        reply = replace(reply, text=f"{reply.text}\n\n{sentence}")
+    return reply
 
 
 def _list_fleet_reports(evidence_list: EvidenceList) -> list[FleetReport]:

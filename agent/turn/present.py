@@ -12,6 +12,7 @@ from interlock.agent.answers.answer import (
     collect_answer_limits,
     extract_diagnosis_verdict,
     list_cited_evidence,
+    list_cited_ids,
     parse_stored_answer,
 )
 from interlock.agent.answers.charts import Chart
@@ -19,6 +20,7 @@ from interlock.agent.answers.code_citations import put_cited_code_first
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import Offer
+from interlock.agent.answers.written_citations import restrict_citations
 from interlock.agent.backends.metrics import list_available_metric_tools
 from interlock.agent.charts.curves import METRIC_TOOLS
 from interlock.agent.charts.evidence import (
@@ -29,6 +31,7 @@ from interlock.agent.charts.evidence import (
 from interlock.agent.charts.plot_request import is_plot_request
 from interlock.agent.charts.results import build_named_tables, iter_result_notices
 from interlock.agent.charts.selection import ChartSources, build_answer_charts
+from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.incidents.finding import derive_finding
 from interlock.agent.offers.drafts import offer_draft
 from interlock.agent.offers.fix_tool import build_checked_offers
@@ -105,6 +108,14 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     outdated_runbook = ""
     if turn.mode != BUILT_IN_MODEL and draft is None:
         outdated_runbook = find_outdated_runbook(reply.text, cited_evidence, turn.runtime)
+    limits = collect_answer_limits(turn.evidence, turn_limits, reply.limits, cited_evidence)
+    result_notices = list(iter_result_notices(turn.evidence, cited_evidence, tables))
+    has_read_data = any(
+        evidence.tool not in (DIAGNOSIS_TOOL, CHAT_TOOL, "fleet_find") for evidence in cited_evidence
+    )
+    if turn.mode != BUILT_IN_MODEL:
+        attached_ids = list_cited_ids([], verdict, (*offers, *drafts, *tables, *charts))
+        reply, cited_evidence = _hide_unwritten_citations(turn, reply, cited_evidence, attached_ids)
     answer = Answer(
         mode=turn.mode,
         brief=reply.brief,
@@ -112,7 +123,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         verdict=verdict,
         claims=reply.claims,
         evidence=cited_evidence,
-        limits=collect_answer_limits(turn.evidence, turn_limits, reply.limits, cited_evidence),
+        limits=limits,
         requests=turn.change_requester.serialize_requested_changes() if turn.change_requester else [],
         usage=turn.spend.get_usage(),
         about=list(reply.subjects),
@@ -126,20 +137,13 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         note=turn.notes.proposal,
         needs_cluster=reply.needs_cluster,
         notices=[
-            *iter_result_notices(turn.evidence, cited_evidence, tables),
+            *result_notices,
             *table_notices,
             *turn.notices,
             *turn.unread_notices,
         ],
     )
-    if (
-        turn.route.fleet_call is None
-        and answer.usage.tool_calls
-        and all(
-            shown_evidence.tool in (DIAGNOSIS_TOOL, CHAT_TOOL, "fleet_find")
-            for shown_evidence in answer.evidence
-        )
-    ):
+    if turn.route.fleet_call is None and answer.usage.tool_calls and not has_read_data:
         # No cluster data was read. If the reason is an unreachable cluster, raise that error instead of
         # answering.
         _require_reachable_cluster(turn)
@@ -148,6 +152,27 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         if turn.briefing and turn.mode != BUILT_IN_MODEL
         else answer
     )
+
+
+def _hide_unwritten_citations(
+    turn: ActiveTurn, reply: CheckedReply, cited_evidence: Sequence[Shown], attached_ids: set[str]
+) -> tuple[CheckedReply, list[Shown]]:
+    """Leave out the evidence that only the check cited. It still decides who may read the answer.
+
+    `attached_ids` belong to what code shows beside the text, such as the verdict and the offers.
+    """
+    written_ids = set(extract_cited_ids(reply.text))
+    if lookup := turn.route.lookup:  # the claims about it are Interlock's own
+        written_ids.add(turn.evidence.get_display_id(lookup.id))
+    shown_ids = {*written_ids, *attached_ids, turn.finding.diagnosis_id}
+    # Other guards ask whether an answer shows messages of a chat.
+    shown_ids.update(evidence.id for evidence in cited_evidence if evidence.tool == CHAT_TOOL)
+    hidden_ids = {evidence.id for evidence in cited_evidence} - shown_ids
+    for display_id, evidence in turn.evidence.list_with_display_ids():
+        if display_id in hidden_ids:
+            turn.uncited_calls += evidence.list_call_records()
+    shown_evidence = [evidence for evidence in cited_evidence if evidence.id in shown_ids]
+    return restrict_citations(reply, written_ids), shown_evidence
 
 
 def _present_draft(turn: ActiveTurn) -> tuple[AnswerDraft | None, list[Offer]]:
@@ -201,42 +226,44 @@ def _add_command_footnote(turn: ActiveTurn, reply: CheckedReply) -> CheckedReply
     return add_command_footnote(reply, "\n".join(documents))
 
 
-def _rests_on_files_only(turn: ActiveTurn, reply: CheckedReply) -> bool:
-    """Return whether a model answered from code and documents alone, so that no cluster's name belongs in its text.
+def _is_about_no_cluster(turn: ActiveTurn, reply: CheckedReply) -> bool:
+    """Return whether a model read no cluster or cited only files, so that no cluster's name belongs in its text.
 
     The answer's limits still list the clusters that were not read.
     """
-    if turn.mode == BUILT_IN_MODEL or turn.frame == "incident" or turn.route.fleet_call:
+    if turn.mode == BUILT_IN_MODEL or turn.route.fleet_call:
         return False
     if turn.route.note or turn.tool_runner.unreachable_clusters:
         return False
-    cited_evidence = _list_claim_evidence(turn, reply)
-    has_cluster_data = any(
-        call.find_source_reads(CLUSTER_PREFIX)
-        for evidence in cited_evidence
-        for call in evidence.list_call_records()
-    )
-    return bool(cited_evidence) and all(map(_has_file_locator, cited_evidence)) and not has_cluster_data
+    used_evidence = _list_claim_evidence(turn, reply)
+    if not used_evidence or not all(map(_has_file_locator, used_evidence)):
+        used_evidence = [evidence for _, evidence in turn.evidence.list_with_display_ids()]
+    calls = (call for evidence in used_evidence for call in evidence.list_call_records())
+    return not any(call.find_source_reads(CLUSTER_PREFIX) for call in calls)
 
 
 def _lead_with_cited_code(evidence: Shown, reply: CheckedReply) -> Shown:
-    return evidence.model_copy(update={"locators": put_cited_code_first(evidence.locators, [reply.text])})
+    from interlock.agent.answers.used_pages import put_used_pages_first
+
+    statements = [claim.text for claim in reply.claims if evidence.id in claim.evidence]
+    locators = put_used_pages_first(evidence.locators, evidence.text, statements)
+    return evidence.model_copy(update={"locators": put_cited_code_first(locators, [reply.text])})
 
 
 def _report_cluster_coverage(turn: ActiveTurn, reply: CheckedReply) -> CheckedReply:
     """Make the reply name its cluster, the other clusters that have its workload, and those not read."""
     is_model_reply = turn.mode != BUILT_IN_MODEL
-    rests_on_files = _rests_on_files_only(turn, reply)
+    is_about_no_cluster = _is_about_no_cluster(turn, reply)
     if (
         is_model_reply
-        and not rests_on_files
+        and not is_about_no_cluster
         and turn.single_cluster
         and not cluster_coverage.has_read_other_clusters(turn.target, turn.evidence, turn.route.lookup)
     ):
         reply = cluster_coverage.name_cluster_in_model_reply(reply, turn.single_cluster)
     if lookup := turn.route.lookup:
         reply = cluster_coverage.cite_workload_lookup(reply, lookup, turn.evidence.get_display_id(lookup.id))
-    if rests_on_files:
+    if is_about_no_cluster:
         return reply
     sentences = [
         turn.route.note,

@@ -337,7 +337,7 @@ def test_the_first_request_of_a_model_holds_the_answer(
         answer = ask(runtime, question)
     assert [text for text in expected_texts if text not in requests[0]] == []
     assert (UNREAD_SENTENCE[:-1] in answer["brief"]) == ("prod" not in question)
-    assert answer["brief"].startswith("In cluster prod-us:") == question.startswith("why")
+    assert ("Read in cluster prod-us." in answer["brief"]) == question.startswith("why")
 
 
 def test_the_search_of_other_clusters_does_not_reach_a_model_that_may_not_see_them(tmp_path, named_clusters):

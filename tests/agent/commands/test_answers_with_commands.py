@@ -148,7 +148,7 @@ def test_an_answer_from_a_runbook_gets_no_banner_and_names_no_cluster(ask_two_cl
     answer, _ = ask_two_clusters(reply, "how do I release a hub?", knowledge=[tmp_path / "runbooks"])
     assert answer.answer == reply.replace("runbook", answer.evidence[0].id)
     answer, _ = ask_two_clusters(reply.replace("runbook", "E1"))
-    assert "In cluster staging" in answer.answer
+    assert "Read in cluster staging" in answer.answer
     assert "Pasting" not in answer.answer
 
 

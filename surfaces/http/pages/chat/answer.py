@@ -143,6 +143,7 @@ def _build_claim_citation_renderer(turn_view: TurnView) -> AnswerTextRenderer:
             cited_id
         ),
         locators=turn_view.build_text_renderer().locators,
+        keeps_timestamps=True,
     )
 
 

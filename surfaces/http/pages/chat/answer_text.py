@@ -44,6 +44,8 @@ class AnswerTextRenderer:
     groups_citations: bool = False
     """Whether many citations collapse into one link. The linked page then leads to the others."""
     locators: Sequence[Locator] = ()
+    keeps_timestamps: bool = False
+    """Whether a full timestamp stays as it was written."""
 
     def render_code(self, text: str) -> Html:
         """Render inline code. A `path:line` that a tool read links to its forge."""
@@ -92,7 +94,7 @@ class AnswerTextRenderer:
         position = 0
         for match in _TIME_PATTERN.finditer(text):
             at = self._parse_matched_time(match)
-            if at is not None:
+            if at is not None and not (match["stamp"] and self.keeps_timestamps):
                 yield render_with_path_breaks(text[position : match.start()])
                 yield (
                     render_time_element(at, match.group())

@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Shown
+from interlock.agent.answers.used_pages import put_used_pages_first
 from interlock.agent.runtime import Runtime
 from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
 from interlock.core.clusters.objects import KubeObject
@@ -172,7 +173,8 @@ def render_source_page_link(evidence: Shown, statement: str = "") -> Html:
     Render nothing if the page has no HTTP or HTTPS URL. The link text names the host because a title can be
     misleading.
     """
-    url = find_cited_page_url(evidence, statement)
+    locators = put_used_pages_first(evidence.locators, evidence.text, [statement])
+    url = find_cited_page_url(evidence.model_copy(update={"locators": locators}), statement)
     host = _parse_http_hostname(url)
     return (
         render_tag("p", render_tag("a", f"Open the page on {host}", href=url, rel="noreferrer noopener"))
@@ -192,7 +194,8 @@ def _parse_http_hostname(url: str) -> str:
 def _load_evidence_rows(runtime: Runtime, reader: Principal, evidence: Shown) -> list[ExcerptRow]:
     if evidence.tool == "kubernetes_get":
         try:
-            return build_yaml_rows(runtime.evidence.get(evidence.ref, reader).data)
+            if document := runtime.evidence.get(evidence.ref, reader).data:
+                return build_yaml_rows(document)
         except InterlockError:  # the evidence expired or the database is down; the answer still has the text
             pass
     return parse_excerpt_rows(evidence.text)

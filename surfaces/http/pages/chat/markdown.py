@@ -25,7 +25,7 @@ def render_turn_as_markdown(turn_view: TurnView) -> str:
     limit_lines = [f"- {limit}" for limit in answer.limits]
     parts = (
         f"**{turn_view.question}**",
-        _SECTION_TITLE_PATTERN.sub(r"**\1**\n", answer.answer),
+        _SECTION_TITLE_PATTERN.sub(r"**\1**\n", answer.answer) if answer.is_built_in else answer.answer,
         *(render_part_markdown(Code(text="\n".join(render_table_lines(table)))) for table in answer.tables),
         "\n".join(["**Evidence**\n", *evidence_lines]) if evidence_lines else "",
         "\n".join(["**Not looked at, or not in full**\n", *limit_lines]) if limit_lines else "",
