@@ -22,12 +22,11 @@ from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.approvals.state.store import ChangeStore
 from interlock.core.errors import InterlockError
 from interlock.core.messaging.outbox import Outbox
+from interlock.core.slots import SlotPool
 
 MAX_PARALLEL_CHANGES = 4
-"""The maximum number of changes that one process executes at the same time, apart from the long ones."""
-MAX_PARALLEL_LONG_CHANGES = 16
-_LONG_ACTIONS = ("run-task", "drain", "steps")
-"""These can wait for hours, so they have threads of their own."""
+"""How many changes one process checks and writes at once. A change gives up its slot when it starts to wait."""
+_MAX_RUNNING_CHANGES = 256
 
 log = logging.getLogger(__name__)
 
@@ -63,6 +62,7 @@ class Worker:
         self._notifiers = tuple(notifiers)
         self._thread: threading.Thread | None = None
         self._running_tasks: dict[str, Future[None]] = {}
+        self._writer_slots = SlotPool(MAX_PARALLEL_CHANGES)
         self._problems: list[str] = []
 
     @property
@@ -85,26 +85,23 @@ class Worker:
     def run_single_pass(self) -> None:
         """Run one pass, with its tasks executed one after another."""
         with ThreadPoolExecutor(1) as pool:
-            self._process_pending_changes(pool, pool)
+            self._process_pending_changes(pool)
 
     def _run_passes_until_stopped(self) -> None:
         # A drain can take hours, and it must not block other changes from being previewed, executed or
         # expired.
-        with (
-            ThreadPoolExecutor(MAX_PARALLEL_CHANGES, thread_name_prefix="approvals") as pool,
-            ThreadPoolExecutor(MAX_PARALLEL_LONG_CHANGES, thread_name_prefix="approvals-long") as long_pool,
-        ):
+        with ThreadPoolExecutor(_MAX_RUNNING_CHANGES, thread_name_prefix="approvals") as pool:
             while not self._stop_event.is_set():
-                self._process_pending_changes(pool, long_pool)
+                self._process_pending_changes(pool)
                 self._wake_event.wait(self._poll_seconds)
                 self._wake_event.clear()
 
-    def _process_pending_changes(self, pool: Executing, long_pool: Executing) -> None:
+    def _process_pending_changes(self, pool: Executing) -> None:
         self._problems = []
         self._run_step_and_log_errors(self._workflow.close_invalid_changes)
         self._run_step_and_log_errors(self._workflow.report_overdue_reviews)
         self._run_step_and_log_errors(self._preview_waiting_requests)
-        self._run_step_and_log_errors(self._start_approved_changes, pool, long_pool)
+        self._run_step_and_log_errors(self._start_approved_changes, pool)
         self._submit_task_unless_running(pool, "recover", self._executor.recover_abandoned_changes)
         for notifier in self._notifiers:
             self._run_step_and_log_errors(
@@ -115,14 +112,14 @@ class Worker:
         for change_id in self._workflow.list_pending_request_ids():
             self._run_step_and_log_errors(self._workflow.create_proposal, change_id)
 
-    def _start_approved_changes(self, pool: Executing, long_pool: Executing) -> None:
+    def _start_approved_changes(self, pool: Executing) -> None:
         for row in reversed(self._change_store.list_changes_in_states({"APPROVED"})):
             if not self._stop_event.is_set():
-                chosen_pool = long_pool if row.request.get("action") in _LONG_ACTIONS else pool
-                self._submit_task_unless_running(chosen_pool, row.id, self._execute_change, row.id)
+                self._submit_task_unless_running(pool, row.id, self._execute_change, row.id)
 
     def _execute_change(self, change_id: str) -> None:
-        self._executor.execute_change(change_id)
+        with self._writer_slots.hold_slot():
+            self._executor.execute_change(change_id)
         self._wake_event.set()  # Another change may wait for its turn.
 
     def _submit_task_unless_running(

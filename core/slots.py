@@ -162,3 +162,9 @@ def release_slots_while_waiting() -> Iterator[None]:
     finally:
         for slot in _HELD_SLOTS.get():
             slot.resume()
+
+
+def give_up_slots() -> None:
+    """Release the slots of the running work for good."""
+    for slot in _HELD_SLOTS.get():
+        slot.close()

@@ -28,6 +28,7 @@ _ACTION_TEMPLATES = {
     "set-image": "set the image of {name} to {tag}",
     "hpa-limits": "let the autoscaler {name} keep {range} pods",
     "delete-pod": "delete the pod {name}",
+    "evict-pod": "evict the pod {name}",
     "restart-statefulset-pod": "replace the pod {name}-{ordinal}",
     "cronjob-resume": "resume {name}",
     "cronjob-suspend": "suspend {name}",

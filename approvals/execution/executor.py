@@ -59,6 +59,7 @@ from interlock.core.clusters.http import Endpoint
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction import Redactor
+from interlock.core.slots import give_up_slots
 from interlock.core.text.untrusted import Untrusted
 
 _TURN_POLL_SECONDS = 0.5
@@ -283,6 +284,7 @@ class Executor:
                 self._recorder.record_running_status(id, f"waits: {error.message}")
             else:
                 return
+            give_up_slots()
             release_locks(journal, kept_targets=targets)
             journal.renew_lease()
             if self._stop.wait(_TURN_POLL_SECONDS):
@@ -296,6 +298,7 @@ class Executor:
         journal: SqlStepJournal,
     ) -> None:
         proposal = validated.proposal
+        give_up_slots()
 
         def renew_lease_and_wait(seconds: float) -> bool:
             journal.renew_lease()
@@ -408,6 +411,7 @@ class Executor:
     ) -> EffectStatus:
         journal = self._open_journal(id)
         waiting_text = action.waiting_template.format(subject)
+        give_up_slots()
 
         def renew_lease_and_wait(seconds: float) -> bool:
             # A halt stops writes, but verification continues.

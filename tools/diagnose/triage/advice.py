@@ -29,7 +29,7 @@ _ACTION_BY_REMEDY_AND_KIND = {
     (RemedyKind.RESTART, "Deployment"): "rollout-restart",
     (RemedyKind.RESTART, "StatefulSet"): "rollout-restart",
     (RemedyKind.RESTART, "DaemonSet"): "rollout-restart",
-    (RemedyKind.DELETE_POD, "Pod"): "delete-pod",
+    (RemedyKind.DELETE_POD, "Pod"): "evict-pod",
     (RemedyKind.RESUME, "Deployment"): "rollout-resume",
     (RemedyKind.RESUME, "CronJob"): "cronjob-resume",
     (RemedyKind.UNCORDON, "Node"): "uncordon",
