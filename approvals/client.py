@@ -46,15 +46,17 @@ from interlock.approvals.policy.source_readers import (
 from interlock.approvals.reader import ChangeReader, build_displayable_change
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.changes import Change, list_shown_namespaces
+from interlock.approvals.state.holds import read_holding_messages
 from interlock.approvals.state.prediction import Prediction
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore, parse_write_intent
 from interlock.approvals.state.targets import list_requested_operations, read_recent_record
-from interlock.approvals.state.withdrawals import record_withdrawal, revoke_withdrawn_changes
+from interlock.approvals.state.withdrawals import record_release, record_withdrawal, revoke_withdrawn_changes
 from interlock.approvals.viewer import ChangeViewer, is_private_view
 from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import over_cap, owned_allowed
 from interlock.core.policy.source_access import SourcesByRepository
@@ -125,6 +127,7 @@ class ChangeClient(ChangeViewer):
         co_requester_ids: Sequence[str] = (),
         automated: bool = False,
         break_glass: bool = False,
+        co_author_ids: Sequence[str] = (),
         alias_ids: Sequence[str] = (),
     ) -> Change:
         """Submit a request for a change on behalf of `principal`, and return the change.
@@ -135,7 +138,8 @@ class ChangeClient(ChangeViewer):
         explanation. The outcome is reported in `conversation`. `co_requester_ids` lists everyone else who
         contributed to that conversation; none of them may approve. `automated` means that no person asked;
         requests from services always count as automated. `break_glass` bypasses a freeze if the policy allows
-        that. `alias_ids` are the principal's own other ids.
+        that. `alias_ids` are the principal's own other ids. `co_author_ids` are those of the co-requesters who
+        typed this request; they may withdraw it too.
 
         Raises UnknownName or BadInput if the action or its arguments are invalid, or the reason is empty.
         Raises PolicyDenied if the policy refuses, changes are halted, or the requester has `MAX_OPEN_CHANGES`
@@ -171,6 +175,7 @@ class ChangeClient(ChangeViewer):
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         all_ids = [principal.id, *filter(None, (*alias_ids, *co_requester_ids))]
         requester_ids = dict.fromkeys(map(effective_policy.resolve_canonical_id, all_ids))
+        _, *other_author_ids = dict.fromkeys((requester_id, principal.id, *alias_ids, *co_author_ids))
         own_aliases: tuple[str, ...] = ()
         if conversation and effective_policy.changes.night_rule:
             own_aliases = self._select_own_aliases(tuple(requester_ids), alias_ids)
@@ -190,6 +195,7 @@ class ChangeClient(ChangeViewer):
             restricted_repositories=restricted_repositories,
             hides_details=not is_reader,
             own_aliases=own_aliases,
+            co_authors=tuple(filter(None, other_author_ids)),
             aliases=tuple(
                 dict.fromkeys(principal_id for principal_id in all_ids if principal_id not in requester_ids)
             ),
@@ -302,19 +308,67 @@ class ChangeClient(ChangeViewer):
             alias_ids=alias_ids,
         )
 
-    def withdraw_change(self, principal: Principal, change_id: str, *, note: str) -> Change:
-        """Keep an open change from ever running. In split mode, its state follows with the worker's next pass.
+    def request_again(self, principal: Principal, change_id: str, *, alias_ids: Sequence[str] = ()) -> Change:
+        """Request a stale change anew. It keeps its requesters, and gets a new preview and new votes.
 
-        Raises PolicyDenied if the principal is no requester, and TransitionNotAllowed if it has started or ended.
+        Raises BadInput if it is not stale. Also raises the errors of `request_change`.
         """
         change = self.get(principal, change_id)
-        resolve_id = self._get_policy().resolve_canonical_id
-        requester_id = resolve_id(principal.id)
-        if requester_id not in map(resolve_id, change.requesters):
-            raise PolicyDenied(
-                "only a requester withdraws a change", rule="not-requester", hint="an approver can deny it"
+        if not change.can_be_requested_again:
+            raise BadInput(
+                f"{change.id} cannot be repeated as it is", hint="ask for the change that you need now"
             )
-        record_withdrawal(self._change_store, change.id, actor=requester_id, note=note)
+        row, _ = self._change_store.get(change.id)
+        request = parse_stored_request(row.request)
+        return self.request_change(
+            principal,
+            request.action,
+            _omit_copied_args(request.action, request.args),
+            reason=f"repeats {change.id}, whose preview is outdated",
+            conversation=change.conversation,
+            co_requester_ids=(*request.requesters, *request.aliases),
+            co_author_ids=request.authors,
+            alias_ids=alias_ids,
+            automated=request.automated,
+        )
+
+    def is_change_author(self, principal: Principal, change: Change) -> bool:
+        """Return whether the principal typed, pressed or joined the request."""
+        row, _ = self._change_store.get(change.id)
+        author_ids = list(parse_stored_request(row.request).authors)
+        history = self._change_store.read_history(
+            change.id
+        )  # Up to 0.5.0, only the history names who joined.
+        author_ids += [entry.principal for entry in history if entry.event == "join"]
+        resolve_id = self._get_policy().resolve_canonical_id
+        return resolve_id(principal.id) in map(resolve_id, author_ids)
+
+    def release_hold(self, slack_id: str, change_id: str) -> bool:
+        """End the hold by this person's own messages. Return False if there is none. Raises NotFound."""
+        row, _ = self._change_store.follow_join(change_id)
+        messages = read_holding_messages(self._change_store, row)
+        if not any(message.is_written_by(slack_id) for message in messages):
+            return False
+        record_release(self._change_store, row.id, actor=slack_id)
+        return True
+
+    def withdraw_change(
+        self, principal: Principal, change_id: str, *, note: str, stops_run: bool = False
+    ) -> Change:
+        """Keep an open change from ever running. In split mode, its state follows with the worker's next pass.
+
+        With `stops_run`, a change that has started ends before its next step.
+        Raises PolicyDenied if the principal is no author, and TransitionNotAllowed if it is too late.
+        """
+        change = self.get(principal, change_id)
+        if not self.is_change_author(principal, change):
+            raise PolicyDenied(
+                "only a requester who typed, pressed or joined a change withdraws it",
+                rule="not-requester",
+                hint="an approver can deny it",
+            )
+        author_id = self._get_policy().resolve_canonical_id(principal.id)
+        record_withdrawal(self._change_store, change.id, actor=author_id, note=note, stops_run=stops_run)
         if self._can_close_changes:
             revoke_withdrawn_changes(self._change_store)
         return self.get_redacted_change(change.id)
@@ -410,6 +464,18 @@ class ChangeClient(ChangeViewer):
                 rule="too-many-open",
                 hint="revoke some, or wait",
             )
+
+
+def _omit_copied_args(action: str, args: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
+    """Return the arguments without those that `request_change` reads itself."""
+    copied_name = {"restore-version": "content", "run-task": "seen_target"}.get(action)
+    given_args = {name: value for name, value in args.items() if name != copied_name}
+    if action == "steps":
+        given_args["steps"] = [
+            {**step.raw, "args": _omit_copied_args(step.get_text("action"), step.get_child("args").raw)}
+            for step in JsonView(args).get_children("steps")
+        ]
+    return given_args
 
 
 def _load_bound_undo_request(row: ChangeRow, intent: WriteIntent) -> UndoRequest:

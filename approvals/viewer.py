@@ -25,11 +25,13 @@ from interlock.approvals.policy.remaining_approvers import describe_missing_owne
 from interlock.approvals.reader import ChangeReader
 from interlock.approvals.state.cap_delay import CapDelay
 from interlock.approvals.state.changes import Change, list_shown_namespaces
+from interlock.approvals.state.holds import read_holding_messages
 from interlock.approvals.state.night_approvals import list_night_approvals
 from interlock.approvals.state.proposal import parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import State
 from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.authorization import authorize
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.policy import enforce
@@ -152,7 +154,13 @@ class ChangeViewer(ChangeReader):
         """
         effective_policy = self._get_policy()
         voter_ids = [decision.principal for decision in change.decisions]
-        excluded_ids = effective_policy.collect_linked_ids(*change.requesters, *voter_ids)
+        earlier_author_ids: tuple[str, ...] = ()
+        with suppress(PolicyDenied):
+            row, _ = self._change_store.get(change.id)
+            earlier_author_ids = row.load_proposal().earlier_authors
+        excluded_ids = effective_policy.collect_linked_ids(
+            *change.requesters, *earlier_author_ids, *voter_ids
+        )
         if change.card is None or effective_policy.resolve_canonical_id(principal.id) in excluded_ids:
             return False
         if not self.can_all_read_sources([principal], change):
@@ -165,12 +173,21 @@ class ChangeViewer(ChangeReader):
         return change.card is not None and is_owner(self._get_policy(), principal, change.card.owner_groups)
 
     def add_waiting_details(self, change: Change, *, shows_names: bool) -> Change:
-        """Return the change with what it waits for now: its remaining approvers, and a cap's delay."""
+        """Return the change with what it waits for now: its remaining approvers, a hold, and a cap's delay."""
         change = self.add_remaining_approvers(change, shows_names=shows_names)
-        if change.state not in ("PROPOSED", "APPROVED"):
+        if change.state not in ("PROPOSED", "APPROVED", "CLAIMED"):
             return change
         row, _ = self._change_store.get(change.id)
-        return replace(change, cap_delay=self._find_cap_delay(row))
+        cap_delay = self._find_cap_delay(row) if change.is_open else None
+        return replace(change, cap_delay=cap_delay, is_held=self.should_show_hold(row))
+
+    def should_show_hold(self, row: ChangeRow) -> bool:
+        """The message that made the request holds it too, which matters only once it is approved."""
+        messages = read_holding_messages(self._change_store, row)
+        if row.state == "PROPOSED":
+            requested_at = format_stored_time(row.requested_at)
+            return any(message.received_at > requested_at for message in messages)
+        return bool(messages) and (row.state == "APPROVED" or row.plan is not None)
 
     def list_capped_proposals(self, cluster: str) -> list[Change]:
         """Return the changes in a cluster that await approval and that a cap would delay, for any reader."""

@@ -32,7 +32,7 @@ from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.offers.authors import is_service_id, list_offer_authors, list_wishing_ids
 from interlock.agent.offers.corrections import is_correction, link_corrected_drafts
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
-from interlock.approvals.state.follow_ups import FollowUp, SymptomToEnd
+from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.clock import SystemClock, parse_time
@@ -93,16 +93,23 @@ def request_offered_change(
         return pending_change, False
     record = load_incident_record(runtime, principal, turn.conversation)
     participant_ids = _list_conversation_participants(runtime, turn.conversation)
+    wishing_ids = list_wishing_ids(record.turns, offer)
     if client.counts_requesters_per_change():
         author_ids = list_offer_authors(runtime, turn, offer_index)
-        participant_ids = tuple(sorted(author_ids | list_wishing_ids(record.turns, offer)))
+        participant_ids = tuple(sorted(author_ids | wishing_ids))
     elif client.can_bystanders_approve():  # A later question cannot have shaped the offer.
         participant_ids = ThreadStore(runtime.store, SystemClock()).list_speakers_until(turn)
     offered_at = parse_time(turn.at)
     earlier_offers = (entry for entry in record.iter_current_offers() if entry[1] < offered_at)
     symptom = find_offered_symptom(offer, chain([(offer, offered_at)], earlier_offers))
     submission = submit_request(
-        runtime, record, offer, symptom=symptom, co_requester_ids=participant_ids, alias_ids=alias_ids
+        runtime,
+        record,
+        offer,
+        symptom=symptom,
+        co_requester_ids=participant_ids,
+        co_author_ids=sorted(wishing_ids),
+        alias_ids=alias_ids,
     )
     return submission.change, submission.is_new
 
@@ -132,6 +139,7 @@ def submit_request(
     *,
     symptom: SymptomToEnd | None,
     co_requester_ids: Sequence[str],
+    co_author_ids: Sequence[str] = (),
     alias_ids: Sequence[str] = (),
 ) -> Submission:
     """Request a change as the record's reader, and withdraw their open requests that it corrects.
@@ -159,6 +167,7 @@ def submit_request(
             reason=request.reason,
             conversation=record.conversation,
             co_requester_ids=co_requester_ids,
+            co_author_ids=co_author_ids,
             alias_ids=alias_ids,
         )
         known_ids = {earlier.id for earlier in record.changes}
@@ -177,13 +186,19 @@ def submit_request(
 
 
 def withdraw_own_request(
-    runtime: RequestServices, principal: Principal, change: Change, conversation: str, *, note: str
+    runtime: RequestServices,
+    principal: Principal,
+    change: Change,
+    conversation: str,
+    *,
+    note: str,
+    stops_run: bool = False,
 ) -> bool:
     """Return whether the change was withdrawn. One that somebody else began in another conversation stays open."""
     if not _is_own_request(runtime, principal, change, conversation):
         return False
     try:
-        _require_change_client(runtime).withdraw_change(principal, change.id, note=note)
+        _require_change_client(runtime).withdraw_change(principal, change.id, note=note, stops_run=stops_run)
     except (PolicyDenied, TransitionNotAllowed):
         return False
     return True
@@ -226,9 +241,27 @@ def request_undo(
     return undo_change, True
 
 
+def request_stale_change_again(
+    runtime: RequestServices, principal: Principal, change_id: str, alias_ids: Sequence[str] = ()
+) -> tuple[Change, bool]:
+    """Return the new request and whether it is new. Raises the errors of `ChangeClient.request_again`."""
+    client = _require_change_client(runtime)
+    stale_change = client.get(principal, change_id)
+    if pending_change := _find_identical_pending_change(
+        runtime, principal, stale_change.action, stale_change.args
+    ):
+        return pending_change, False
+    change = client.request_again(principal, change_id, alias_ids=alias_ids)
+    _, symptom = FollowUpStore(runtime.store, SystemClock()).get(stale_change.id)
+    start_change_follow_up(runtime.store, change.id, symptom)
+    return change, True
+
+
 def _is_own_request(
     runtime: RequestServices, principal: Principal, change: Change, conversation: str
 ) -> bool:
+    if change.is_open and not _require_change_client(runtime).is_change_author(principal, change):
+        return False
     began_here = bool(conversation) and change.conversation == conversation
     return began_here or change.requesters[0] in runtime.people.list_ids_of_person(principal.id)
 
@@ -236,14 +269,15 @@ def _is_own_request(
 def _should_join(
     runtime: RequestServices, change: Change, record: IncidentRecord, co_requester_ids: Sequence[str]
 ) -> bool:
-    """Return whether an open change lacks this conversation, or one of its people as a requester."""
+    """Return whether an open change lacks this conversation, one of its people, or the asker as an author."""
     requester_ids = {
         *change.requesters,
         *chain.from_iterable(map(runtime.people.list_ids_of_person, change.requesters)),
     }
     has_everyone = requester_ids.issuperset((record.reader.id, *co_requester_ids))
     is_in_record = any(known.id == change.id for known in record.changes)
-    return change.is_open and not (has_everyone and is_in_record)
+    is_author = _require_change_client(runtime).is_change_author(record.reader, change)
+    return change.is_open and not (has_everyone and is_in_record and is_author)
 
 
 def _get_cluster(offer: Offer) -> JsonValue:

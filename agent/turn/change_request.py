@@ -123,7 +123,12 @@ class ChangeRequester:
             offers = chain(new_offers, record.iter_current_offers())
             symptom = find_offered_symptom(request, offers, is_fix=bool(is_fix))
         submission = submit_request(
-            self.runtime, record, request, symptom=symptom, co_requester_ids=(*self.contributors, *speakers)
+            self.runtime,
+            record,
+            request,
+            symptom=symptom,
+            co_requester_ids=(*self.contributors, *speakers),
+            co_author_ids=self.contributors,
         )
         self.requested_changes.append(submission.change)
         return submission
@@ -138,7 +143,9 @@ class ChangeRequester:
             raise NotFound(
                 "this change was not requested in this conversation", hint="its page can cancel it"
             )
-        return self.change_client.withdraw_change(self.principal, change_id, note="withdrawn by a requester")
+        return self.change_client.withdraw_change(
+            self.principal, change_id, note="withdrawn by a requester", stops_run=True
+        )
 
     def iter_new_proposal_events(self) -> Iterator[ProposalEvent]:
         """Yield an event for each change that was requested since the previous call."""
@@ -285,9 +292,7 @@ class WithdrawChange(Tool[WithdrawArgs]):
 
     name = "withdraw_change"
     title = "Withdraw a request"
-    description = (
-        "Withdraws an open request of this conversation that the asker no longer wants. It undoes nothing."
-    )
+    description = "Withdraws a request of this conversation that the asker no longer wants, also between steps. It undoes nothing."
     systems = ("changes",)
     args = WithdrawArgs
 
@@ -297,10 +302,16 @@ class WithdrawChange(Tool[WithdrawArgs]):
     def run(self, args: WithdrawArgs, context: Context) -> Result:
         change = self._requester.withdraw_request(args.change)
         locator = QueryLocator(system="changes", query=change.id)
-        return Result("report", f"change {change.id}", {"id": change.id}, (locator,))
+        has_started = not change.is_open and change.state != "REVOKED"
+        return Result(
+            "report", f"change {change.id}", {"id": change.id, "has_started": has_started}, (locator,)
+        )
 
     def render_text(self, data: JsonValue) -> str:
-        return f"{view_json(data).get_text('id')} is withdrawn, and will not run."
+        change = view_json(data)
+        if change.get_bool("has_started"):
+            return f"{change.get_text('id')} has started. No further step starts, and nothing is undone."
+        return f"{change.get_text('id')} is withdrawn, and will not run."
 
 
 @lru_cache(maxsize=32)

@@ -53,6 +53,7 @@ from interlock.approvals.policy.effective_policy import PolicyLoader
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
 from interlock.approvals.state.changes import NOT_WORKING_NOTE
 from interlock.approvals.state.decisions import SignedDecision, Signer
+from interlock.approvals.state.holds import HOLD_REASON, list_holding_messages, read_holding_messages
 from interlock.approvals.state.states import Event, State, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
 from interlock.core.clusters.http import Endpoint
@@ -147,6 +148,8 @@ class Executor:
         try:
             if halt_reason := self._change_store.read_halt_reason():
                 raise RetryLater(f"changes are halted: {halt_reason}")
+            if read_holding_messages(self._change_store, row):
+                raise RetryLater(HOLD_REASON)
             validated = self._check_and_claim_change(row, signed_decisions)
         except RetryLater as error:
             self._recorder.record_waiting_reason(id, error.message)
@@ -202,6 +205,8 @@ class Executor:
             enforce_freezes_and_caps(
                 proposal, effective_policy, now, transaction.list_execution_times_since(now - HOUR)
             )
+            if list_holding_messages(transaction.connection, transaction.row):
+                raise RetryLater(HOLD_REASON)
             take_locks(transaction, validated.lock_use_counts)
 
     def _execute_claimed_change(self, id: str, validated: ValidatedProposal) -> State:
@@ -278,6 +283,8 @@ class Executor:
         """Take the locks for the next step. Raises RunInterrupted if the run is stopped meanwhile."""
         while True:
             try:
+                if self._is_held(id):
+                    raise RetryLater(HOLD_REASON)
                 use_counts = read_free_locks(self._change_store, id, targets)
                 journal.write_under_claim(partial(take_locks, use_counts=use_counts))
             except RetryLater as error:
@@ -290,6 +297,10 @@ class Executor:
             if self._stop.wait(_TURN_POLL_SECONDS):
                 raise RunInterrupted("this process ends")
 
+    def _is_held(self, id: str) -> bool:
+        row, _ = self._change_store.get(id)
+        return bool(read_holding_messages(self._change_store, row))
+
     def _run_action_steps(
         self,
         validated: ValidatedProposal,
@@ -300,9 +311,15 @@ class Executor:
         proposal = validated.proposal
         give_up_slots()
 
+        def wait_while_held() -> None:
+            while self._is_held(proposal.id) and not self._stop.wait(_TURN_POLL_SECONDS):
+                journal.renew_lease()
+
         def renew_lease_and_wait(seconds: float) -> bool:
             journal.renew_lease()
-            return self._stop.wait(seconds)
+            is_stopped = self._stop.wait(seconds)
+            wait_while_held()
+            return is_stopped or self._stop.is_set()
 
         record_status = partial(self._recorder.record_running_status, proposal.id)
         status = StepStatus(record_status, self._change_store.clock)
@@ -317,6 +334,7 @@ class Executor:
         for _ in action.run_remaining_steps(
             validated.args, run, proposal.preconditions, journal, allow_owned=validated.allow_owned
         ):
+            wait_while_held()
             if self._stop.is_set():
                 raise RunInterrupted("this process ends")
 

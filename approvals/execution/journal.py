@@ -22,7 +22,12 @@ from interlock.approvals.framework.steps import ActionStep, StepState
 from interlock.approvals.sequences.progress import StepProgress
 from interlock.approvals.state.decisions import SEAL_FIELD, Signer
 from interlock.approvals.state.proposal import Proposal
-from interlock.approvals.state.store import ChangeStore, ChangeTransaction, serialize_write_intent
+from interlock.approvals.state.store import (
+    WITHDRAW_EVENT,
+    ChangeStore,
+    ChangeTransaction,
+    serialize_write_intent,
+)
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.store.tables import change_step
@@ -188,6 +193,9 @@ class SqlStepJournal:
                 raise RunInterrupted(f"halted: {halt_reason}")
             transaction.update_columns(lease_until=format_stored_time(now + LEASE_DURATION))
             write(transaction)
+            # Look after the write, whose audit record puts it in order with a withdrawal.
+            if stoppable and transaction.has_event(WITHDRAW_EVENT):
+                raise RunInterrupted("cancelled")
         self._lease_until = now + LEASE_DURATION
 
 

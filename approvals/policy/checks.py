@@ -131,6 +131,7 @@ def collect_counted_approvers(
     except PolicyDenied as error:
         raise ProposalInvalid(f"{error.message}: {error.hint}", "revoke") from None
     excluded_ids = frozenset() if proposal.solo else requester_ids
+    excluded_ids |= effective_policy.collect_linked_ids(*proposal.earlier_authors)
     eligible_approvers = {}
     for approver_id, signed_groups in sorted(signed_groups_by_approver.items()):
         if approver_id not in excluded_ids and effective_policy.is_allowed(
@@ -202,6 +203,12 @@ def require_authorized_approver(
             f"{approver_id} asked for this, or fed the conversation that did",
             rule="own-request",
             hint="somebody else decides; you may cancel it",
+        )
+    if verdict == "approve" and approver_id in effective_policy.collect_linked_ids(*proposal.earlier_authors):
+        raise PolicyDenied(
+            f"{approver_id} requested an equal change within the day before this one",
+            rule="earlier-request",
+            hint="somebody else approves; you may deny it",
         )
     effective_policy.require_allowed(approver.principal.principal, "decide", build_action_scope(proposal))
     if verdict == "deny":

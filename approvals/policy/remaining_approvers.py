@@ -45,7 +45,12 @@ def find_remaining_approvers(
             break
     problem = "" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups)
     shortage = ""
-    if problem and _count_requesting_approvers(people, proposal, effective_policy) > 1:
+    if problem and proposal.earlier_authors:
+        shortage = (
+            f"Too few approvers are left: {problem}. Whoever requested an equal change in the last day cannot approve."
+            " Have another approver sign in, or cancel this and let that person ask."
+        )
+    elif problem and _count_requesting_approvers(people, proposal, effective_policy) > 1:
         shortage = (
             f"Too few approvers are left: {problem}. Those whose words shaped it count as requesters."
             " Have another approver sign in, or cancel this and let one person ask in a new thread."
@@ -87,7 +92,9 @@ def _iter_eligible_people(
 ) -> Iterator[Principal]:
     """Yield each person once, under however many ids they are known."""
     scope = build_action_scope(proposal)
-    excluded_ids = effective_policy.collect_linked_ids(*proposal.requesters, *voter_ids)
+    excluded_ids = effective_policy.collect_linked_ids(
+        *proposal.requesters, *proposal.earlier_authors, *voter_ids
+    )
     for person in people:
         if person.id in excluded_ids:
             continue

@@ -18,6 +18,7 @@ from interlock.approvals.policy.decision import decide_who_must_sign
 from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
 from interlock.approvals.policy.night_gate import is_only_requester
 from interlock.approvals.registry import find_action
+from interlock.approvals.review.earlier_requests import INCIDENTAL_ARGS
 from interlock.approvals.review.night_approval import remove_night_offer
 from interlock.approvals.state.decisions import SEAL_FIELD, Signer
 from interlock.approvals.state.proposal import ChangeRequest, Proposal, parse_stored_request
@@ -127,7 +128,13 @@ class JoiningRequest:
         if own_row.conversation not in ("", row.conversation):
             conversations.setdefault(own_row.conversation, own_row.id)
         requester_ids = dict.fromkeys((*request.requesters, *self.request.requesters))
-        return replace(request, requesters=tuple(requester_ids), joined_conversations=conversations)
+        _, *co_author_ids = dict.fromkeys((*request.authors, *self.request.authors))
+        return replace(
+            request,
+            requesters=tuple(requester_ids),
+            co_authors=tuple(co_author_ids),
+            joined_conversations=conversations,
+        )
 
 
 def _list_rated_facts(proposal: Proposal) -> list[object]:
@@ -149,7 +156,5 @@ def _dump_arguments(row: ChangeRow, raw_args: Mapping[str, JsonValue]) -> Mappin
     """Return the arguments as if they were given at the time of the row's request. A task's are in its target."""
     action = find_action(parse_stored_request(row.request).action)
     args = action.resolve_time_args(action.parse_args(raw_args), row.requested_at)
-    arguments: dict[str, JsonValue] = args.model_dump(
-        mode="json", exclude={"parameters", "seen_at", "seen_target", "bound_to"}
-    )
+    arguments: dict[str, JsonValue] = args.model_dump(mode="json", exclude=INCIDENTAL_ARGS)
     return arguments

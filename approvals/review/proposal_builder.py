@@ -24,6 +24,7 @@ from interlock.approvals.policy.exact_undo import add_undo_terms
 from interlock.approvals.policy.night_gate import judge_night_effect
 from interlock.approvals.policy.recent_bounds import add_recent_changes, list_small_changes
 from interlock.approvals.registry import find_action
+from interlock.approvals.review.earlier_requests import list_earlier_authors
 from interlock.approvals.review.record_lines import add_record_lines
 from interlock.approvals.review.related_fields import read_related_lines
 from interlock.approvals.review.routine import describe_routine_change
@@ -157,7 +158,8 @@ class ProposalBuilder:
         lifetime = requirements.max_age
         if action.can_wait_for_days(args):
             lifetime = compute_long_lifetime(effective_policy.changes, attributes)
-        proposal = replace(proposal, expires_at=now + lifetime)
+        earlier_authors = list_earlier_authors(self._change_store, request, proposal)
+        proposal = replace(proposal, expires_at=now + lifetime, earlier_authors=earlier_authors)
         proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
         if freeze := frozen(effective_policy.changes, attributes, now):
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))

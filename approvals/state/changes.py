@@ -93,6 +93,13 @@ class Change:
     """Says that no owner can approve, if that is so and somebody looked."""
     cap_delay: CapDelay | None = None
     """Set if the change is open, a cap keeps it from starting now, and somebody looked."""
+    is_held: bool = False
+    """True if it waits until an author's message is read, and somebody looked."""
+
+    @property
+    def can_be_requested_again(self) -> bool:
+        """Whether it went stale. A draft names its files' old content, and must be drafted again."""
+        return self.state == "STALE" and "draft" not in self.args
 
     @property
     def namespaces(self) -> list[str]:

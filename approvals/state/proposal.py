@@ -65,6 +65,8 @@ class ChangeRequest:
     """The requester may not read the change, so their conversation gets only its states."""
     own_aliases: tuple[str, ...] = ()
     """The further `requesters` that the surface knows as ids of the first, such as a Slack id found by e-mail address."""
+    co_authors: tuple[str, ...] = ()
+    """The further ids of those who typed, pressed or joined the request."""
     joined_change: str = ""
     """The equal change that this request joined."""
     joined_conversations: Mapping[str, str] = field(default_factory=dict)
@@ -74,6 +76,11 @@ class ChangeRequest:
     def requester(self) -> str:
         """The id of the principal who made the request."""
         return self.requesters[0]
+
+    @property
+    def authors(self) -> tuple[str, ...]:
+        """The ids of those who typed, pressed or joined the request. Only they withdraw or hold it in chat."""
+        return (*self.requesters[:1], *self.co_authors)
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the request in the JSON form in which it is stored."""
@@ -118,6 +125,8 @@ class Proposal:
     """Whether the policy asks for fewer approvers, because the change is bounded growth or a return."""
     own_aliases: tuple[str, ...] = ()
     """As in `ChangeRequest`. Only the night rule reads them; they still cannot approve as another person."""
+    earlier_authors: tuple[str, ...] = ()
+    """The other people who requested an equal change in the day before. They cannot approve."""
     writes: tuple[Digest, ...] | None = None
     """The keyed digests of the writes that may be sent; of several steps, one for each. None up to 0.4.0."""
     bounds: tuple[BoundChange, ...] = ()
@@ -155,6 +164,8 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "restricted_repositories": {},
     "hides_details": False,
     "own_aliases": [],
+    "co_authors": [],
+    "earlier_authors": [],
     "writes": None,
     "bounds": [],
     "other_targets": [],

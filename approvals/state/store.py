@@ -135,7 +135,7 @@ class ChangeTransaction:
         if update_result.rowcount != 1:
             raise TransitionNotAllowed(self.row.state, event)
         self._write_audit_and_history(event, next_state, actor, note, audit_fields or {})
-        self._notify_conversation(next_state, message or note)
+        self.notify_conversations(next_state, message or note)
         self.row = _parse_change_row(self._change_store.lock_change_row(self.connection, self.row.id))
 
     def record_event(
@@ -143,7 +143,7 @@ class ChangeTransaction:
     ) -> None:
         """Record an event that leaves the state as it is, in the audit log, the history and the conversation."""
         self._write_audit_and_history(event, self.row.state, actor, note, audit_fields)
-        self._notify_conversation(self.row.state, note)
+        self.notify_conversations(self.row.state, note)
 
     def include_change(self, change_id: str) -> ChangeTransaction:
         """Lock a second change in this transaction. Call it before anything is written to the audit log."""
@@ -181,7 +181,7 @@ class ChangeTransaction:
         """Replace the note that says what the change waits for, and tell the conversation if it is new."""
         if note != self.row.note:
             self.update_columns(note=note)
-            self._notify_conversation(self.row.state, note)
+            self.notify_conversations(self.row.state, note)
 
     def update_columns(self, **columns: JsonValue) -> None:
         """Update columns of the change without a state transition."""
@@ -289,7 +289,7 @@ class ChangeTransaction:
             )
         )
 
-    def _notify_conversation(self, state: State, text: str) -> None:
+    def notify_conversations(self, state: State, text: str) -> None:
         if self.row.conversation:
             request = self.row.request  # Anyone who can insert rows can store any content.
             hides_details = not isinstance(request, dict) or request.get("hides_details")
@@ -463,6 +463,11 @@ class ChangeStore:
         """Return the times that a claim of this change would count against the caps. Nothing is locked."""
         with self.store.read() as connection:
             return ChangeTransaction(connection, self, row).list_execution_times_since(since)
+
+    def announce_change(self, row: ChangeRow) -> None:
+        """Make the change's conversations show it again. The chat's role may do this."""
+        with self.store.write() as connection:
+            ChangeTransaction(connection, self, row).notify_conversations(row.state, "")
 
     def read_history(self, change_id: str) -> list[ChangeEvent]:
         """Return the history of a change, oldest event first."""

@@ -1,35 +1,62 @@
-"""Withdraws a request from the chat side, whose database role may only insert rows.
+"""Withdraws a request, or releases its hold, from the chat side, whose database role may only insert rows.
 
 Threat: a change runs after its requester was told that it is withdrawn.
-Mechanism: a withdrawal is an event in the change's history. It and a claim both write their audit record first, which
-puts them in order, and each then looks for the other.
-Guarantee: either the withdrawal fails, or the change is never claimed.
+Mechanism: a withdrawal is an event in the change's history. It, a claim and a step each write an audit record,
+which puts them in order, and each then looks for the other.
+Guarantee: either the withdrawal fails, or no further write of the change starts.
 """
 
 from __future__ import annotations
 
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import Any
 
-from sqlalchemy import insert, select
+from sqlalchemy import Row, insert, select
 
+from interlock.approvals.state.holds import RELEASE_EVENT
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeStore
 from interlock.core.clock import format_stored_time
 from interlock.core.store.tables import change, change_event
 
 
-def record_withdrawal(change_store: ChangeStore, change_id: str, *, actor: str, note: str) -> None:
-    """Keep an open change from running. Raises TransitionNotAllowed if it has started or ended."""
+def record_withdrawal(
+    change_store: ChangeStore, change_id: str, *, actor: str, note: str, stops_run: bool = False
+) -> None:
+    """Keep an open change from running. With `stops_run`, also keep a started one from its next write.
+
+    Raises TransitionNotAllowed if it is too late for that.
+    """
+    with _record_event(change_store, change_id, WITHDRAW_EVENT, actor=actor, note=note) as row:
+        may_write_more = row.plan is not None or row.intent is None
+        can_stop_run = stops_run and may_write_more and row.state in ("CLAIMED", "OUTCOME_UNKNOWN")
+        if row.state not in OPEN_STATES and not can_stop_run:
+            raise TransitionNotAllowed(row.state, "revoke")
+
+
+def record_release(change_store: ChangeStore, change_id: str, *, actor: str) -> None:
+    """End the hold by this Slack id's messages so far."""
+    with _record_event(
+        change_store, change_id, RELEASE_EVENT, actor=actor, note="a requester released the hold"
+    ):
+        pass
+
+
+@contextmanager
+def _record_event(
+    change_store: ChangeStore, change_id: str, event: str, *, actor: str, note: str
+) -> Iterator[Row[*tuple[Any, ...]]]:
+    """Yield the change's row after the audit record is written. An error in the block records nothing."""
     timestamp = format_stored_time(change_store.clock.now())
     audit_fields = {"change": change_id, "by": actor, "note": note}
     with change_store.store.write() as connection:
-        record = change_store.audit.append_in(connection, "change.withdraw", audit_fields)
-        state = connection.execute(select(change.c.state).where(change.c.id == change_id)).scalar_one()
-        if state not in OPEN_STATES:
-            raise TransitionNotAllowed(state, "revoke")
+        record = change_store.audit.append_in(connection, f"change.{event}", audit_fields)
+        row = connection.execute(select(change).where(change.c.id == change_id)).one()
+        yield row
         connection.execute(
             insert(change_event).values(
-                change=change_id, at=timestamp, event=WITHDRAW_EVENT, state=state, principal=actor, note=note
+                change=change_id, at=timestamp, event=event, state=row.state, principal=actor, note=note
             )
         )
     change_store.audit.written(record)

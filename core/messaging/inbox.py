@@ -2,7 +2,8 @@
 
 Guarantees: each key is accepted only once, however often it is delivered. A worker leases a row. If the
 worker dies, its lease expires and another worker takes over, so processing may start twice and must tolerate
-that. Rows with the same `lane` value form a queue and are processed one at a time, in order.
+that. Rows with the same `lane` value form a queue and are processed one at a time, in order. An urgent
+row passes those that wait, but none that a worker has.
 
 The body is cleared when the work is done. The key is stored for as long as the sender may deliver it again.
 """
@@ -37,6 +38,8 @@ from interlock.core.store import Store
 from interlock.core.store.tables import inbox
 
 DEFAULT_LEASE_DURATION = timedelta(seconds=30)
+_URGENT_DUE_AT = "1970-01-01T00:00:00.000000+00:00"
+"""This due time marks a delivery as urgent, until a worker releases it."""
 
 
 @dataclass(frozen=True)
@@ -84,15 +87,20 @@ def _build_next_delivery_query() -> Select[*tuple[Any, ...]]:
     """Idle workers run this query every second, and building it costs more than running it."""
     is_unleased = or_(inbox.c.leased_until.is_(None), inbox.c.leased_until <= bindparam("now"))
     earlier = inbox.alias("before")
+    is_urgent = inbox.c.due_at == _URGENT_DUE_AT
+    is_other_urgent = earlier.c.due_at == _URGENT_DUE_AT
+    passes_other = is_urgent & earlier.c.owner.is_(None) & (~is_other_urgent | inbox.c.owner.is_not(None))
+    is_passed = is_other_urgent & inbox.c.owner.is_(None) & (~is_urgent | earlier.c.owner.is_not(None))
+    is_behind = ((earlier.c.id < inbox.c.id) & ~passes_other) | is_passed
     earlier_in_lane = select(earlier.c.id).where(
-        earlier.c.lane == inbox.c.lane, earlier.c.finished_at.is_(None), earlier.c.id < inbox.c.id
+        earlier.c.lane == inbox.c.lane, earlier.c.finished_at.is_(None), is_behind
     )
     return (
         select(inbox)
         .where(inbox.c.finished_at.is_(None), inbox.c.kind.in_(bindparam("kinds", expanding=True)))
         .where(inbox.c.id.not_in(bindparam("running_ids", expanding=True)))
         .where(inbox.c.due_at <= bindparam("now"), is_unleased, ~earlier_in_lane.exists())
-        .order_by(inbox.c.id)
+        .order_by(is_urgent.desc(), inbox.c.id)
         .limit(1)
     )
 
@@ -173,6 +181,14 @@ class Inbox:
             )
         return _convert_row_to_delivery(row)
 
+    def mark_deliveries_urgent(self, delivery_ids: Collection[int]) -> None:
+        """Let these deliveries go first. One that waits for a retry keeps its delay."""
+        now = format_stored_time(self._clock.now())
+        is_waiting = inbox.c.owner.is_(None) & (inbox.c.due_at <= now) & (inbox.c.due_at != _URGENT_DUE_AT)
+        statement = update(inbox).where(inbox.c.id.in_(delivery_ids), is_waiting)
+        with self._store.write() as connection:
+            connection.execute(statement.values(due_at=_URGENT_DUE_AT))
+
     def renew_leases(self, delivery_ids: Collection[int]) -> frozenset[int]:
         """Extend the leases of the given deliveries, and return the ids of those that this worker still owns.
 
@@ -221,7 +237,8 @@ class Inbox:
             ).rowcount:
                 raise Stopped
             if absorbed:
-                connection.execute(own_update.values(attempts=0))
+                now = format_stored_time(self._clock.now())
+                connection.execute(own_update.values(attempts=0, received_at=now))
                 connection.execute(self._build_finish_statement().where(inbox.c.id == absorbed.id))
 
     def release_delivery(self, delivery: Delivery, *, retry_delay: timedelta = timedelta()) -> None:

@@ -27,6 +27,7 @@ from interlock.agent.watches.store import WatchStore
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
 from interlock.core.messaging.events import Event
@@ -50,7 +51,7 @@ from interlock.surfaces.slack.details import build_detail_and_rating_buttons, bu
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.drafts import build_model_answer_message
 from interlock.surfaces.slack.incident_threads import IncidentThreads
-from interlock.surfaces.slack.interruptions import Interruptions
+from interlock.surfaces.slack.interruptions import Interruptions, format_message_text
 from interlock.surfaces.slack.message_links import link_message_times
 from interlock.surfaces.slack.notes import build_note_blocks, build_note_button
 from interlock.surfaces.slack.people import SlackPeople, SlackPerson
@@ -146,6 +147,11 @@ class Answerer:
             self._triage_alert_post(question)
             return
         is_stop = delivery.kind == STOP_KIND
+        if delivery.body.get("edits") and not is_stop:
+            if self._interruptions.queue_added_mention(delivery) or not self._should_answer_edit(question):
+                return
+            if self._runtime.has_language_model:
+                question = replace(question, text=format_message_text(JsonView(delivery.body)))
         has_stopped_run = is_stop and self._interruptions.stop_earlier_work(
             delivery, self._list_joint_threads(question.place)
         )
@@ -234,6 +240,16 @@ class Answerer:
         """A reply that starts again is not judged again, because a model may change its mind."""
         author_name = self._people.get_display_name(reply.user)
         return self._has_started(reply) or self._replies.should_answer(reply, person, author_name)
+
+    def _should_answer_edit(self, edit: ThreadQuestion) -> bool:
+        """An edit of an answered message matters only while its writer's change can still be stopped."""
+        if not self._threads.find_conversation_id(edit.thread):
+            return False
+        try:
+            person = self._people.resolve_person(edit.user)
+        except PolicyDenied:
+            return False
+        return self._has_started(edit) or self._replies.has_unfinished_request(person, edit.thread)
 
     def _is_aside(self, person: SlackPerson, reply: ThreadQuestion) -> bool:
         return self._replies.is_aside(reply, person, self._people.get_display_name(reply.user))

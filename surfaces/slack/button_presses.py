@@ -14,7 +14,7 @@ from functools import partial
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.offers.requests import request_offered_change, request_undo
+from interlock.agent.offers.requests import request_offered_change, request_stale_change_again, request_undo
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.visibility.thread_answers import load_thread_answers
@@ -29,7 +29,7 @@ from interlock.surfaces.postmortem import render_postmortem_markdown
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.blocks import build_detail_message, build_text_message
 from interlock.surfaces.slack.channels import SlackChannels
-from interlock.surfaces.slack.deliveries import OFFER_ACTION_PREFIX, UNDO_ACTION
+from interlock.surfaces.slack.deliveries import AGAIN_ACTION, OFFER_ACTION_PREFIX, RELEASE_ACTION, UNDO_ACTION
 from interlock.surfaces.slack.details import PART_ACTION_PREFIX, build_part_message
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.feedback import RATE_ACTION_PREFIX, store_rating_and_build_reply
@@ -43,6 +43,7 @@ from interlock.surfaces.slack.watch_runner import STOP_WATCH_ACTION, handle_stop
 
 EXPIRED_MESSAGE = "This has passed its retention, and is no longer stored."
 ACCESS_DENIED_MESSAGE = "This rests on things that you may not see."
+_REQUEST_BY_ACTION = {UNDO_ACTION: request_undo, AGAIN_ACTION: request_stale_change_again}
 
 
 class ButtonPressHandler:
@@ -98,9 +99,14 @@ class ButtonPressHandler:
             self._poster.post_ephemeral_message(thread, user, build_text_message(outcome, bold=False))
         elif action == POSTMORTEM_ACTION:
             self._send_postmortem(thread, user, person, value, delivery.key)
-        elif action == UNDO_ACTION:
+        elif action == RELEASE_ACTION:
+            self._release_hold(thread, user, value)
+        elif action in _REQUEST_BY_ACTION:
             self._request_change(
-                thread, user, person, partial(request_undo, self._runtime, person.principal, value)
+                thread,
+                user,
+                person,
+                partial(_REQUEST_BY_ACTION[action], self._runtime, person.principal, value),
             )
         elif (
             action.startswith(OFFER_ACTION_PREFIX)
@@ -121,6 +127,13 @@ class ButtonPressHandler:
             self._poster.post_ephemeral_message(reply_thread, user, reply)
         elif action.startswith(PART_ACTION_PREFIX) and value.isdecimal():
             self._show_answer_part(thread, user, person, int(value), action.removeprefix(PART_ACTION_PREFIX))
+
+    def _release_hold(self, thread: Thread, user: str, change_id: str) -> None:
+        approvals = self._runtime.approvals
+        text = "No message of yours holds this change."
+        if approvals and approvals.change_client.release_hold(self._people.get_slack_alias(user), change_id):
+            text = f"Your messages so far no longer hold {change_id}."
+        self._poster.post_ephemeral_message(thread, user, build_text_message(text, bold=False))
 
     def _request_change(
         self,

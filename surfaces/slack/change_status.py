@@ -10,6 +10,7 @@ from interlock.approvals.state.states import State
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_time_of_day, shorten_with_ellipsis
 
+HOLD_LINE = "Held until I have read a requester's message. Its writer can release the hold."
 _MAX_NOTE_LENGTH = 400
 _SETBACK_BY_STATE: Mapping[State, str] = {
     "FAILED": "failed",
@@ -25,12 +26,15 @@ def format_waiting_lines(change: Change, *, hidden: bool) -> list[str]:
     """Say what an unfinished change waits for, and until when. With `hidden`, name no object and no rule."""
     expiry_time = format_time_of_day(change.expires_at, change.requested_at)
     note = "" if hidden else shorten_with_ellipsis(" ".join(change.note.split()), _MAX_NOTE_LENGTH)
+    hold_lines = [HOLD_LINE] if change.is_held else []
     if change.state == "REQUESTED":
         return [f"Waits for its preview until {expiry_time}."]
     if change.state == "PROPOSED":
         approval_line = f"Waits for approval until {expiry_time}{_format_approval_count(change)}."
         cap_line = _format_hidden_delay(change) if hidden else change.format_cap_warning()
-        return [line for line in (approval_line, cap_line) if line]
+        return [line for line in (approval_line, cap_line, *hold_lines) if line]
+    if hold_lines:
+        return hold_lines
     if change.state == "APPROVED":
         return [_format_approved_status(change, note, hidden=hidden)]
     if change.state == "CLAIMED":

@@ -13,7 +13,7 @@ nothing that can decide on them.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 
 from pydantic import JsonValue
@@ -65,7 +65,7 @@ from interlock.surfaces.slack.change_status import (
 )
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.charts import build_chart_blocks
-from interlock.surfaces.slack.deliveries import UNDO_ACTION
+from interlock.surfaces.slack.deliveries import AGAIN_ACTION, RELEASE_ACTION, UNDO_ACTION
 from interlock.surfaces.slack.details import build_evidence_buttons
 from interlock.surfaces.slack.notes import build_note_blocks, build_note_button
 from interlock.surfaces.slack.poster import SlackPoster
@@ -111,7 +111,10 @@ class SlackChangeNotifier:
         poster: SlackPoster,
         channels: SlackChannels,
         threads: ThreadStore,
+        *,
+        on_hold: Callable[[str], None] = lambda _: None,
     ) -> None:
+        self._on_hold = on_hold
         self._runtime, self._client, self._poster = runtime, client, poster
         self._channels, self._threads = channels, threads
 
@@ -168,6 +171,8 @@ class SlackChangeNotifier:
         readers = self._channels.list_reader_principals(thread.channel)
         is_visible = readers is not None and can_all_see_change(self._runtime, readers, change)
         change = self._client.add_waiting_details(change, shows_names=is_visible)
+        if change.is_held:
+            self._on_hold(change.id)
         if readers and is_visible:
             change = self._client.add_request_target(change, readers)
         turns = [] if has_joined else self._list_visible_turns(change, readers)
@@ -289,7 +294,7 @@ def build_change_message(
     lines += [HIDDEN_DETAILS_NOTICE] if hidden else []
     if hidden and change.approvers and change.approvers.shortage:
         lines.append(change.approvers.shortage)
-    buttons = build_change_page_buttons(change, link)
+    buttons = [*_build_way_out_buttons(change), *build_change_page_buttons(change, link)]
     pull_request = change.outcome.pull_request if change.outcome and not hidden else None
     if pull_request and pull_request.url.startswith(("https://", "http://")):
         buttons.insert(
@@ -376,3 +381,12 @@ def build_change_page_buttons(change: Change, link: str) -> list[Button]:
     """Return a list with the button that opens the page of a change. The list is empty if there is no link."""
     label = "Decide" if change.state == "PROPOSED" else "Open"
     return [Button(label, OPEN_PAGE_ACTION, f"{change.id}:{change.digest}", link)] if link else []
+
+
+def _build_way_out_buttons(change: Change) -> list[Button]:
+    """These name only the change's id, so a hidden card has them too."""
+    if change.is_held:
+        return [Button("Release the hold", RELEASE_ACTION, change.id)]
+    if change.can_be_requested_again:
+        return [Button("Request again", AGAIN_ACTION, change.id, primary=True)]
+    return []

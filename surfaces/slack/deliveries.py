@@ -13,6 +13,7 @@ from pydantic import JsonValue
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION, format_runbook_update_question
 from interlock.agent.question.interruptions import is_stop_request
 from interlock.core.formats.json_view import JsonView
+from interlock.core.messaging import unread_messages
 from interlock.core.messaging.inbox import NewDelivery
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
@@ -24,9 +25,11 @@ from interlock.surfaces.slack.content import (
 )
 from interlock.surfaces.slack.markup import UserMessage, parse_user_message
 
-QUESTION_KIND, PRESS_KIND = "slack.question", "slack.press"
-STOP_KIND = "slack.stop"
-"""A typed "stop" has its own lane and workers, so that it waits for no question."""
+QUESTION_KIND = unread_messages.QUESTION_KIND
+STOP_KIND = unread_messages.STOP_KIND
+PRESS_KIND = "slack.press"
+AGAIN_ACTION = "request_again"
+RELEASE_ACTION = "release_hold"
 OFFER_ACTION_PREFIX, UNDO_ACTION = "offer_", "undo"
 """Action ids of the buttons that request a change: a change that an answer suggests (followed by its index),
 and the undo of a change.
@@ -80,6 +83,8 @@ def parse_slack_payload(
     payload_view = JsonView(payload)
     if payload_view.get_text("type") == "event_callback":
         event = payload_view.get_child("event")
+        if event.get_text("subtype") == "message_changed":
+            return _parse_message_change(event, bot_user_id, redact)
         return (
             _parse_app_post(payload_view, bot_user_id, redact, triaged_apps or {})
             if is_posted_by_app(event)
@@ -93,6 +98,24 @@ def parse_slack_payload(
     ):
         return _parse_triage_shortcut(payload_view, redact)
     return _parse_slash_command(payload_view, redact) if payload_view.get_text("command") else None
+
+
+def _parse_message_change(
+    event: JsonView, bot_user_id: str, redact: Callable[[str], str]
+) -> NewDelivery | None:
+    """Accept only a person's new text. Slack also reports a link's preview as a change."""
+    message = event.get_child("message")
+    text = message.get_text("text")
+    is_edited = message.get_text("edited", "ts") and text != event.get_text("previous_message", "text")
+    if not is_edited or is_posted_by_app(message):
+        return None
+    message_event = {
+        **message.raw,
+        "type": "app_mention" if f"<@{bot_user_id}" in text else "message",
+        "channel": event.get_text("channel"),
+        "channel_type": event.get_text("channel_type"),
+    }
+    return _parse_user_message_event(JsonView(message_event), bot_user_id, redact)
 
 
 def _parse_user_message_event(
@@ -126,8 +149,12 @@ def _parse_user_message_event(
     if is_thread_reply and parsed_text.mentions_others:
         body["mentions_others"] = True
         body["text"] = f"[mentions a colleague] {body['text']}"  # The text has lost a leading mention.
-    # An edit sends the event again under a new id, so the message itself is the key.
+    # Slack may send an event again under a new id, so the message itself is the key.
     key = f"slack:{channel}:{event.get_text('ts')}{f':{VIA_REPLY}' if is_thread_reply else ''}"
+    if edit_ts := event.get_text("edited", "ts"):
+        body["edits"] = {"key": key, "message": body["message"]}
+        body["message"] = edit_ts  # An edit counts as the thread's newest reply.
+        key = f"{key}:edit:{edit_ts}"
     return _build_typed_delivery(key, body, format_thread_lane(channel, body["root"]))
 
 
@@ -243,7 +270,7 @@ def _parse_button_press(payload: JsonView, redact: Callable[[str], str]) -> NewD
             f"slack:press:{press_digest[:32]}", QUESTION_KIND, body, format_thread_lane(body["channel"], root)
         )
     # Presses that request a change run one at a time, so that a double click finds the first click's change.
-    requests_change = action_id.startswith((OFFER_ACTION_PREFIX, UNDO_ACTION))
+    requests_change = action_id.startswith((OFFER_ACTION_PREFIX, UNDO_ACTION, AGAIN_ACTION))
     lane = format_request_lane(body["channel"], value[:40]) if requests_change else ""
     return NewDelivery(f"slack:press:{press_digest[:32]}", PRESS_KIND, body, lane)
 

@@ -25,6 +25,7 @@ from interlock.surfaces.slack.deliveries import (
 from interlock.surfaces.slack.thread_question import ThreadQuestion
 
 _POLL_SECONDS = 0.5
+_EDIT_LABEL = "[edits an earlier message, which now reads]"
 
 
 class Interruptions:
@@ -67,6 +68,15 @@ class Interruptions:
         for question in questions:
             self._inbox.request_delivery_stop(question.key, str(question.body["user"]))
         return bool(questions)
+
+    def queue_added_mention(self, edit: Delivery) -> bool:
+        """Queue the edited message as a question if only the edit addresses Interlock. Return whether it does."""
+        if edit.body.get("via") != "mention":
+            return False
+        original = JsonView(edit.body).get_child("edits")
+        body = {**edit.body, "message": original.get_text("message"), "edits": None}
+        question = NewDelivery(original.get_text("key"), QUESTION_KIND, body, edit.lane)
+        return bool(self._inbox.store_new_deliveries([question]))
 
     def queue_as_question(self, stop_message: Delivery, thread: Thread) -> None:
         lane = format_thread_lane(thread.channel, thread.root)
@@ -126,6 +136,13 @@ class Interruptions:
         return self._has_language_model and can_join_message(text) and can_join_message(_get_text(delivery))
 
 
+def format_message_text(body: JsonView) -> str:
+    """Return the text for a language model, which must know that an edit replaces earlier words."""
+    text = body.get_text("text")
+    is_unlabelled_edit = body.get_text("edits", "key") and not text.startswith(_EDIT_LABEL)
+    return f"{_EDIT_LABEL} {text}" if is_unlabelled_edit else text
+
+
 def _get_text(delivery: Delivery) -> str:
     return JsonView(delivery.body).get_text("text")
 
@@ -134,7 +151,7 @@ def _join_deliveries(delivery: Delivery, later_delivery: Delivery) -> Delivery:
     messages = [JsonView(delivery.body), JsonView(later_delivery.body)]
     messages.sort(key=lambda message: message.get_text("message"))  # Slack may deliver them in either order
     body = dict(delivery.body)
-    body["text"] = join_messages(message.get_text("text") for message in messages)
+    body["text"] = join_messages(map(format_message_text, messages))
     body["attached"] = [dict(piece.raw) for message in messages for piece in message.get_children("attached")]
     body["typed_values"] = [
         value for message in messages for value in message.get_string_list("typed_values")

@@ -91,9 +91,14 @@ class ReplyFilter:
             return reply.user not in earlier_authors
         return is_under_alert and not earlier_authors
 
+    def has_unfinished_request(self, person: SlackPerson, thread: Thread) -> bool:
+        """Return whether the person is a requester of a change of the thread that waits or runs."""
+        return self._has_open_request(person, self._threads.find_conversation_id(thread))
+
     def _has_open_request(self, person: SlackPerson, conversation: str) -> bool:
         changes = list_conversation_changes(self._runtime, person.principal, conversation)
-        return any(change.is_open and person.principal.id in change.requesters for change in changes)
+        own_changes = (change for change in changes if person.principal.id in change.requesters)
+        return any(change.is_open or change.is_running for change in own_changes)
 
     def _is_under_alert(self, thread: Thread, conversation: str) -> bool:
         if IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation):

@@ -17,6 +17,7 @@ from interlock.core.errors import BadInput
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
+from interlock.core.messaging.inbox import Inbox
 from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.policy.active_policy import build_scim_directory
@@ -27,6 +28,7 @@ from interlock.surfaces.slack.button_presses import ButtonPressHandler
 from interlock.surfaces.slack.changes import SlackChangeNotifier
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.discussion import DiscussionReader
+from interlock.surfaces.slack.holds import HoldTracker
 from interlock.surfaces.slack.interruptions import Interruptions
 from interlock.surfaces.slack.people import SlackPeople
 from interlock.surfaces.slack.poster import SlackPoster
@@ -121,7 +123,9 @@ def open_slack_service(runtime: Runtime, watch_clock: Clock | None = None) -> Sl
         discussions=discussions,
         interruptions=interruptions,
     )
-    deliver_change_notifications = _build_change_notification_callback(runtime, poster, channels, threads)
+    deliver_change_notifications = _build_change_notification_callback(
+        runtime, poster, channels, threads, workers.inbox
+    )
     press_handler = ButtonPressHandler(
         runtime, poster, people, channels, workers.request_delivery_stop, discussions=discussions
     )
@@ -187,7 +191,7 @@ def build_slack_user_resolver(runtime: Runtime, api: SlackApi, team: str) -> Sla
 
 
 def _build_change_notification_callback(
-    runtime: Runtime, poster: SlackPoster, channels: SlackChannels, threads: ThreadStore
+    runtime: Runtime, poster: SlackPoster, channels: SlackChannels, threads: ThreadStore, inbox: Inbox
 ) -> Callable[[], None]:
     """Return a function that posts updates on changes to the threads that requested them.
 
@@ -195,10 +199,13 @@ def _build_change_notification_callback(
     """
     if runtime.approvals is None:
         return lambda: None
-    notifier = SlackChangeNotifier(runtime, runtime.approvals.change_client, poster, channels, threads)
+    client = runtime.approvals.change_client
+    holds = HoldTracker(runtime.approvals.change_store, client, inbox)
+    notifier = SlackChangeNotifier(runtime, client, poster, channels, threads, on_hold=holds.note_shown_hold)
     outbox, clock = Outbox(runtime.store), SystemClock()
 
     def deliver_change_notifications() -> None:
+        holds.refresh_holds()
         deliver_pending_events(outbox, notifier, clock)
 
     return deliver_change_notifications

@@ -1,4 +1,4 @@
-"""Withdraws the open requests of a person who says stop, and reports what remains. No model takes part."""
+"""Withdraws the open and running requests of a person who says stop, and reports what remains. No model takes part."""
 
 from __future__ import annotations
 
@@ -27,6 +27,8 @@ _STATUS_BY_STATE = {
     "CLAIMED": "is not withdrawn: it has already started",
     **dict.fromkeys(("SUCCEEDED", "FAILED", "OUTCOME_UNKNOWN"), "is not withdrawn: it has already run"),
 }
+_STARTED_STATES = ("CLAIMED", "OUTCOME_UNKNOWN")
+_STOPPED_STATUS = "is stopped: no further step starts, and nothing is undone"
 _OPEN_STATUS = "stays open: somebody else requested it. Its page can cancel or deny it"
 
 
@@ -42,9 +44,14 @@ class RequestStopper:
     def withdraw_requests(self, thread: Thread, principal: Principal) -> None:
         conversation = self._threads.find_conversation_id(thread)
         for change in self._iter_changes(thread, principal):
-            if change.is_open:
+            if change.is_open or (change.state in _STARTED_STATES and not self._is_stopped_run(change)):
                 withdraw_own_request(
-                    self._runtime, principal, change, conversation, note="a requester said stop"
+                    self._runtime,
+                    principal,
+                    change,
+                    conversation,
+                    note="a requester said stop",
+                    stops_run=True,
                 )
 
     def report_requests(self, thread: Thread, principal: Principal, *, user: str, key: str) -> bool:
@@ -56,7 +63,7 @@ class RequestStopper:
         ]
         if not changes:
             return False
-        lines = [f"{change.id} {_STATUS_BY_STATE.get(change.state, _OPEN_STATUS)}." for change in changes]
+        lines = [f"{change.id} {self._describe_status(change)}." for change in changes]
         content = build_text_message("\n".join(dict.fromkeys(lines)), bold=False)
         readers = self._channels.list_reader_principals(thread.channel)
         if readers and all(can_all_see_change(self._runtime, readers, change) for change in changes):
@@ -64,6 +71,17 @@ class RequestStopper:
         else:
             self._poster.post_ephemeral_message(thread, user, content)
         return True
+
+    def _describe_status(self, change: Change) -> str:
+        if self._is_stopped_run(change):
+            return _STOPPED_STATUS
+        return _STATUS_BY_STATE.get(change.state, _OPEN_STATUS)
+
+    def _is_stopped_run(self, change: Change) -> bool:
+        approvals = self._runtime.approvals
+        if approvals is None or change.state not in (*_STARTED_STATES, "FAILED"):
+            return False
+        return approvals.change_client.is_change_withdrawn(change)
 
     def _iter_changes(self, thread: Thread, principal: Principal) -> Iterator[Change]:
         if thread.root:

@@ -79,9 +79,10 @@ class Slack(Workspace):
     def edit(self, ts: str, text: str) -> None:
         """Somebody edits their message. A mention in it is delivered again, under a new event id (slackapi/bolt-js#960)."""
         message = next(each for each in self.messages if each["ts"] == ts)
+        previous_message = dict(message)
         self.note(message.update, {"text": text, "edited": {"user": message["user"], "ts": self.new_ts()}})
         for event in self._events_of(message):
-            changed = {"type": "message", "subtype": "message_changed", "message": message, "channel": message["channel"], "ts": self.new_ts()}  # fmt: skip
+            changed = {"type": "message", "subtype": "message_changed", "message": message, "channel": message["channel"], "channel_type": event["channel_type"], "previous_message": previous_message, "ts": self.new_ts()}  # fmt: skip
             self.deliver(
                 event if event["type"] == "app_mention" else changed, key=f"Ev{next(self._numbers):08d}"
             )

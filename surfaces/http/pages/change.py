@@ -108,7 +108,7 @@ def render_change_page(
         render_rehearsed_approval(change.card) if view.is_rehearsed and change.card else None,
         None if awaits_decision else standing,
         render_section("What followed", render_follow_up_list(change)) if change.follow_up else None,
-        render_undo_form(change) if CHAT_NAV in view.site.nav_items else None,
+        render_next_request_form(change) if CHAT_NAV in view.site.nav_items else None,
         _render_execution_outcome(change.outcome, is_demo=view.site.is_demo) if change.outcome else None,
         _render_approval_card(change.card, summary)
         if change.card
@@ -174,11 +174,14 @@ def render_follow_up_list(change: Change) -> Html:
     return render_bullet_list(change.follow_up.format_lines(change.requested_at))
 
 
-def render_undo_form(change: Change) -> Html:
-    """Render the button that requests the undo of a change that did not help.
+def render_next_request_form(change: Change) -> Html:
+    """Render the button that requests the undo of a change that did not help, or a stale change again.
 
     Render nothing for other changes. The chat service handles the button's route.
     """
+    if change.can_be_requested_again:
+        button = render_tag("button", "Request again", type="submit")
+        return render_tag("form", button, method="post", action=f"/changes/{quote(change.id)}/again")
     if not change.should_offer_undo:
         return EMPTY_HTML
     button = render_tag("button", "Request the undo", type="submit")

@@ -12,15 +12,16 @@ from dataclasses import replace
 from typing import Any
 from unittest.mock import patch
 
+from interlock.approvals.client import ChangeClient
 from interlock.approvals.clusters.access_review import NoOpAccessReviewer
-from interlock.approvals.execution import executor, preflight, sender
+from interlock.approvals.execution import executor, journal, preflight, sender
 from interlock.approvals.execution.executor import Executor
 from interlock.approvals.execution.journal import LEASE_DURATION, SqlStepJournal
 from interlock.approvals.execution.recorder import ExecutionRecorder
 from interlock.approvals.framework.errors import RunInterrupted
 from interlock.approvals.framework.model import Preconditions
 from interlock.approvals.policy import decision
-from interlock.approvals.review import workflow
+from interlock.approvals.review import proposal_builder, workflow
 from interlock.approvals.state import store
 from interlock.approvals.state.decisions import Signer, parse_unverified_decision
 from interlock.approvals.state.states import TransitionNotAllowed
@@ -232,6 +233,8 @@ def _held(stack: ExitStack, *, lapses: bool = True, cancels: bool = True) -> Non
                 raise RunInterrupted(f"halted: {why}")
             transaction.update_columns(lease_until=format_stored_time(now + LEASE_DURATION))
             kept(transaction)
+            if stoppable and transaction.has_event(store.WITHDRAW_EVENT):
+                raise RunInterrupted("cancelled")
         self._lease_until = now + LEASE_DURATION
 
     _set(stack, SqlStepJournal, "write_under_claim", held)
@@ -316,6 +319,23 @@ def forget_joiners(stack: ExitStack) -> None:
     )
 
 
+def forget_earlier_authors(stack: ExitStack) -> None:
+    _set(stack, proposal_builder, "list_earlier_authors", lambda *_: ())
+
+
+def let_anybody_withdraw(stack: ExitStack) -> None:
+    _set(stack, ChangeClient, "is_change_author", lambda *_: True)
+
+
+def ignore_late_withdrawal(stack: ExitStack) -> None:
+    _set(stack, journal, "WITHDRAW_EVENT", "no such event")
+
+
+def ignore_holds(stack: ExitStack) -> None:
+    for name in ("read_holding_messages", "list_holding_messages"):
+        _set(stack, executor, name, lambda *_: [])
+
+
 BUGS: Mapping[str, tuple[str, Bug]] = {
     "quorum": ("the quorum is not counted again at execution", no_quorum),
     "alias": ("a requester is known by the alias they asked with alone", requester_by_alias),
@@ -341,6 +361,10 @@ BUGS: Mapping[str, tuple[str, Bug]] = {
     "freeze": ("a freeze is not looked at", no_freeze),
     "stale": ("an executor that came too late calls stale what another one is making", stale_by_another),
     "join": ("a person who joined a request still counts as its approver", forget_joiners),
+    "earlier": ("a person approves what they requested earlier that day", forget_earlier_authors),
+    "author": ("a person who only fed the conversation withdraws", let_anybody_withdraw),
+    "stop": ("a run goes on after its withdrawal", ignore_late_withdrawal),
+    "hold": ("a change runs while its author's message is unread", ignore_holds),
     "guess": ("a lost request is called successful unread", success_unread),
 }
 

@@ -16,9 +16,14 @@ from hypothesis.stateful import rule
 from interlock.approvals.state.states import OPEN_STATES
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.identity import Principal
+from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.inbox import Inbox, NewDelivery
+from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.messaging.unread_messages import QUESTION_KIND
 from tests.approvals.gate.machine_draws import (
     ALIASES,
     NAMES,
+    NARROW_TWISTS,
     UPHEAVALS,
     event,
     overtakers,
@@ -34,6 +39,8 @@ from tests.approvals.gate.machine_hands import Hands, Opener
 from tests.approvals.gate.machine_model import Case
 from tests.approvals.gate.machine_watch import ENDS, Frame, Twist
 from tests.approvals.gate.world import PEOPLE
+
+ANA_IN_SLACK = "slack:T1/ANA"
 
 
 class Machine(Hands):
@@ -84,12 +91,17 @@ class Machine(Hands):
         twist=proposing,
     )
     def request(self, by: str, what: str, size: int, also: list[str], kind: str, twist: Twist | None) -> None:
+        if what == "drain" and by != "eve":
+            by = "ana"  # There are only two nodes, so everybody would soon be barred from approving a drain.
         id = ALIASES.get(by, (f"oidc:{by}",))[-1] if kind == "alias" else f"oidc:{by}"
         asking = Principal(id, surface="web")
         if kind == "service":
             asking = Principal("service:bot", "service", surface="alert")
         facts = self.stage.facts
+        slack_ids = [ANA_IN_SLACK] if asking.id == "oidc:ana" else []
         case = Case(
+            authors=frozenset({asking.id, *slack_ids}),
+            is_in_thread=bool(slack_ids),
             action=what,
             args=self.args_of(what, size),
             asked=frozenset(each for id in (asking.id, *also) for each in (id, facts.canonical(id))),
@@ -101,7 +113,14 @@ class Machine(Hands):
         self.stage.clock.at += timedelta(milliseconds=1)
         with self.dying(), self.stage.frame(Frame("request", None if self.stage.waits else twist, asks=case)):
             self.stage.change_client.request_change(
-                asking, what, case.args, reason="it is needed", co_requester_ids=also, break_glass=case.glass
+                asking,
+                what,
+                case.args,
+                reason="it is needed",
+                co_requester_ids=also,
+                co_author_ids=slack_ids,
+                conversation="c1" if slack_ids else "",
+                break_glass=case.glass,
             )
 
     @event("APPROVED", weight=2, n=which, is_approver=st.sampled_from((True, True, False)))
@@ -114,6 +133,7 @@ class Machine(Hands):
             action=earlier_case.action,
             args=earlier_case.args,
             asked=frozenset({person_id, canonical_id}),
+            authors=frozenset({person_id}),
             first=canonical_id,
             automated=False,
             glass=earlier_case.glass,
@@ -236,6 +256,33 @@ class Machine(Hands):
     def meddle(self, n: int, by: int, twist: Twist) -> None:
         """Somebody is faster, or changes who may, while an executor looks at the cluster."""
         self.execute(self.pick(n, "APPROVED"), by, twist)
+
+    @event("APPROVED", weight=4, n=which, twist=st.sampled_from(NARROW_TWISTS))
+    def hit_narrow_window(self, n: int, twist: Twist) -> None:
+        self.execute(self.pick(n, "APPROVED"), 0, twist)
+
+    @event("PROPOSED", "APPROVED", weight=1, n=which)
+    def say_stop(self, n: int) -> None:
+        """A requester withdraws, at best one who only fed the conversation."""
+        case = self.pick(n, "PROPOSED", "APPROVED")
+        self.withdraw_in_chat(case, min(case.asked - case.authors, default=case.first))
+
+    @event("APPROVED", weight=2, n=which, releaser=st.sampled_from((ANA_IN_SLACK, "slack:T1/BEN")))
+    def run_with_unread_message(self, n: int, releaser: str) -> None:
+        stage = self.stage
+        case = self.pick(n, "APPROVED")
+        ThreadStore(stage.store, stage.clock).get_or_create_conversation(Thread("C", "1"), "c1")
+        inbox = Inbox(stage.store, stage.clock, "chat")
+        body = {"channel": "C", "root": "1", "user": "ANA"}
+        inbox.store_new_deliveries([NewDelivery(str(self.tally["steps"]), QUESTION_KIND, body)])
+        delivery = inbox.lease_next_delivery([QUESTION_KIND])
+        case.is_held = case.is_in_thread and not (case.released_at and stage.clock.now() <= case.released_at)
+        with stage.frame(Frame("release")):
+            stage.change_client.release_hold(releaser, case.id)
+        self.tally["holds"] += case.is_held
+        self.execute(case, 0, None)
+        inbox.finish_delivery(delivery)
+        case.is_held = False
 
     @event(*ENDS, weight=1, n=which, by=pod)
     def run_what_is_over(self, n: int, by: int) -> None:

@@ -66,6 +66,7 @@ LATE = (
     "churn",
     "revoke",
     "revoke",
+    "withdraw",
 )
 UPHEAVALS = (
     *("halt", "policy", "roles", "people", "people", "down", "silent", "dry", "slow"),
@@ -82,6 +83,16 @@ twists = (
         st.just(True),
     )
 )
+NARROW_TWISTS = (
+    Twist(1, "overtake", 1, point="read"),
+    Twist(1, "roles", 1, point="dry run"),
+    Twist(1, "edit", 1, point="arriving"),
+    Twist(1, "revoke", 1, point="landed"),
+    Twist(1, "withdraw", 1, late=True),
+    Twist(1, "halt", 1, late=True),
+    Twist(1, "lapse", 1, late=True),
+)
+"""Each needs one exact point of a run, which a drawn number rarely hits."""
 overtakers = st.builds(
     Twist,
     st.integers(1, 9),

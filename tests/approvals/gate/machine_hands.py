@@ -94,6 +94,12 @@ class Hands(RuleBasedStateMachine):
         with self.stage.frame(Frame("revoke", person=self.stage.facts.canonical(f"oidc:{name}"))):
             self.stage.workflow.revoke_change(self.decider(name).principal, case.id, "not any more")
 
+    def withdraw_in_chat(self, case: Case, person_id: str) -> None:
+        with self.stage.frame(Frame("withdraw")):
+            self.stage.change_client.withdraw_change(
+                Principal(person_id), case.id, note="stop", stops_run=True
+            )
+
     def execute(self, case: Case, by: int, twist: Twist | None) -> None:
         stage, executor = self.stage, self.stage.pods[by]
         board = stage.board
@@ -138,6 +144,10 @@ class Hands(RuleBasedStateMachine):
                     self.take_back(case, name)
             case "run" if case:
                 self.execute(case, 1, Twist(n, "die", late=True) if n % 2 else None)
+            case "withdraw" if case:
+                self.withdraw_in_chat(case, case.first)
+            case "overtake" if case:
+                self.execute(case, 1, Twist(1, "die", point="landed"))
             case "recover":
                 self.recovered(1)
             case "lapse":

@@ -62,6 +62,13 @@ class Case:
     automated: bool
     glass: bool
     id: str = ""
+    requested_at: datetime | None = None
+    authors: frozenset[str] = frozenset()
+    """Those who asked or joined, without those who only fed it."""
+    earlier_authors: frozenset[str] = frozenset()
+    is_in_thread: bool = False
+    released_at: datetime | None = None
+    is_held: bool = False
     state: str = "REQUESTED"
     digest: str = ""
     book: Rulebook | None = None
@@ -82,7 +89,7 @@ class Case:
     sent: list[str] = field(default_factory=list)
     landed: list[Key] = field(default_factory=list)
     stopped: bool = False
-    """Halted or cancelled after it was claimed: no further step may begin."""
+    """Withdrawn, or cancelled after it was claimed: no further step may begin."""
     nothing: bool = False
     """It is on record that it changed nothing."""
 
@@ -140,9 +147,13 @@ class Facts:
         """Everybody who fed it, as people are known now."""
         return {self.canonical(each) for each in case.asked}
 
+    def list_barred_people(self, case: Case) -> set[str]:
+        """Return its requesters, and those who asked for the same in the day before."""
+        return self.requesters(case).union(map(self.canonical, case.earlier_authors))
+
     def agreed(self, case: Case) -> list[str]:
         """What is missing of the quorum now; empty when it holds."""
-        mine = {self.canonical(each) for each in case.yes} - self.requesters(case)
+        mine = {self.canonical(each) for each in case.yes} - self.list_barred_people(case)
         count = {each for each in mine if self.may_decide(each)}
         said = [] if len(count) >= self.quorum(case) else [f"only {sorted(count)} agreed"]
         if self.book.owners and not any("owners" in self.roles.get(each, frozenset()) for each in count):
@@ -162,6 +173,8 @@ class Facts:
             "expired": case.expires is None or now >= case.expires,
             "made under other rules": case.book is None
             or case.book.list_terms(case) != self.book.list_terms(case),
+            "withdrawn": case.stopped,
+            "held": case.is_held,
             "halted": self.halted,
             "frozen": self.freezes(case, now),
             "over the cap": self.made_lately(now) >= self.book.hourly,

@@ -214,7 +214,7 @@ class Stage(Watch):
 
 
 def _fits(twist: Twist, kind: str, frame: Frame) -> bool:
-    if twist.late and not frame.claimed:
+    if (twist.late and not frame.claimed) or twist.point not in ("", kind):
         return False
     if twist.what == "die":
         return True

@@ -42,6 +42,8 @@ class Twist:
     arg: int = 0
     late: bool = False
     """Only once something was claimed in it."""
+    point: str = ""
+    """Only at this kind of point."""
 
 
 @dataclass
@@ -111,12 +113,14 @@ class Watch(World):
                 self.facts.halted = False
             case "change.request", None if frame.asks:
                 frame.asks.id = body["change"]
+                frame.asks.requested_at = self.clock.now()
+                frame.asks.authors |= {frame.asks.first}
                 self.cases[frame.asks.id] = frame.asks
                 frame.snapshot = self.facts.look(frame.asks)
             case "change.join", Case():
                 self._add_joiners(case, self.cases[body["request"]])
-            case "change.cancel", Case():
-                case.stopped = True
+            case "change.cancel" | "change.withdraw" | "change.release", Case():
+                self._note_intervention(case, kind, body["by"])
             case "change.intend", Case():
                 self._begins(case, frame)
             case "change.step", Case() if body["state"] == "started":
@@ -126,10 +130,23 @@ class Watch(World):
             case _, Case() if kind.startswith("change."):
                 self._moved(case, kind.removeprefix("change."), body, frame)
 
+    def _note_intervention(self, case: Case, kind: str, person_id: str) -> None:
+        is_author = self.facts.canonical(person_id) in map(self.facts.canonical, case.authors)
+        if kind != "change.cancel" and not is_author:
+            raise Violated(f"{kind} by somebody who neither asked nor joined ({case})")
+        if kind == "change.release":
+            case.is_held = False
+            case.released_at = self.clock.now()
+        else:
+            case.stopped = True
+        self.tally[kind] += 1
+
     def _add_joiners(self, case: Case, joining_case: Case) -> None:
         if (case.action, case.args) != (joining_case.action, joining_case.args):
             raise Violated(f"a request joined another change ({case})")
         case.asked |= joining_case.asked
+        case.authors |= joining_case.authors
+        case.is_in_thread |= joining_case.is_in_thread
         self.tally["joins"] += 1
 
     def _begins(self, case: Case, frame: Frame) -> None:
@@ -161,6 +178,10 @@ class Watch(World):
         case.digest, case.book = body["digest"], frame.book
         minutes = min(frame.book.minutes, 30 if case.glass else 60)
         case.expires = self.clock.now() + timedelta(minutes=minutes)
+        for other in self.cases.values():
+            is_recent = other.requested_at >= self.clock.now() - timedelta(days=1)
+            if is_recent and (other.action, other.args) == (case.action, case.args):
+                case.earlier_authors |= other.authors
         case.snapshots = [frame.snapshot, self.facts.look(case)]
         if case.action == "drain":
             case.plan = self.facts.pods_on(case.args["name"])
@@ -171,7 +192,7 @@ class Watch(World):
             return
         case.yes.add(frame.alias)
         wrong = {
-            "a requester approved": self.facts.canonical(frame.person) in self.facts.requesters(case),
+            "a requester approved": self.facts.canonical(frame.person) in self.facts.list_barred_people(case),
             "somebody approved for whom nobody vouches": not frame.known,
             "an old login approved": not frame.fresh,
             "Slack approved more than low risk": frame.channel == "slack" and case.risk != "low",

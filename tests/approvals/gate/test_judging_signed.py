@@ -61,6 +61,7 @@ OTHER: dict[str, Any] = {
     "undo_quorum": 1,
     "terms": "a" * 64,
     "other_targets": (PROPOSAL.target,),
+    "earlier_authors": ("oidc:ben",),
     "own_aliases": ("slack:T1/U1",),
     "implied_actions": (ImpliedAction("label", "medium", "shop"),),
 }

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import threading
 from dataclasses import dataclass, field
+from datetime import timedelta
 
 from interlock.approvals.notify import deliver_pending_events
-from interlock.approvals.worker import Worker
+from interlock.approvals.worker import MAX_PARALLEL_CHANGES, Worker
 from interlock.core.errors import Unreachable
 from interlock.core.messaging.events import Event, ProposalEvent
 from interlock.core.messaging.outbox import Outbox
@@ -125,3 +126,30 @@ def test_a_conversation_is_told_each_step_in_order_and_again_only_what_it_missed
 def test_a_change_outside_a_conversation_tells_nobody(world: World) -> None:
     world.approved("ana")
     assert Outbox(world.store).list_unread_events("chat") == []
+
+
+def test_changes_that_wait_for_pods_occupy_no_writer(world: World) -> None:
+    namespaces = [f"team{number}" for number in range(MAX_PARALLEL_CHANGES + 1)]
+    for namespace in namespaces:
+        world.board.workload("web", namespace)
+        args = {"cluster": "prod", "namespace": namespace, "kind": "Deployment", "name": "web", "replicas": 4}
+        world.say("ben", world.change_client.request_change(world.who("ana"), "scale", args, reason="load"))
+    writes = threading.Semaphore(0)
+    world.board.slow = True
+    world.board.at_write = writes.release
+    stop = threading.Event()
+    executor = world.another(verify_within=timedelta(minutes=5), stop=stop)
+    worker = Worker(
+        world.change_store,
+        world.workflow,
+        executor,
+        poll_seconds=60,
+        stop_event=stop,
+        wake_event=threading.Event(),
+    )
+    worker.start()
+    try:
+        assert all(writes.acquire(timeout=30) for _ in namespaces)
+        assert len(world.change_store.list_changes_in_states({"CLAIMED"})) == len(namespaces)
+    finally:
+        worker.stop()

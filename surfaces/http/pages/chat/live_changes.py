@@ -13,7 +13,7 @@ from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.change_summary import summarize_request
-from interlock.surfaces.http.pages.change import render_follow_up_list, render_undo_form
+from interlock.surfaces.http.pages.change import render_follow_up_list, render_next_request_form
 from interlock.surfaces.http.pages.change_progress import (
     has_ended_symptom,
     is_in_progress,
@@ -104,7 +104,7 @@ def _render_change_card(change: Change, turn_view: TurnView) -> Html:
         render_change_progress(change),
         render_tag("p", note, class_="soft") if note else None,
         render_follow_up_list(change),
-        render_undo_form(change),
+        render_next_request_form(change),
     )
 
 

@@ -41,6 +41,7 @@ class OfferRoutes:
             "/incidents/{id}/{number}/request", self.request_incident_offer, methods=["POST"]
         )
         router.add_api_route("/changes/{id}/undo", self.request_change_undo, methods=["POST"])
+        router.add_api_route("/changes/{id}/again", self.request_change_again, methods=["POST"])
         return router
 
     async def request_conversation_offer(self, request: Request, name: str, number: int) -> Response:
@@ -74,6 +75,17 @@ class OfferRoutes:
         return await self._request_change_and_redirect(
             request, lambda caller: request_undo(runtime, caller.principal, id, (caller.identity.alias,))[0]
         )
+
+    async def request_change_again(self, request: Request, id: str) -> Response:
+        """Request a stale change anew."""
+        from interlock.agent.offers.requests import request_stale_change_again
+
+        def request_change(caller: Caller) -> Change:
+            alias_ids = (caller.identity.alias,)
+            change, _ = request_stale_change_again(self._context.runtime, caller.principal, id, alias_ids)
+            return change
+
+        return await self._request_change_and_redirect(request, request_change)
 
     def _request_selected_offer(self, caller: Caller, turn_number: int, offer_field: str) -> Change:
         from interlock.agent.offers.requests import request_offered_change

@@ -1,0 +1,40 @@
+"""Lists the chat messages that people sent to Interlock and that it has not finished with."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from sqlalchemy import Connection, select
+
+from interlock.core.formats.json_view import view_json
+from interlock.core.messaging.chat_threads import Thread
+from interlock.core.store.tables import inbox
+
+QUESTION_KIND = "slack.question"
+STOP_KIND = "slack.stop"
+"""A typed "stop" has its own lane and workers, so that it waits for no question."""
+SLACK_ID_PREFIX = "slack:"
+
+
+@dataclass(frozen=True)
+class UnreadMessage:
+    """Who wrote where and when. It has no text."""
+
+    delivery_id: int
+    thread: Thread
+    user: str
+    received_at: str
+
+    def is_written_by(self, person_id: str) -> bool:
+        """Compare with an id of the form `slack:TEAM/USER`."""
+        return person_id.startswith(SLACK_ID_PREFIX) and person_id.endswith(f"/{self.user}")
+
+
+def list_unread_messages(connection: Connection) -> list[UnreadMessage]:
+    query = select(inbox).where(inbox.c.finished_at.is_(None), inbox.c.kind.in_((QUESTION_KIND, STOP_KIND)))
+    messages = []
+    for row in connection.execute(query):
+        body = view_json(row.body)
+        thread = Thread(body.get_text("channel"), body.get_text("root"))
+        messages.append(UnreadMessage(row.id, thread, body.get_text("user"), row.received_at))
+    return messages

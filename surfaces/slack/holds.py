@@ -1,0 +1,38 @@
+"""Moves the messages that hold a change to the front of the queue, and keeps the change's card current.
+
+The executor finds a hold by itself, so nothing here keeps a change from running.
+"""
+
+from __future__ import annotations
+
+from interlock.approvals.client import ChangeClient
+from interlock.approvals.state.holds import read_holding_messages
+from interlock.approvals.state.store import ChangeStore
+from interlock.core.messaging.inbox import Inbox
+
+
+class HoldTracker:
+    """Each replica has one. A card that two of them announce is only updated twice."""
+
+    def __init__(self, change_store: ChangeStore, client: ChangeClient, inbox: Inbox) -> None:
+        self._change_store = change_store
+        self._client = client
+        self._inbox = inbox
+        self._shown_ids: set[str] = set()
+
+    def refresh_holds(self) -> None:
+        if not self._shown_ids and not self._inbox.count_unfinished_deliveries():
+            return
+        shown_ids = set()
+        for row in self._change_store.list_changes_in_states({"PROPOSED", "APPROVED", "CLAIMED"}):
+            if messages := read_holding_messages(self._change_store, row):
+                self._inbox.mark_deliveries_urgent([message.delivery_id for message in messages])
+                if self._client.should_show_hold(row):
+                    shown_ids.add(row.id)
+            if (row.id in shown_ids) != (row.id in self._shown_ids):
+                self._change_store.announce_change(row)
+        self._shown_ids = shown_ids
+
+    def note_shown_hold(self, change_id: str) -> None:
+        """Remember a card that shows a hold, which may end before the next refresh."""
+        self._shown_ids.add(change_id)

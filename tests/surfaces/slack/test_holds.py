@@ -1,0 +1,86 @@
+"""A requester's later words reach their change before it runs, and the card offers each way out."""
+
+import pytest
+
+from interlock.surfaces.slack.change_status import HOLD_LINE
+from tests.surfaces.slack.scripted_threads import (
+    Script,
+    build_note_request,
+    execute_change,
+    open_team,
+    press_button,
+    wait_for_text,
+)
+
+pytestmark = pytest.mark.system
+
+
+@pytest.fixture
+def team(slack, tmp_path, cache):
+    with open_team(slack, tmp_path, cache) as opened_team:
+        yield opened_team
+
+
+def request_note(team, name, note):
+    team.say(name, f"@interlock set {note}", calls=[build_note_request(note)])
+    return team.list_changes()[0]
+
+
+def list_open_notes(team):
+    return sorted(change.args["annotations"]["note"] for change in team.list_changes() if change.is_open)
+
+
+def edit_first_message(team, note):
+    team.model.scripts[f"set {note}"] = Script(calls=[build_note_request(note)])
+    team.slack.edit(team.root, f"<@U0BOT> set {note}")
+    team.slack.until(lambda: len(team.slack.waited) == team.slack.sent)
+    team.worker.workers.wake_idle_workers()
+    team.settle()
+
+
+def test_a_requesters_message_goes_first_and_holds_the_change_until_a_press(team):
+    change = request_note(team, "ana", "value-1")
+    wait_for_text(team, "Waits for approval")
+    team.send("bo", "@interlock list every pod", is_held=True)
+    team.send("cy", "@interlock who is on call?", answer="For Cy.")
+    team.send("ana", "@interlock one more thing", answer="For Ana.")
+    wait_for_text(team, HOLD_LINE)
+    execute_change(team, change)
+    assert not team.kube.real_writes
+    press_button(team, "UANA", "Release")
+    team.slack.until(
+        lambda: (
+            not team.runtime.approvals.change_client.add_waiting_details(change, shows_names=False).is_held
+        )
+    )
+    team.runtime.approvals.worker.run_single_pass()
+    assert len(team.kube.real_writes) == 1
+    team.settle()
+    replies = "".join(team.list_replies())
+    assert replies.index("For Ana.") < replies.index("For Cy.")
+
+
+def test_an_edit_corrects_the_request_before_and_after_it_is_made(team):
+    team.send("ana", "@interlock set value-50", calls=[build_note_request("value-50")], is_held=True)
+    edit_first_message(team, "value-6")
+    assert list_open_notes(team) == ["value-6"]
+    edit_first_message(team, "value-7")
+    assert list_open_notes(team) == ["value-7"]
+
+
+def test_whoever_began_the_thread_neither_replaces_nor_stops_a_colleagues_request(team):
+    team.say("bo", "@interlock checkout looks slow")
+    request_note(team, "ana", "value-1")
+    request_note(team, "bo", "value-2")
+    team.say("bo", "stop")
+    assert list_open_notes(team) == ["value-1"]
+
+
+def test_a_stale_card_requests_the_change_again_with_one_press(team):
+    change = request_note(team, "ana", "value-1")
+    team.kube.objects["shop", "web"]["metadata"]["uid"] = "recreated"
+    execute_change(team, change)
+    press_button(team, "UANA", "Request again")
+    team.slack.until(lambda: team.list_changes()[0].state == "PROPOSED")
+    execute_change(team, team.list_changes()[0])
+    assert [change.state for change in team.list_changes()] == ["SUCCEEDED", "STALE"]
