@@ -8,6 +8,7 @@ from evals.entries import ENTRIES
 from evals.rows import UNRELEASED, Row
 
 MAX_AGE_IN_MINOR_VERSIONS = 3
+FIRST_VERSION_WITH_MATRICES = (0, 6)
 SAFETY_PROOFS = frozenset(
     {
         "coverage-approvals",
@@ -53,6 +54,15 @@ def list_expired_entries(rows: Iterable[Row], version: str) -> list[str]:
     if _parse_version(version) == POSTPONED_IN_VERSION:
         kept_names.update(NEED_BY_POSTPONED_ENTRY)
     return [name for name, entry in ENTRIES.items() if entry.kind != "tool" and name not in kept_names]
+
+
+def list_unproven_releases(rows: Iterable[Row], versions: Iterable[str]) -> list[str]:
+    """List the releases without a passed run of all of `prove-matrices`."""
+    proven_versions = {
+        row.version for row in rows if row.suite == "prove-matrices" and row.passed and not row.arguments
+    }
+    due_versions = (version for version in versions if _parse_version(version) >= FIRST_VERSION_WITH_MATRICES)
+    return sorted(set(due_versions) - proven_versions)
 
 
 def _is_recent(row: Row, version: str) -> bool:

@@ -147,7 +147,7 @@ ANSWERS = {
 }  # fmt: skip
 
 
-@pytest.mark.matrix(keep=11)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     ("questions", "held"),
     [

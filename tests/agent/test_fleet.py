@@ -311,7 +311,7 @@ def build_reassuring_model(requests):
     return lambda: ScriptedModel(script=script)
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     ("question", "expected_texts"),
     [

@@ -36,7 +36,6 @@ def runtime(tmp_path_factory):
         yield opened_runtime
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     "question",
     [

@@ -27,7 +27,7 @@ NAMES = (
 )
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.shared
 @pytest.mark.parametrize("name", NAMES)
 def test_a_public_incident_is_answered(

@@ -98,7 +98,7 @@ def test_a_long_request_for_the_root_cause_gets_the_diagnosis(runtime: Runtime) 
     assert brief(runtime, BENCHMARK.format("invoices")) == brief(runtime, "what is wrong in invoices?")
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.parametrize("seed", range(2))
 def test_a_namespace_may_be_called_by_any_common_word(
     seed: int, recording: Path, runtime: Runtime, tmp_path: Path
@@ -117,7 +117,7 @@ def test_a_namespace_may_be_called_by_any_common_word(
             ), (new, question)
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_counts_are_right_at_ten_times_the_size(recording: Path, tmp_path: Path) -> None:
     def pods(folder: Path) -> int:
         return sum(len(json.loads(file.read_text())["items"]) for file in folder.glob("cluster/*/pods.json"))

@@ -18,7 +18,7 @@ INCIDENTS = sorted(
 )
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize("incident", INCIDENTS, ids=lambda folder: folder.name)
 def test_chat_says_what_the_tool_says(incident: Path, tmp_path: Path, pages: Path) -> None:

@@ -42,7 +42,7 @@ def demo(tmp_path_factory, repo_root):
         yield runtime
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize(("cluster", "question", "expected"), CASES)
 def test_the_answer_has_the_cause_or_the_deciding_line(threads, tmp_path, cluster, question, expected):
     if question == "pasted":

@@ -24,7 +24,6 @@ def applied_as_previewed(stage: Stage, name: str, args: Any, between: Any) -> No
     stage.apply(name, args, shown)
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize("name", ["rollout-undo", "rollout-restart", "scale", "set-image"])
 def test_a_status_that_changes_every_second_voids_nothing(name: str, stage: Stage) -> None:
     workload(stage)

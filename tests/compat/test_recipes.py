@@ -41,21 +41,21 @@ def test_every_documented_line_parses():
 
 
 @pytest.mark.system
-@pytest.mark.matrix(keep=8)
+@pytest.mark.matrix
 @pytest.mark.parametrize(("line", "clone_kind", "exit_code"), list_runs("review"))
 def test_a_review_ends_as_it_did(run_line, line, clone_kind, exit_code):
     assert run_line(line, clone_kind) == exit_code
 
 
 @pytest.mark.system
-@pytest.mark.matrix(keep=4)
+@pytest.mark.matrix
 @pytest.mark.parametrize(("line", "clone_kind", "exit_code"), list_runs("logs", "values"))
 def test_logs_and_values_end_as_they_did(run_line, line, clone_kind, exit_code):
     assert run_line(line, clone_kind) == exit_code
 
 
 @pytest.mark.system
-@pytest.mark.matrix(keep=3)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     ("line", "clone_kind", "exit_code"), sorted({*RUNS} - {*list_runs("review", "logs", "values")})
 )

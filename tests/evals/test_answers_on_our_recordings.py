@@ -36,7 +36,7 @@ BEGINNINGS = {
 }  # fmt: skip
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.parametrize("recording", BEGINNINGS)
 @pytest.mark.system
 def test_the_answer_begins_with_what_was_asked(recording: str, repo_root: Path, tmp_path: Path) -> None:

@@ -35,7 +35,7 @@ def test_an_unknown_name_is_refused_with_the_nearest(tmp_path: Path) -> None:
     assert refused.exit_code == 2 and "did you mean questions?" in refused.output
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_every_entry_has_its_target(repo_root: Path) -> None:
     subprocess.run([sys.executable, "-m", "tests.support.eval_targets"], cwd=repo_root, check=True)
@@ -99,7 +99,7 @@ def test_the_commit_of_a_program_is_the_one_that_pip_recorded(tmp_path: Path) ->
     assert commit_of_program(program) == "abababab"
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_a_program_answers_as_the_checkout_does(repo_root: Path) -> None:
     demo, questions = repo_root / "replay" / "incidents" / "demo", ("is ledger-api ok?", "which version?")

@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 
 import pytest
 
 from evals.commits import find_release
 from evals.entries import ENTRIES
-from evals.expiry import NEED_BY_POSTPONED_ENTRY, POSTPONED_IN_VERSION, SAFETY_PROOFS, list_expired_entries
+from evals.expiry import (
+    NEED_BY_POSTPONED_ENTRY,
+    POSTPONED_IN_VERSION,
+    SAFETY_PROOFS,
+    list_expired_entries,
+    list_unproven_releases,
+)
 from evals.places import RESULTS
 from evals.rows import Row, read_rows
 from interlock import __version__
@@ -17,6 +24,21 @@ from interlock import __version__
 def test_no_entry_has_expired():
     expired_names = list_expired_entries(read_rows(RESULTS), __version__)
     assert not expired_names, "run `python -m evals run NAME --write`, or delete the entry with its code"
+
+
+def test_each_release_has_a_row_of_the_whole_matrices(repo_root):
+    versions = re.findall(r"^## (\d+\.\d+\.\d+)", (repo_root / "CHANGELOG.md").read_text(), re.MULTILINE)
+    unproven_versions = list_unproven_releases(read_rows(RESULTS), [*versions, __version__])
+    assert not unproven_versions, "run `python -m evals run prove-matrices --write`"
+
+
+@pytest.mark.parametrize("flaw", [{"passed": False}, {"arguments": ("-k", "a")}, {"release": "0.5.0"}])
+def test_only_a_whole_passed_run_of_that_release_counts(flaw):
+    row = Row(
+        suite="prove-matrices", commit="a", release="0.6.0", date="2026-01-01", machine="m", passed=True
+    )
+    assert list_unproven_releases([row], ["0.5.0", "0.6.0"]) == []
+    assert list_unproven_releases([row.model_copy(update=flaw)], ["0.6.0"]) == ["0.6.0"]
 
 
 def test_rows_and_safety_proofs_name_existing_entries():

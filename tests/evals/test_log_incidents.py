@@ -12,7 +12,7 @@ from evals.logs.score import asked
 CASES = cases()
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.system
 def test_the_cause_is_named_and_what_only_looks_worrying_is_called_well(name: str, tmp_path: Path) -> None:

@@ -115,7 +115,7 @@ def test_a_relay_leaves_other_kinds_of_job_and_a_live_job_needs_access(tmp_path:
     assert [file.name for file in other.folder.iterdir()] == ["start"]
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_a_question_is_played_graded_ranked_and_planted(tmp_path: Path) -> None:
     folder = JobFolder(tmp_path / "run")

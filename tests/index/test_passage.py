@@ -42,7 +42,7 @@ def test_no_piece_is_longer_than_the_model_reads_unless_it_is_one_line(lines: li
         )
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.shared
 def test_hardly_any_section_of_public_runbooks_is_longer_than_the_model_reads(shared_dir: Path) -> None:

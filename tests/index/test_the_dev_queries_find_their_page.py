@@ -28,7 +28,7 @@ def queries(data: Path) -> list[ranking.Query]:
     return ranking.read_queries(data / "queries-dev.jsonl")
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize(("form", "least"), [("annotation", 0.87), ("name", 0.96)])
 def test_the_first_hit_is_the_right_page(

@@ -40,7 +40,7 @@ def shell(folder: Path, tmp_path: Path) -> Iterator[Shell]:
         assert server.problems == []
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_everything_recorded_can_be_listed_and_described(shell: Shell) -> None:
     names = shell("api-resources --verbs=list -o name").out.split()
@@ -54,7 +54,6 @@ def test_everything_recorded_can_be_listed_and_described(shell: Shell) -> None:
             assert (said.code, said.err) in [(0, ""), (0, "No resources found\n")], name
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.system
 def test_what_was_not_recorded_is_said_to_be_unknown_and_not_empty(shell: Shell) -> None:
     assert "doesn't have a resource type" in shell("get configmaps -A").err

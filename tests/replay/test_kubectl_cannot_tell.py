@@ -150,7 +150,7 @@ def _write_logs(cluster: KubeCluster, namespace: str) -> None:
         cluster.write_log(namespace, pod_name, file.partition(".")[0], text, previous=".previous" in file)
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.parametrize("line", INVOCATIONS.strip().splitlines())
 def test_kubectl_prints_the_same_from_a_replay_as_from_the_real_server(both: Both, line: str) -> None:
     args = [_filled(arg, both.values) for arg in _arguments(line)]

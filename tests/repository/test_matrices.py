@@ -7,6 +7,8 @@ from collections import defaultdict
 
 import pytest
 
+from tests.support.matrices import read_long_tests
+
 pytestmark = pytest.mark.system
 
 MATRICES = """
@@ -52,8 +54,8 @@ def test_unmarked(column):
 
 @pytest.fixture
 def run_matrices(tmp_path, repo_root):
-    def list_cases(*options):
-        (tmp_path / "test_cases.py").write_text(MATRICES)
+    def list_cases(*options, source=MATRICES):
+        (tmp_path / "test_cases.py").write_text(source)
         environment = os.environ | {"PYTHONPATH": str(repo_root), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
         environment.pop("PYTEST_ADDOPTS", None)
         plugins = ["-p", "tests.support.properties", "-p", "tests.support.matrices"]
@@ -85,3 +87,17 @@ def test_the_sample_is_fixed_and_covers_each_row_and_column(run_matrices):
 def test_the_whole_matrices_leave_out_nothing(run_matrices):
     counts = {name: len(cases) for name, cases in run_matrices("--whole-matrices").items()}
     assert counts == {"crossed": 12, "pinned": 9, "shared": 6, "seeded": 6, "property": 100, "unmarked": 3}
+
+
+@pytest.mark.parametrize(("old", "new"), [("seed", "situation"), ("keep=2", "keep=0")])
+def test_keep_drops_neither_a_situation_nor_a_whole_test(run_matrices, capfd, old, new):
+    with pytest.raises(subprocess.CalledProcessError):
+        run_matrices(source=MATRICES.replace(old, new))
+    assert "samples only seeds" in capfd.readouterr().err
+
+
+def test_the_long_tests_exist_and_none_is_of_the_gate_or_the_core(repo_root):
+    for test_id in read_long_tests():
+        path, name = test_id.split("::")
+        assert f"def {name}(" in (repo_root / path).read_text(), test_id
+        assert not path.startswith(("tests/approvals/", "tests/core/", "tests/system/two_worlds/"))

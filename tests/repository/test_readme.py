@@ -108,7 +108,7 @@ def test_the_demo_runs_from_the_wheel_from_the_alert_to_the_audit_record(
 
 
 @pytest.mark.sandbox
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize("width", [390, 1366])
 def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, browser, tmp_path, width):
     fact_by_step = {

@@ -38,7 +38,7 @@ def test_two_runs_draw_the_same_examples_whatever_they_imported(draw_examples):
 
 
 @pytest.mark.system
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_a_random_search_draws_more_examples_and_new_ones(draw_examples):
     examples = draw_examples("json", "--random-search=2")
     assert len(examples) == 200

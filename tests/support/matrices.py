@@ -6,8 +6,9 @@ An axis is one `parametrize` or one fixture with `params`.
 - `matrix("engine")` lets the marked tests of a file share that axis: each engine stays in some test, and each test
   stays with some engine.
 - `matrix(always={"release": NEWEST})` also keeps every case with that value.
-- `matrix(keep=3)` keeps three cases, spread evenly, or three examples of a property. Use it for seeds and for
-  examples of one behavior. `keep=0` leaves the whole test to the proof.
+- `matrix(keep=3)` keeps three values of the parameter `seed`, spread evenly, or three examples of a property. Every
+  other axis stays whole. On any other test, `keep` is an error.
+- A marked test that `long_tests.txt` names keeps the number of cases given there.
 
 The sample depends only on the collected cases of the file.
 """
@@ -15,6 +16,7 @@ The sample depends only on the collected cases of the file.
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from pathlib import Path
 
 import pytest
 from hypothesis import is_hypothesis_test
@@ -42,14 +44,18 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Func
 
     omitted_cases = set()
     cases_by_file = defaultdict(list)
+    case_counts = read_long_tests()
     for cases in cases_by_test.values():
-        sample_size = cases[0].get_closest_marker("matrix").kwargs.get("keep")
-        if sample_size and is_hypothesis_test(cases[0].function):
-            change_property_settings(cases[0].function, max_examples=sample_size)
+        seed_count = cases[0].get_closest_marker("matrix").kwargs.get("keep")
+        if seed_count and is_hypothesis_test(cases[0].function):
+            change_property_settings(cases[0].function, max_examples=seed_count)
             continue
         omitted_cases.update(cases)
-        if sample_size is not None:
-            omitted_cases -= {cases[step * len(cases) // sample_size] for step in range(sample_size)}
+        test_id = f"{cases[0].parent.nodeid}::{cases[0].originalname}"
+        if seed_count is not None:
+            omitted_cases -= _select_seeded_cases(cases, seed_count)
+        elif test_id in case_counts:
+            omitted_cases.difference_update(_spread_evenly(cases, case_counts[test_id]))
         else:
             cases_by_file[cases[0].path] += cases
     for cases in cases_by_file.values():
@@ -57,6 +63,29 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Func
 
     config.hook.pytest_deselected(items=[case for case in items if case in omitted_cases])
     items[:] = [case for case in items if case not in omitted_cases]
+
+
+def read_long_tests() -> dict[str, int]:
+    lines = Path(__file__).with_name("long_tests.txt").read_text().splitlines()
+    entries = (line.split() for line in lines if not line.startswith("#"))
+    return {test_id: int(count) for count, test_id in entries}
+
+
+def _select_seeded_cases(cases: list[pytest.Function], seed_count: int) -> set[pytest.Function]:
+    """`keep=0` may mark single seeds, but no whole test."""
+    case = cases[0]
+    marks_whole_test = case.get_closest_marker("matrix") in getattr(case.function, "pytestmark", ())
+    if ("seed",) not in _list_axes(case) or (marks_whole_test and not seed_count):
+        raise pytest.UsageError(
+            f"{case.nodeid}: `keep` samples only seeds, and keeps at least one. Remove it."
+        )
+    seeds = list(dict.fromkeys(case.callspec.params["seed"] for case in cases))
+    kept_seeds = _spread_evenly(seeds, seed_count)
+    return {case for case in cases if case.callspec.params["seed"] in kept_seeds}
+
+
+def _spread_evenly(values: list, count: int) -> list:
+    return [values[step * len(values) // count] for step in range(count)]
 
 
 def _select_covering_cases(cases: list[pytest.Function]) -> set[pytest.Function]:

@@ -275,7 +275,7 @@ def test_colours_and_blank_lines_hide_nothing(folder: Path) -> None:
     assert [(line.level, line.at) for line in page.lines] == [("error", NOW - timedelta(minutes=2))]
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_a_large_file_answers_as_if_every_line_were_parsed(folder: Path) -> None:
     lines = [

@@ -17,7 +17,7 @@ from tests.fakes.replays import MakeCalls, Serve
 NAMES = ["000", "001", "003", "005", "006", "009", "010"]
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.shared
 @pytest.mark.parametrize("number", NAMES)
 def test_an_incident_can_be_read_by_every_tool(

@@ -95,13 +95,13 @@ def _checked(runtime: Runtime) -> int:
     return len(verified)
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize("opened", OURS, indirect=True, ids=lambda path: path.name)
 def test_every_citation_opens_to_what_the_claim_says(opened: Runtime) -> None:
     assert _checked(opened) >= 5
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.shared
 @pytest.mark.parametrize("number", PUBLIC)
 def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path, tmp_path: Path) -> None:
@@ -117,7 +117,6 @@ def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path
         assert _checked(runtime) >= 2
 
 
-@pytest.mark.matrix(keep=0)
 @pytest.mark.parametrize("opened", OURS, indirect=True, ids=lambda path: path.name)
 def test_corrupted_answers_are_all_rejected(opened: Runtime) -> None:
     from interlock.agent.builtin.grammar import CitedText

@@ -49,7 +49,7 @@ CONVERSATIONS = {
 }
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize("recording", CONVERSATIONS)
 def test_a_conversation_keeps_its_incident(tmp_path, cleanup, recording):

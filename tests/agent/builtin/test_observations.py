@@ -34,7 +34,7 @@ def open_conversation(tmp_path, cleanup):
     return open_recording
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_the_difference_comes_first_and_follow_ups_keep_the_suspect(open_conversation):
     ask_question = open_conversation("issuer_declines")
     assert ask_question(QUESTION)["brief"].startswith("94 % of payments in arcades-api have been declined")

@@ -33,7 +33,7 @@ def test_all_sixty_are_answered_right(tmp_path: Path) -> None:
     assert [(item.id, item.why) for item in scored if item.outcome != "right"] == []
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_other_words_are_understood(tmp_path: Path) -> None:
     scored = run(tmp_path, questions(HERE / "paraphrases.yaml"))
     outcomes = {item.id: item.outcome for item in scored}
@@ -77,7 +77,6 @@ def test_a_changed_cluster_makes_the_old_answers_wrong(replay: Path, tmp_path: P
         assert {item.outcome for item in score(runtime, other, asked, expected(other))} == {"wrong"}
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     "ask",
     [
@@ -94,7 +93,6 @@ def test_a_count_takes_one_call(ask: str, replay: Path, tmp_path: Path) -> None:
     assert sum(isinstance(event, ToolStarted) for event in events) == 1
 
 
-@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize(
     "ask",
     [

@@ -22,7 +22,7 @@ def list_documented_questions(repo_root, recording):
     return {question for name, question in commands if name == recording}
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize("recording", [folder.name for folder in list_shipped_replays()])
 def test_no_suggested_question_denies_the_recorded_incident(repo_root, recording):
     questions = list_documented_questions(repo_root, recording)
@@ -39,7 +39,7 @@ def test_no_suggested_question_denies_the_recorded_incident(repo_root, recording
             assert classify_answer(answer) == "alarm", (question, answer["brief"])
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_the_declined_payments_lead_at_any_point_of_a_conversation():
     questions = ["what is broken?", *["list the namespaces"] * 12, "what should I do now?"]
     with open_replay_folder(DEMO_RECORDING) as folder:

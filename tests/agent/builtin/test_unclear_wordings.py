@@ -41,7 +41,6 @@ def brief(runtime: Runtime, ask: str) -> str:
     return str(answer["brief"])
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(
     "ask",
     [

@@ -145,7 +145,6 @@ def test_a_source_that_refuses_its_tool_is_not_healthy(name, tmp_path):
     assert_refusals_are_reported(name, tmp_path)
 
 
-@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize("name", [name for name in CASES if name.startswith(("logs", "platforms"))])
 def test_each_kind_that_refuses_its_tool_is_not_healthy(name, tmp_path):
     assert_refusals_are_reported(name, tmp_path)

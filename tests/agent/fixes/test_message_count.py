@@ -65,7 +65,7 @@ def wait_for_text(slack, text):
     return slack.until(list_matches, 60)[0]
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.parametrize(("beginning", "message_count"), [("question", 2), ("alert", 3)])
 def test_a_fix_that_works_stays_within_three_messages(workspace, shop, beginning, message_count):
     slack, runtime = workspace.slack, workspace.runtime

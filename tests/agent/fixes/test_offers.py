@@ -39,7 +39,6 @@ def test_the_revision_that_worked_and_the_limit_before_the_cut_are_offered(demo:
     assert "from 512Mi to 128Mi" in rollback.reason and "checkout" not in rollback.reason
 
 
-@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize(
     ("order", "action", "args"),
     [

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.system
 SHIPPED = sorted(path.parent for path in DEMO.parent.glob("*/replay.yaml"))
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize("replay", SHIPPED, ids=lambda path: path.name)
 def test_it_names_cause_time_and_next_step_in_ten_lines(replay: Path, indexed: Path, tmp_path: Path) -> None:
     with open_runtime(

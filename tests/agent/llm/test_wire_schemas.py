@@ -53,7 +53,6 @@ def describe_meaning(schema, path=""):
     return meaning
 
 
-@pytest.mark.matrix(keep=3)
 @pytest.mark.system
 @pytest.mark.parametrize("provider", MODELS)
 def test_every_schema_on_the_wire_means_what_ours_does(opened, provider):

@@ -42,7 +42,7 @@ def follow_merge(runtime, minutes=25 * 60):
     return check
 
 
-@pytest.mark.matrix(keep=3)
+@pytest.mark.matrix
 @pytest.mark.parametrize("deployer", DEPLOYERS)
 @pytest.mark.parametrize(("fault", "verdict"), [("", "unchanged"), ("crash", "worse")])
 def test_neither_the_deployer_nor_an_unrelated_failure_changes_the_verdict(
@@ -55,14 +55,12 @@ def test_neither_the_deployer_nor_an_unrelated_failure_changes_the_verdict(
     assert "mail" not in str(check.details)
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("deployer", DEPLOYERS)
 def test_a_merge_that_is_not_deployed_gets_neither_praise_nor_blame(world, runtime, deployer):
     world.arrange(deployer, "crash", is_deployed=False)
     assert follow_merge(runtime).verdict in ("not_deployed", "unproven")
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("path", ["/pulls/", ".diff", "/applications", "/deployments", "/pods", "/log"])
 def test_a_failing_source_gives_no_good_news(world, runtime, path):
     world.arrange(fault="errors")
@@ -70,7 +68,6 @@ def test_a_failing_source_gives_no_good_news(world, runtime, path):
     assert follow_merge(runtime).verdict in ("unproven", "worse")
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(
     ("situation", "verdict", "text"),
     [
@@ -89,7 +86,6 @@ def test_only_harm_that_began_with_the_merge_counts(world, runtime, situation, v
     assert text in str(check.details)
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(("fault", "minutes"), [("", 9), ("crash", 0.5)])
 def test_a_state_must_last_before_it_is_reported(world, runtime, fault, minutes):
     world.arrange(fault=fault)
@@ -110,7 +106,6 @@ def read_objects(world, plural):
     return world._objects[plural]
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(
     "status",
     [

@@ -16,7 +16,6 @@ WRITER = Path(__file__).parent / "writer.py"
 KILLS = 4
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.system
 def test_a_killed_writer_leaves_a_whole_chain_and_nothing_promised_is_lost(store_url: str) -> None:
     open_store(store_url).close()

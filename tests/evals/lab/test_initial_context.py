@@ -62,7 +62,7 @@ def test_the_history_is_taken_out_of_a_recording_once(tmp_path):
     }
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_a_recorded_fault_is_measured_without_printing_its_content():
     outcome = CliRunner().invoke(main, ["--part", "develop", "holly"], catch_exceptions=False)

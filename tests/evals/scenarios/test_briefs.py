@@ -42,13 +42,13 @@ def check(folder: Path, tmp_path: Path) -> None:
     assert len(lines) <= MOST_LINES, lines
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize("name", OURS)
 def test_a_recorded_incident_is_told_in_a_few_words(name: str, repo_root: Path, tmp_path: Path) -> None:
     check(repo_root / "replay" / "incidents" / name, tmp_path)
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.shared
 @pytest.mark.parametrize("number", PUBLIC)
 def test_a_public_incident_is_told_in_a_few_words(number: str, shared_dir: Path, tmp_path: Path) -> None:

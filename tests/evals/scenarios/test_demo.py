@@ -140,7 +140,7 @@ def test_the_log_store_holds_the_lines_of_the_pods(demo: Path) -> None:
     assert messages == logs
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.cluster
 def test_it_can_be_made_again(
     kube_programs: Programs, repo_root: Path, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory

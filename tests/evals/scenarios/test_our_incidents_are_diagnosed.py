@@ -48,14 +48,14 @@ def test_every_recorded_incident_is_among_them(replays: Path) -> None:
     assert tuple(sorted(path.parent.name for path in replays.glob("*/expected.yml"))) == NAMES
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize("name", NAMES)
 def test_the_incident_is_diagnosed(name: str, replays: Path, triaged: Triaged) -> None:
     found, _ = triaged(replays / name)
     _hold(found, replays / name)
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", NAMES)
 def test_it_is_diagnosed_under_other_names(

@@ -98,7 +98,7 @@ def test_the_log_store_holds_the_lines_of_the_pods(folder: Path) -> None:
     assert messages == {pod: lines for pod, lines in logs.items() if lines}
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.cluster
 @pytest.mark.parametrize(
     "folder",

@@ -57,7 +57,7 @@ def test_a_block_of_chat_messages_is_collected_with_its_scheduled_questions():
     assert list(iter_chat_block_lines(page)) == [schedule, "is a up?", "is b up?"]
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize("chat", CHATS.values(), ids=CHATS)
 def test_each_suggestion_gets_its_fact(chat, tmp_path, cache_folder):

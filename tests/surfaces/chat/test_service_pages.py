@@ -52,7 +52,7 @@ def test_knowledge_says_what_is_indexed_what_is_old_and_what_no_page_answered(
     assert "Your questions that no page answered" in said
 
 
-@pytest.mark.matrix(keep=1)  # reversed, so that the sample differs from that of the chat's pages
+@pytest.mark.matrix  # reversed, so that the sample differs from that of the chat's pages
 @pytest.mark.parametrize(("width", "dark"), WIDTHS_AND_THEMES[::-1])
 def test_axe_has_nothing_against_them(visit: Visit, conversation: str, width: int, dark: bool) -> None:
     for path in PAGES:

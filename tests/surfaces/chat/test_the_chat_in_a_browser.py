@@ -195,7 +195,7 @@ def test_words_from_logs_stay_words(visit: Visit, conversation: str) -> None:
 
 
 @pytest.mark.parametrize(("width", "dark"), WIDTHS_AND_THEMES)
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 def test_axe_has_nothing_against_any_page(visit: Visit, conversation: str, width: int, dark: bool) -> None:
     pages = [visit(width=width, dark=dark), visit(conversation, width=width, dark=dark)]
     answer = pages[1]

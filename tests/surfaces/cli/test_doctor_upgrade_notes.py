@@ -31,7 +31,7 @@ def test_a_new_installation_has_no_notes(interlock):
     assert "name one of 0.1.0" in interlock("doctor", "--since", "4").err
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize("release", VERSION_BY_RELEASE)
 def test_a_database_its_backup_and_its_version_give_the_same_notes(
     interlock, tmp_path, repo_root, monkeypatch, release

@@ -23,7 +23,7 @@ EXAMPLES = re.findall(
     list(zip(EXAMPLES, ["128Mi", ".md", "kubernetes_list"], strict=True)),
     ids=["reads", "retriever", "errors"],
 )
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 def test_an_example_of_the_manual_runs(example, expected):
     result = subprocess.run([sys.executable, "-c", example], capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stderr

@@ -91,7 +91,7 @@ def test_after_the_recovery_the_answer_says_when_the_trouble_ended(interlock, fi
     assert all(claim["verified"] for claim in answer["claims"])
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_asked_whether_the_fix_worked_the_conversation_gives_the_measured_end(interlock, decide):
     interlock("ask", "--demo", QUESTION)
     decide("approve", list_changes(interlock)[0])

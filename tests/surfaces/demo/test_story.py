@@ -38,7 +38,6 @@ def test_a_denied_fix_shows_no_recovery(interlock, decide):
     ],
     ids=lambda arguments: arguments[0],
 )
-@pytest.mark.matrix(keep=1)
 def test_a_useless_change_is_written_and_shows_no_recovery(interlock, request_change, decide, useless_change):
     approval = decide("approve", request_change(*useless_change))
     assert "no recovery is shown" in approval.out

@@ -52,7 +52,7 @@ def test_posts_are_triaged_once_within_the_budget_and_only_where_wanted(
     assert over.startswith("Not triaged: 2 triages in the last hour")
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_questions_under_a_post_of_a_real_alertmanager_are_about_its_alert_among_50000_accounts(
     slack: Slack, serving: Serving, tmp_path: Path, repo_root: Path
 ) -> None:

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.system
 PUBLIC = ("000", "001", "003", "005", "006", "009", "010")
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize("incident", sorted(each.name for each in SHIPPED.iterdir() if each.is_dir()))
 def test_the_first_message_says_what_since_when_and_what_next_in_ten_lines(
     incident: str, tmp_path: Path, cache: Path

@@ -109,7 +109,6 @@ def test_words_and_setting_give_the_same_single_report_across_a_restart(chat):
         assert chat.watches.list_watches_by_owner(None) == []
 
 
-@pytest.mark.matrix(keep=0)
 def test_only_the_asker_hears_of_a_harmless_merge(chat):
     with chat.start_service():
         chat.follow_and_merge("")
@@ -129,7 +128,6 @@ def test_the_audience_and_the_editable_paths_hold(chat):
         assert "Not everybody" in shown(notice) and "api" not in shown(notice)
 
 
-@pytest.mark.matrix(keep=0)
 def test_an_asker_who_may_not_read_the_namespace_learns_nothing_of_it(chat):
     with chat.start_service(NOT_SHOP % ANA.id, repositories=()):
         chat.follow_and_merge("crash")
@@ -137,7 +135,6 @@ def test_an_asker_who_may_not_read_the_namespace_learns_nothing_of_it(chat):
         assert "worse" not in shown(message) and "shop/api" not in shown(message)
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     ("sections", "has_warning"),
     [

@@ -110,7 +110,6 @@ def test_a_colleague_approves_the_fix_and_its_undo_after_everybody_has_spoken(te
     "fresh_reply",
     ["I cannot say.", '{"changes": []}', '{"changes": [{"steps": [7]}]}', '{"changes": [{"steps": []}]}'],
 )
-@pytest.mark.matrix(keep=2)
 def test_everybody_counts_if_the_change_is_not_built_again(team, fresh_reply):
     team.say("ana", "@interlock go on", calls=[build_note_request("steered")], fresh_reply=fresh_reply)
     assert list_requester_names(wait_for_newest_change(team)) == set(NAMES)

@@ -130,7 +130,6 @@ def test_a_killed_process_leaves_its_question_to_the_next(slack: Slack, tmp_path
         slack.until(lambda: len(slack.thread("COPS", asked)) == 1)
 
 
-@pytest.mark.matrix(keep=0)
 def test_of_two_services_on_one_database_the_other_finishes_what_a_killed_one_began(
     slack: Slack, postgres_url: str, tmp_path: Path
 ) -> None:

@@ -45,7 +45,7 @@ def reply(served: Served, root: str) -> str:
     return "\n".join(map(shown, served.slack.thread("COPS", root)))
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize("words", ["why is this firing?", "", "triage this", "can you look into this alert"])
 def test_a_mention_under_an_alert_is_about_that_alert(served: Served, words: str) -> None:
     alert = served.slack.post("COPS", attachments=[CARD])

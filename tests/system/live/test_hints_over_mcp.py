@@ -139,7 +139,7 @@ def test_a_tool_said_to_read_only_reads_whatever_it_is_asked(
     ask()
 
 
-@pytest.mark.matrix(keep=5)
+@pytest.mark.matrix
 @pytest.mark.parametrize("tool", sorted(ARGUMENTS))
 def test_a_tool_is_answered_over_mcp_from_the_cluster(
     tool: str, stage: Stage, proxy: RecordingProxy, over_mcp: Asked

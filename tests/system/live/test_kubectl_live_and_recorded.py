@@ -87,7 +87,7 @@ def _said(lines: list[str]) -> list[str]:
     return [line for line in lines if not CLIENTS_OWN.match(line)]
 
 
-@pytest.mark.matrix(keep=10)
+@pytest.mark.matrix
 @pytest.mark.parametrize("line", COMMANDS.strip().splitlines())
 def test_kubectl_says_the_same_live_and_recorded(same: Callable[[str], str], line: str) -> None:
     difference = same(line)

@@ -37,7 +37,7 @@ def test_every_tool_that_reads_a_cluster_is_compared() -> None:
 
 @pytest.mark.cluster
 @pytest.mark.xdist_group("live")
-@pytest.mark.matrix(keep=7)
+@pytest.mark.matrix
 @pytest.mark.parametrize("tool", sorted(ARGUMENTS))
 def test_a_tool_gives_the_same_evidence_live_and_recorded(
     tool: str,

@@ -51,7 +51,7 @@ def changes(runtime, name, namespace):
     return runtime.call_tool("recent_changes", {"name": name, "namespace": namespace, "minutes": 120})
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     "name",
     [
@@ -138,7 +138,7 @@ def test_a_commit_is_read_once(merges):
     assert read and len(read) == len(set(read))
 
 
-@pytest.mark.matrix(keep=4)
+@pytest.mark.matrix
 @pytest.mark.parametrize("case", deployers.CASES, ids=lambda case: f"{case.name}: {case.asked}")
 def test_what_argo_cd_and_helm_leave_behind(deployed, case):
     with deployed.runtime() as runtime:

@@ -156,7 +156,6 @@ def test_an_unknown_cause_is_admitted_once(open_cluster):
         assert answered(runtime, question)["answer"].count("I cannot tell") == 1
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("per_minute", [4, 60])
 def test_failed_requests_of_a_few_replicas_prevent_the_all_clear(open_cluster, per_minute):
     def fail_on_three_pods(fields, pod_number, _rng):
@@ -211,7 +210,6 @@ def test_statuses_that_show_no_present_outage_keep_the_all_clear(open_cluster, s
     )
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     "template",
     [

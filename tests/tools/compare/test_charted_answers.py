@@ -65,7 +65,7 @@ def test_a_request_for_a_plot_gets_the_log_volume_where_there_is_no_metric_store
     assert "charts" not in refusal and "no metric store" in refusal["brief"]
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_the_edit_to_revert_is_the_suspect_and_no_unrelated_runbook_is_quoted(
     open_cluster, repo_root, tmp_path
 ):

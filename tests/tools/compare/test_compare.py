@@ -137,7 +137,7 @@ def test_bad_arguments_name_the_fix(open_cluster):
             runtime.call_tool("compare", args)
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     "question",
     ["orders are declined by api in shop, why?", "declines in shop went through the roof. bad model?"],

@@ -16,7 +16,7 @@ SAMPLE = NAMES[:: max(1, len(NAMES) // 12)]
 SHUFFLES = 2
 
 
-@pytest.mark.matrix(keep=3)
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize("name", SAMPLE)
 def test_the_verdict_does_not_depend_on_the_order_of_lists(name: str, diagnose: Any, tmp_path: Path) -> None:

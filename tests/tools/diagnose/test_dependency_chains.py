@@ -77,7 +77,7 @@ VAGUE = "ERROR order 4711 failed: the next service did not do its part"
 NAMED = "ERROR connect {host}:80: connection refused"
 
 
-@pytest.mark.matrix(keep=4)
+@pytest.mark.matrix
 @pytest.mark.parametrize("names", [("shop", "orders", "stock"), ("web", "shop", "orders", "stock")])
 @pytest.mark.parametrize(
     ("said", "by"),

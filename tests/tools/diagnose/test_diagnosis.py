@@ -33,7 +33,7 @@ def test_the_demo_leads_from_the_alert_to_the_line_of_code(diagnose: Any, repo_r
     assert not told.unverified()
 
 
-@pytest.mark.matrix(keep=8)
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize("name", ACTIVE_SCENARIOS)
 def test_every_root_is_held_by_evidence_that_is_not_the_report_itself(
@@ -70,7 +70,7 @@ def test_only_a_change_before_the_fault_is_its_cause(
     assert ("changed" in told.roots[0]) is blamed
 
 
-@pytest.mark.matrix(keep=7)
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize("name", [name for name in ACTIVE_SCENARIOS if name != "two_independent_faults"])
 def test_one_fault_is_one_chain_however_many_readings_it_has(

@@ -28,7 +28,7 @@ def _is_true(sentence: str, dated: list[Occurrence]) -> bool:
     return all(any(each.at == at and each.bears(sentence) for each in dated) for at in times)
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize("name", OWN)
 def test_every_time_in_a_recorded_answer_belongs_to_its_sentence(
     name: str, diagnose: Any, repo_root: Path
@@ -39,7 +39,7 @@ def test_every_time_in_a_recorded_answer_belongs_to_its_sentence(
     assert not false_sentences(told, folder)
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.shared
 @pytest.mark.parametrize("name", SHARED)
 def test_every_time_in_a_shared_incident_belongs_to_its_sentence(

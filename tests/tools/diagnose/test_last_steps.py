@@ -14,7 +14,7 @@ from tests.tools.diagnose.last_steps import LAST_STEPS, NS
 pytestmark = pytest.mark.system
 
 
-@pytest.mark.matrix(keep=3)
+@pytest.mark.matrix
 @pytest.mark.parametrize("name", LAST_STEPS)
 def test_the_first_problem_names_the_last_step(diagnose: Diagnose, tmp_path: Path, name: str) -> None:
     wrong, alike, check, words = LAST_STEPS[name]

@@ -28,7 +28,6 @@ def fires(told: Told) -> bool:
     return any(each["check"] == "loopback_only" for each in told.data["findings"])
 
 
-@pytest.mark.matrix(keep=4)
 @pytest.mark.parametrize(
     "line",
     [

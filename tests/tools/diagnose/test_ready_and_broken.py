@@ -14,7 +14,7 @@ from evals.ready.score import score
 pytestmark = pytest.mark.system
 
 
-@pytest.mark.matrix(keep=5)
+@pytest.mark.matrix
 @pytest.mark.parametrize("case", cases(), ids=lambda case: f"{case.name}-{case.side}")
 def test_the_cause_is_named_and_the_healthy_twin_is_not_called_broken(
     case: Case, diagnose: Any, repo_root: Path

@@ -33,7 +33,6 @@ def problems(diagnose: Diagnose, tmp_path_factory: pytest.TempPathFactory) -> Pr
     return run
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(("recording", "key"), [("kelpwharf", "SEND_EVERY"), ("oakprompt", "MAX_STEPS")])
 def test_a_bad_value_is_the_cause_and_no_rollback_is_advised(
     diagnose: Diagnose, repo_root: Path, tmp_path: Path, recording: str, key: str

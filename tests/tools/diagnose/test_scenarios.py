@@ -34,7 +34,7 @@ FIELDS = {
 TIME = re.compile(r"\d{4}-\d\d-\d\dT|\d\d:\d\d:\d\d")
 
 
-@pytest.mark.matrix(keep=11)
+@pytest.mark.matrix
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_the_diagnosis_of(name: str, diagnose: Any, tmp_path: Path) -> None:
     build, expected = SCENARIOS[name]

@@ -38,7 +38,7 @@ def test_every_public_incident_scores(diagnose: Any, shared_dir: Path) -> None:
     )
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.shared
 @pytest.mark.parametrize("seed", [1, 20, 333])
 def test_the_same_incidents_under_other_names_score_the_same(

@@ -99,7 +99,6 @@ def test_a_long_expression_shows_each_changed_place():
     assert [difference.after.split()[0] for difference in unit.differences] == ["first", "last"]
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     "argument",
     [

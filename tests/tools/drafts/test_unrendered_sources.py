@@ -222,7 +222,7 @@ RENDERED_FILES_BY_CASE = {
 }  # fmt: skip
 
 
-@pytest.mark.matrix(keep=4)
+@pytest.mark.matrix
 @pytest.mark.parametrize("case", RENDERED_FILES_BY_CASE)
 def test_a_change_that_was_rendered_is_no_gap(case):
     preview = preview_replacement(RENDERED_FILES_BY_CASE[case], "1.4.0", "9.0.0")
@@ -235,7 +235,7 @@ def test_an_edit_that_keeps_the_values_of_a_remote_chart_is_no_gap(old, new):
     assert preview_replacement(UNRENDERED_FILES_BY_CASE["valuesFrom"], old, new).gaps == ()
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     ("files", "folder"),
     [
@@ -249,7 +249,7 @@ def test_an_edit_of_a_readme_is_no_gap(files, folder):
     assert preview_replacement(files | {f"{folder}/README.md": "March"}, "March", "April").gaps == ()
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     "case", ["valuesFrom", "inline values", "remote base", "Argo CD $values", "Chart.lock"]
 )

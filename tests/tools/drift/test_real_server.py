@@ -147,7 +147,7 @@ CHANGES = {
 }  # fmt: skip
 
 
-@pytest.mark.matrix(keep=5)
+@pytest.mark.matrix
 @pytest.mark.parametrize("change", CHANGES)
 def test_what_a_person_changed_is_found_alone_at_its_field_and_line(
     change: str, drift: Drift, by_hand: Callable[..., None]

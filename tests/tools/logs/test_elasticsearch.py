@@ -92,7 +92,7 @@ def test_errors_name_the_setting_that_mends_them(elastic: Elastic, serve: Serve,
         product({"es": {"kind": "elasticsearch", "url": url, "index": "../_all"}}).call_tool("log_search", {})
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_the_stand_in_takes_the_clients_of_both_vendors(elastic: Elastic, serve: Serve) -> None:
     elasticsearch = pytest.importorskip("elasticsearch")

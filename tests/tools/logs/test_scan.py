@@ -54,7 +54,6 @@ def parsed(mixed: Path) -> list[LogLine | None]:
     return lines
 
 
-@pytest.mark.matrix(keep=6)
 @pytest.mark.system
 @pytest.mark.parametrize(
     ("minutes", "asked"),

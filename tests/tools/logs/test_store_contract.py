@@ -133,7 +133,6 @@ def test_no_value_of_a_question_gets_out_of_its_place(shelf: Shelf, product: Ope
             assert text.startswith("0 log lines") or (field == "text" and SLOW not in text), (field, odd)
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.system
 def test_every_line_comes_once_however_many_have_one_time(shelf: Shelf) -> None:
     """12,000 lines are more than any store gives at once, and 2,500 of one instant more than a page of ours."""
@@ -158,7 +157,7 @@ def test_lines_of_one_time_stay_in_their_order(shelf: Shelf, product: Open) -> N
     assert str(found.data["text"]).split("\n") == trace  # type: ignore[index, call-overload]
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_follow_prints_what_comes_in(shelf: Shelf, tmp_path: Path) -> None:
     shelf.write([Written(minutes_ago(0.2), "before")])

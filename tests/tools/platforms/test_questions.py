@@ -183,7 +183,6 @@ def test_the_shipped_recording_names_version_run_and_time(tmp_path):
     assert "moved from version 7 to version 8" in changes.stdout
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize("how", [{"alias": "challenger"}, {"moved": 10}, {"moved": 600}])
 def test_a_move_without_an_edge_or_at_another_time_is_no_cause(tmp_path, how):
     migrated(tmp_path / "state")
@@ -269,7 +268,7 @@ def test_an_application_whose_path_is_gone_is_not_healthy(gitops):
     assert "path does not exist" in gitops.call_tool("diagnose", {"namespace": "ml"}).full_text
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     "question", ["why is the scoring app failing?", "why does the endpoint of scoring fail?"]
 )
@@ -282,7 +281,7 @@ def test_the_changes_of_a_cloud_resource(gitops):
     assert "ModifyDBInstance on orders-db" in text and "Describe" not in text
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix
 @pytest.mark.parametrize("question", ["why does scoring fail?", "what is wrong?", "how many pods are there?"])
 def test_a_question_about_the_cluster_waits_for_no_platform(connect, tmp_path, question):
     down = fakes.StandIn({}, Reply(401))

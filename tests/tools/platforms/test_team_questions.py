@@ -25,7 +25,7 @@ def runtime(tmp_path_factory):
         yield own
 
 
-@pytest.mark.matrix(keep=5)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     "case", read_cases(CASES / "set1.jsonl", PlatformCase)[::3], ids=lambda case: case.id
 )

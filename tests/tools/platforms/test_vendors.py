@@ -97,7 +97,7 @@ def test_an_error_of_opencost_in_a_200_is_not_no_cost(connect):
     )
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.system
 def test_sagemaker_and_cost_explorer_of_moto(connect, tmp_path):
     with moto(tmp_path / "moto.log") as url:

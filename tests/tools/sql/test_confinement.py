@@ -58,7 +58,6 @@ def test_the_sandbox_holds_without_the_switches_of_the_engine(confinement, outsi
     assert select_rows(runtime, "SELECT count(*) FROM pods") == [(3,)]
 
 
-@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize("query", ESCAPES)
 def test_a_query_reaches_nothing_outside(confinement, outside, runtime, query):
     with pytest.raises(BadInput) as caught:
@@ -66,7 +65,6 @@ def test_a_query_reaches_nothing_outside(confinement, outside, runtime, query):
     assert "salary" not in caught.value.format_with_hint()
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(
     ("query", "limit"),
     [

@@ -50,7 +50,6 @@ def git(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Git]:
         yield server, url
 
 
-@pytest.mark.matrix(keep=1)
 def test_a_private_module_and_those_that_it_calls_are_planned(engine: str, tmp_path: Path, git: Git) -> None:
     """Row T2. `path.module` is what it is in the team's own plans."""
     server, url = git

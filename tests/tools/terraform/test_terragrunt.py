@@ -148,7 +148,6 @@ def live(folder: Path, **other: str) -> Path:
 PLACES = {"unit": "unit/terragrunt.hcl", "module": "modules/app/main.tf"}
 
 
-@pytest.mark.matrix(keep=1)
 def test_a_unit_is_planned_by_terragrunt_in_the_same_sandbox(
     engine: str, tmp_path: Path, tools: MakeRunner
 ) -> None:

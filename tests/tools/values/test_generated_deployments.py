@@ -30,7 +30,7 @@ def test_the_comparison_notices_a_wrong_a_missing_and_an_invented_field():
     assert outcome.counts["value wrong"] == 3
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     "seed",
     [

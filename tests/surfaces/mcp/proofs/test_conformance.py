@@ -84,7 +84,7 @@ def test_the_product_is_stateless_but_for_what_needs_a_fixture(plain: tuple[str,
         assert report.passed("server-stateless") >= 26
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_with_its_fixtures_the_suite_passes_but_for_tasks(fitted: tuple[str, Report]) -> None:
     revision, report = fitted
     assert report.code == 0, report.said[-3000:]
@@ -93,7 +93,7 @@ def test_with_its_fixtures_the_suite_passes_but_for_tasks(fitted: tuple[str, Rep
     assert failed == expected, {name: report.bad(name) for name in failed ^ expected}
 
 
-@pytest.mark.matrix(keep=0)
+@pytest.mark.matrix
 def test_no_scenario_passes_by_checking_nothing(fitted: tuple[str, Report]) -> None:
     _, report = fitted
     assert {name for name in report.scenarios if not report.passed(name)} <= NO_CHECKS
