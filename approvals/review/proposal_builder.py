@@ -158,8 +158,11 @@ class ProposalBuilder:
         lifetime = requirements.max_age
         if action.can_wait_for_days(args):
             lifetime = compute_long_lifetime(effective_policy.changes, attributes)
-        earlier_authors = list_earlier_authors(self._change_store, request, proposal)
-        proposal = replace(proposal, expires_at=now + lifetime, earlier_authors=earlier_authors)
+        proposal = replace(
+            proposal,
+            expires_at=now + lifetime,
+            earlier_authors=list_earlier_authors(self._change_store, request, proposal),
+        )
         proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
         if freeze := frozen(effective_policy.changes, attributes, now):
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))

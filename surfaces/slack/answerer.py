@@ -145,13 +145,20 @@ class Answerer:
         question = ThreadQuestion.from_delivery(delivery)
         if question.via == VIA_ALERT:
             self._triage_alert_post(question)
+        elif delivery.body.get("edits") and delivery.kind != STOP_KIND:
+            self._answer_edit(delivery, question)
+        else:
+            self._answer_message(delivery, question)
+
+    def _answer_edit(self, delivery: Delivery, edit: ThreadQuestion) -> None:
+        if self._interruptions.queue_added_mention(delivery) or not self._should_answer_edit(edit):
             return
+        if self._runtime.has_language_model:
+            edit = replace(edit, text=format_message_text(JsonView(delivery.body)))
+        self._answer_message(delivery, edit)
+
+    def _answer_message(self, delivery: Delivery, question: ThreadQuestion) -> None:
         is_stop = delivery.kind == STOP_KIND
-        if delivery.body.get("edits") and not is_stop:
-            if self._interruptions.queue_added_mention(delivery) or not self._should_answer_edit(question):
-                return
-            if self._runtime.has_language_model:
-                question = replace(question, text=format_message_text(JsonView(delivery.body)))
         has_stopped_run = is_stop and self._interruptions.stop_earlier_work(
             delivery, self._list_joint_threads(question.place)
         )

@@ -85,6 +85,10 @@ class ButtonPressHandler:
                 thread, user, build_text_message(f"Sorry, {denied.message}.", bold=False)
             )
             return
+        self._run_action(delivery, thread, user, person)
+
+    def _run_action(self, delivery: Delivery, thread: Thread, user: str, person: SlackPerson) -> None:
+        payload = JsonView(delivery.body)
         action, value = payload.get_text("action"), payload.get_text("value")
         if action == STOP_ACTION:
             self._stop_delivery(value, user)
