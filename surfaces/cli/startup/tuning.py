@@ -6,7 +6,6 @@ import gc
 import os
 import sys
 
-from interlock.surfaces.cli.startup.dataclass_methods import defer_dataclass_methods
 from interlock.surfaces.cli.startup.generated_packages import defer_generated_packages
 
 _FIRST_GC_THRESHOLD = 400_000
@@ -34,9 +33,8 @@ The command line of httpx brings rich and pygments. A model library's second tra
 def tune_process(command: str) -> None:
     """Tune this process for a command. Call it before the command's code is imported."""
     _postpone_garbage_collection(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
-    # A service starts once, and may hold the signing key. It runs on an unchanged Python and unchanged libraries.
+    # A service starts once, and may hold the signing key. It runs on unchanged libraries.
     if command not in (*_SERVICE_COMMANDS, "approvals"):
-        defer_dataclass_methods()
         defer_generated_packages()
     for module_name in _UNUSED_OPTIONAL_MODULES:
         sys.modules.setdefault(module_name, None)  # type: ignore[arg-type]
