@@ -5,11 +5,6 @@ handshake.
 
 A shared pool does not reveal which connection a read uses. A cancellable read therefore gets its own client
 with one connection, which is aborted when nobody waits for the read any more.
-
-TLS behaves as in kubectl. By default Python 3.13 rejects certificates without an Authority Key Identifier
-(`VERIFY_X509_STRICT`), but EKS authorities have none. Go accepts any certificate in the CA file as a root,
-including an intermediate one (`VERIFY_X509_PARTIAL_CHAIN`). The signature, dates and name are always checked,
-unless the kubeconfig sets `insecure-skip-tls-verify`.
 """
 
 from __future__ import annotations
@@ -33,6 +28,7 @@ from interlock.core.connections.endpoint import (
     get_credential_source,
     is_https_url,
 )
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.errors import BadInput
 
 _CONNECTED_TRACE_EVENTS = frozenset(
@@ -80,19 +76,14 @@ def build_endpoint_tls_context(endpoint: Endpoint, credentials: ClusterCredentia
 
     Raises OSError if a certificate or key cannot be used.
     """
-    # Not create_default_context, which is strict from 3.13 on.
-    context = _ServerNameSslContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+    context = create_tls_context(
+        endpoint.ca_file,
+        ca_data=endpoint.ca_data,
+        verify=endpoint.verify,
+        context_class=_ServerNameSslContext,
+    )
+    assert isinstance(context, _ServerNameSslContext)
     context.server_name = endpoint.server_name
-    if not endpoint.verify:
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-    elif endpoint.ca_data:
-        context.load_verify_locations(cadata=endpoint.ca_data.encode("ascii", "ignore").decode())
-    elif endpoint.ca_file:
-        context.load_verify_locations(endpoint.ca_file)
-    else:
-        context.load_default_certs()
     if credentials.client_cert:
         _load_client_certificate(context, credentials.client_cert)
     return context
@@ -266,4 +257,4 @@ class Connections:
 @cache
 def _get_plain_http_context() -> ssl.SSLContext:
     """Return a context that trusts nobody. httpx would build one for each client, even for plain HTTP."""
-    return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    return create_tls_context(trusts_system=False)

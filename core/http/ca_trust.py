@@ -9,6 +9,7 @@ from functools import cache
 from pathlib import Path
 from uuid import uuid4
 
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import read_text_file
 
@@ -26,13 +27,19 @@ def get_client_tls_context(*ca_files: Path) -> ssl.SSLContext:
     """
     import certifi
 
-    context = ssl.create_default_context(cafile=certifi.where())
+    context = create_tls_context(certifi.where())
     for path in ca_files:
         try:
             context.load_verify_locations(cadata=_read_pem_as_ascii(path))
         except (ssl.SSLError, ValueError):
             raise BadInput(f"{path} holds no certificate", hint="give the authority as a PEM file") from None
     return context
+
+
+@cache
+def get_bundle_tls_context(ca_bundle: str = "") -> ssl.SSLContext:
+    """Return a shared context that trusts only this file, or the system's authorities."""
+    return create_tls_context(ca_bundle)
 
 
 def find_system_ca_bundle() -> str:

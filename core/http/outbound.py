@@ -40,7 +40,7 @@ MAX_RESPONSE_BYTES = 16 * 1024 * 1024
 class HttpRefused(Unreachable):
     """The service responded with a status other than 2xx.
 
-    `body` is untrusted text from the service; never show it.
+    `body` is untrusted text from the service; never show it unredacted.
     """
 
     def __init__(self, message: str, status: int, body: bytes) -> None:

@@ -35,6 +35,7 @@ from evals.bench.crowd import (
 from evals.bench.proxy import Traffic, counting_proxy
 from evals.bench.report import Figure, report
 from interlock.agent.runtime import open_runtime
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 
@@ -94,7 +95,7 @@ def fill(root: Path, runner: int, crowd: Crowd) -> float:
 
 def reach(root: Path) -> tuple[dict[str, int], ssl.SSLContext]:
     """The ports of the cluster in `root`, and TLS as its administrator."""
-    context = ssl.create_default_context(cafile=str(root / "pki" / "ca.crt"))
+    context = create_tls_context(str(root / "pki" / "ca.crt"))
     context.load_cert_chain(root / "pki" / "admin.crt", root / "pki" / "admin.key")
     ports: dict[str, int] = json.loads((root / "cluster.json").read_text())
     return ports, context

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 import socket
-import ssl
 from collections.abc import Mapping
 from dataclasses import dataclass
 from email.message import Message
@@ -17,6 +16,7 @@ from urllib.parse import urlencode, urljoin, urlsplit
 from urllib.request import HTTPCookieProcessor, HTTPSHandler, ProxyHandler, Request, build_opener
 
 from evals.lab.scenarios import LabError
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.formats.json_view import JsonView
 
 _SECONDS = 400
@@ -41,7 +41,7 @@ class Client:
     """Opens a new connection for each request, so the ingress chooses a pod each time."""
 
     def __init__(self, port: int, ca: Path) -> None:
-        context = ssl.create_default_context(cafile=ca)
+        context = create_tls_context(ca)
 
         class Connection(HTTPSConnection):
             def connect(self) -> None:

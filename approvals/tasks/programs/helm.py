@@ -9,7 +9,6 @@ values, so their texts are left out.
 from __future__ import annotations
 
 import os
-import ssl
 from pathlib import Path
 
 import httpx  # noqa: TID251 - this program runs in a Job, outside Interlock's services
@@ -17,6 +16,7 @@ import httpx  # noqa: TID251 - this program runs in a Job, outside Interlock's s
 from interlock.approvals.tasks.programs import TaskFailed, format_undo_line, get_parameter
 from interlock.approvals.tasks.programs.helm_dry_run import list_refused_writes
 from interlock.approvals.tasks.programs.helm_revisions import Revision, choose_target_revision, read_revisions
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.process.run import run
 
 _ACCOUNT_FOLDER = Path("/var/run/secrets/kubernetes.io/serviceaccount")
@@ -55,7 +55,7 @@ def _roll_back_release(account_folder: Path) -> str:
     with httpx.Client(
         base_url=server_url,
         headers={"authorization": f"Bearer {token}"},
-        verify=ssl.create_default_context(cafile=ca_file),
+        verify=create_tls_context(ca_file),
         timeout=20,
         trust_env=False,
     ) as client:

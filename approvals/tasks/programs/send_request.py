@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import base64
 import json
-import ssl
 from collections.abc import Mapping
 from datetime import UTC, datetime
 from functools import partial
@@ -33,6 +32,7 @@ from interlock.approvals.tasks.requests.bound_request import (
 from interlock.approvals.tasks.requests.hidden_fields import require_unchanged_fields
 from interlock.approvals.tasks.requests.settings import RequestSettings
 from interlock.approvals.tasks.template import format_variable_name
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.errors import BadInput, InterlockError, NotFound
 
 _ACCOUNT_FOLDER = Path("/var/run/secrets/kubernetes.io/serviceaccount")
@@ -99,7 +99,7 @@ def _claim_job(environment: Mapping[str, str], account_folder: Path) -> bool:
             url,
             json=event,
             headers={"authorization": f"Bearer {token}"},
-            verify=ssl.create_default_context(cafile=account_folder / "ca.crt"),
+            verify=create_tls_context(account_folder / "ca.crt"),
             timeout=_TIMEOUT_SECONDS,
             trust_env=False,
         )

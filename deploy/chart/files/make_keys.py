@@ -17,11 +17,14 @@ ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 def call(method: str, path: str, body: object = None) -> dict | None:
     """Send a request about this namespace's Secrets; None when the one that is read does not exist."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # noqa: TID251 - this script runs without Interlock
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+    context.load_verify_locations(ACCOUNT / "ca.crt")
     server = HTTPSConnection(
         os.environ["KUBERNETES_SERVICE_HOST"],
         int(os.environ["KUBERNETES_SERVICE_PORT"]),
         timeout=30,
-        context=ssl.create_default_context(cafile=ACCOUNT / "ca.crt"),
+        context=context,
     )
     headers = {
         "Authorization": f"Bearer {(ACCOUNT / 'token').read_text()}",

@@ -10,6 +10,7 @@ from datetime import UTC
 from typing import TYPE_CHECKING, Any
 
 from interlock.core.cancellation import raise_if_stopped
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.errors import Unreachable
 from interlock.core.extensions.extras import require_extra_for_import
 from interlock.tools.databases.sessions import ACTIVE, IDLE, IDLE_IN_TRANSACTION, Session
@@ -180,10 +181,7 @@ def _open_reader(settings: DatabaseSettings, password: str) -> Iterator[_Statist
 def _build_tls_context(settings: DatabaseSettings) -> ssl.SSLContext | None:
     if settings.tls_mode == "off":
         return None
-    tls_context = ssl.create_default_context(cafile=settings.ca_file or None)
-    if settings.tls_mode == "require":
-        tls_context.check_hostname, tls_context.verify_mode = False, ssl.CERT_NONE
-    return tls_context
+    return create_tls_context(settings.ca_file, verify=settings.tls_mode != "require")
 
 
 def _read_sessions(reader: _StatisticsReader) -> list[Session] | None:
