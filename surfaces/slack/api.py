@@ -28,8 +28,10 @@ from slack_sdk.web import SlackResponse
 
 from interlock.core.cancellation import get_current_stop_signal
 from interlock.core.clock import SystemClock
+from interlock.core.connections.endpoint import is_https_url
 from interlock.core.errors import BadInput, InterlockError, Unreachable
 from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.http.ca_trust import get_bundle_tls_context
 from interlock.core.http.outbound import OutboundClient, require_secure_url
 from interlock.core.http.route_settings import RouteSettings
 from interlock.core.messaging.chat_threads import Thread
@@ -71,11 +73,12 @@ _SILENT_LOGGER.propagate = False
 
 
 class NotPosted(BadInput):
-    """Slack refused a call, so the call had no effect. `error` is Slack's error code."""
+    """Slack refused a call, so the call had no effect. `error` is Slack's error code, and `reason` its unredacted text."""
 
-    def __init__(self, message: str, error: str, hint: str | None) -> None:
+    def __init__(self, message: str, error: str, hint: str | None, reason: str = "") -> None:
         super().__init__(message, hint=hint)
         self.error = error
+        self.reason = reason
 
 
 class RateLimited(Unreachable):
@@ -282,6 +285,7 @@ def _build_web_client(url: str, token: str, retries: int) -> WebClient:
     client = WebClient(
         token=token,
         base_url=url,
+        ssl=get_bundle_tls_context() if is_https_url(url) else None,
         timeout=_TIMEOUT_SECONDS,
         retry_handlers=handlers,  # type: ignore[arg-type]
         logger=_SILENT_LOGGER,
@@ -309,4 +313,5 @@ def _translate_slack_error(error: SlackApiError) -> InterlockError:
         hint = (
             f"add the scope {body.get('needed')} (interlock slack manifest has all) and install the app again"
         )
-    return NotPosted(f"Slack refused it: {error_code}", error_code, hint)
+    reason = "; ".join(view_json(body).get_string_list("response_metadata", "messages"))
+    return NotPosted(f"Slack refused it: {error_code}", error_code, hint, reason)

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import partial
@@ -39,6 +39,7 @@ from interlock.surfaces.slack.charts import build_chart_blocks, list_message_var
 from interlock.surfaces.slack.deliveries import RUNBOOK_ACTION
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.drafts import build_model_answer_message
+from interlock.surfaces.slack.plain_message import BLOCK_ERRORS, build_plain_message
 from interlock.surfaces.slack.settings import SlackSettings
 from interlock.surfaces.slack.tables import FILES_KEY, add_result_tables
 
@@ -49,6 +50,7 @@ _DUPLICATE_SEARCH_WINDOW = timedelta(hours=1)
 STATUS_UPDATE_INTERVAL_SECONDS = 1.5
 """Slack accepts about 50 updates a minute from an app (tier 3). This leaves 10 for the messages of changes."""
 Content = Mapping[str, JsonValue]
+_MAX_POST_TEXT_BYTES = 40_000
 _MAX_UPDATE_TEXT_BYTES = 4_000
 """Slack refuses an update with a longer `text`. People read the blocks, which stay whole."""
 
@@ -181,12 +183,23 @@ class SlackPoster:
         if isinstance(text := content.get("text"), str):
             supported_content["text"] = text.encode()[:_MAX_UPDATE_TEXT_BYTES].decode(errors="ignore")
         update = partial(self._api.call_method, method, channel=posted.thread.channel, ts=posted.id)
-        *preferred_variants, last_variant = list_message_variants(supported_content)
+        self._send_best_format(update, supported_content, _MAX_UPDATE_TEXT_BYTES)
+
+    def _send_best_format(
+        self, send: Callable[..., JsonView], content: Content, max_text_bytes: int = _MAX_POST_TEXT_BYTES
+    ) -> JsonView:
+        """Send the first format that Slack takes. A refused call posts nothing, so the next is no duplicate."""
+        *preferred_variants, last_variant = list_message_variants(content)
         for variant in preferred_variants:
             with suppress(NotPosted):
-                update(**variant)
-                return
-        update(**last_variant)
+                return send(**variant)
+        try:
+            return send(**last_variant)
+        except NotPosted as refusal:
+            if refusal.error not in BLOCK_ERRORS:
+                raise
+            reason = self._runtime.redactor.clean_text(f"{refusal.error} {refusal.reason}".strip())
+        return send(**build_plain_message(last_variant, reason, max_text_bytes))
 
     def delete_message(self, posted: PostedMessage) -> None:
         """Delete a message that the bot posted. It is not an error if the message is already gone."""
@@ -213,18 +226,21 @@ class SlackPoster:
         """
         supported_content = {name: value for name, value in content.items() if not name.startswith("unfurl")}
         thread_argument = {"thread_ts": thread.root} if thread.root else {}
+        client = self._api.retrying_client
+        post = partial(
+            self._api.call_method,
+            client.chat_postEphemeral,
+            channel=thread.channel,
+            user=user,
+            **thread_argument,
+        )
         try:
-            self._api.call_method(
-                self._api.retrying_client.chat_postEphemeral,
-                channel=thread.channel,
-                user=user,
-                **thread_argument,
-                **supported_content,
-            )
+            self._send_best_format(post, supported_content)
         except NotPosted:
-            self._api.call_method(
-                self._api.retrying_client.chat_postMessage, channel=self.open_direct_channel(user), **content
+            post = partial(
+                self._api.call_method, client.chat_postMessage, channel=self.open_direct_channel(user)
             )
+            self._send_best_format(post, content)
 
     def _send_message_with_key(self, thread: Thread, content: Content, key: str) -> str:
         thread_argument = {"thread_ts": thread.root} if thread.root else {}
@@ -236,12 +252,8 @@ class SlackPoster:
             metadata=metadata,
             **thread_argument,
         )
-        *preferred_variants, last_variant = list_message_variants(content)
-        for variant in preferred_variants:
-            with suppress(NotPosted):  # a refused call posts nothing, so the next variant is no duplicate
-                return post(**variant).get_text("ts")
         try:
-            response = post(**last_variant)
+            response = self._send_best_format(post, content)
         except NotPosted:
             self._threads.delete_unsent_post(key)
             raise

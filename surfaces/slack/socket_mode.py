@@ -20,6 +20,7 @@ from slack_sdk.socket_mode.response import SocketModeResponse
 from slack_sdk.web.async_client import AsyncWebClient
 
 from interlock.core.clock import SystemClock
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.errors import InterlockError
 from interlock.core.messaging.inbox import Inbox
 from interlock.core.redaction import Redactor
@@ -58,7 +59,7 @@ async def _listen_for_slack_events(task: ListenerTask) -> None:
             if await arrivals.accept_payload(request.payload):
                 await client.send_socket_mode_response(SocketModeResponse(request.envelope_id))
 
-        web_client = AsyncWebClient(base_url=task.api_url, logger=SILENT_LOGGER)
+        web_client = AsyncWebClient(base_url=task.api_url, ssl=create_tls_context(), logger=SILENT_LOGGER)
         client = SocketModeClient(task.app_token, logger=SILENT_LOGGER, web_client=web_client)
         client.socket_mode_request_listeners.append(store_and_acknowledge_event)
         connection_task = asyncio.create_task(_connect_and_monitor(client))

@@ -99,3 +99,21 @@ def test_a_request_for_a_plot_gets_a_chart(served):
 @pytest.mark.system
 def test_help_lists_what_can_be_asked(served):
     assert "what is broken?" in served.ask("help")
+
+
+@pytest.mark.system
+def test_refused_blocks_arrive_as_escaped_text_for_the_same_readers(served):
+    content = build_text_message("``` <!channel> first\n" + "kubectl get pods\n" * 300)
+    content["text"] = "only the summary"
+    content["blocks"].append({"type": "unknown_to_this_workspace"})
+    thread = Thread("COPS", served.slack.say("UANA", "COPS", "no question"))
+    poster = create_poster(served)
+    posted = poster.post_content_once(thread, content, key="refused blocks")
+    poster.post_ephemeral_message(thread, "UANA", content)
+    (message,) = served.slack.thread("COPS", thread.root)
+    private_message = served.slack.answers[-1]
+    assert (private_message["only_to"], private_message["text"]) == ("UANA", message["text"])
+    assert message["text"].count("kubectl get pods") == 300 and "unsupported type" in message["text"]
+    assert message["text"].count("```") == 2 and not called(message) and not message["unfurl_links"]
+    poster.replace_message_content(posted, content)
+    assert "get pods\nThe rest does not fit" in served.slack.thread("COPS", thread.root)[0]["text"]
