@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any, Protocol, Self
 from urllib.parse import urlsplit
 
 from interlock.core.errors import BadInput, Unreachable
-from interlock.core.http.outbound import OutboundClient
+from interlock.core.http.outbound import HttpRefused, OutboundClient
 from interlock.index.embedding.request_limits import EmbeddingRequestLimits
 
 if TYPE_CHECKING:
@@ -153,6 +153,7 @@ class JsonHttpClient:
     """Sends JSON in POST requests, with the retries and limits of `OutboundClient`."""
 
     def __init__(self, headers: Mapping[str, str], **client_options: Any) -> None:  # noqa: ANN401 - the client's own options
+        self._keys = [value.rpartition(" ")[2] for value in headers.values()]
         self._client = OutboundClient(
             headers=headers, **{"timeout_seconds": _TIMEOUT_SECONDS, **client_options}
         )
@@ -162,11 +163,23 @@ class JsonHttpClient:
 
         Raises Unreachable if there is no response or it is not JSON.
         """
-        response_body = self._client.post(url, json.dumps(body).encode())
+        try:
+            response_body = self._client.post(url, json.dumps(body).encode())
+        except HttpRefused as refusal:
+            raise HttpRefused(self._describe_refusal(refusal), refusal.status, refusal.body) from None
         try:
             return json.loads(response_body)
         except (ValueError, RecursionError):
             raise Unreachable(f"{urlsplit(url).netloc} did not answer JSON") from None
+
+    def _describe_refusal(self, refusal: HttpRefused) -> str:
+        """Add the provider's redacted reason. That of a refused login can quote a part of the key."""
+        from interlock.core.redaction import Redactor
+
+        if refusal.status == 401 or not refusal.body:
+            return refusal.message
+        reason = Redactor(own_secrets=self._keys).clean_text(refusal.body.decode(errors="replace"))
+        return f"{refusal.message} ({' '.join(reason[:300].split())})"
 
 
 @dataclass(frozen=True)

@@ -348,7 +348,7 @@ def _run_git_with_network(source: Remote, protocol: str, *args: str) -> bytes:
     if finished_process.code != 0:
         error_lines = finished_process.err.decode("utf-8", "replace").strip().splitlines()
         raise Unreachable(
-            f"git cannot fetch {_strip_url_credentials(source.url)}: {_select_error_line(error_lines)}"
+            f"git cannot fetch {_strip_url_credentials(source.url)}: {_describe_git_error(error_lines, source)}"
         )
     if finished_process.cut:
         raise NotServed(f"{_strip_url_credentials(source.url)} sent more text than is read")
@@ -487,7 +487,12 @@ def _delete_unused_checkouts(trees_dir: Path) -> None:
         delete_folder_unless_leased(checkout_dir)
 
 
-def _select_error_line(lines: list[str]) -> str:
-    """Return the line with Git's reason. General advice may follow it."""
-    fatal_lines = [line for line in lines if line.startswith("fatal:")]
-    return next(iter([*fatal_lines, *lines[-1:]]), "it failed")
+def _describe_git_error(lines: list[str], source: Remote) -> str:
+    """Return Git's redacted reason, with what SSH or the server said before it. General advice may follow it."""
+    from interlock.core.redaction import Redactor
+
+    token = source.token or os.environ.get(source.token_variable, "")
+    lines = Redactor(own_secrets=filter(None, [token]), pii=()).clean_text("\n".join(lines)).split("\n")
+    end = next((number for number, line in enumerate(lines, 1) if line.startswith("fatal:")), len(lines))
+    reason_lines = [line.strip()[:300] for line in lines[:end] if line.strip()]
+    return " ".join(reason_lines[-4:]) or "it failed"

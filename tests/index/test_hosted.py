@@ -174,3 +174,9 @@ def test_embedding_is_put_to_the_vote_before_anything_is_sent(server: FakeEmbedd
     assert 450 < tokens < 600
     assert price == pytest.approx(tokens * 2e-6)
     assert server.texts == []
+
+
+def test_a_refusal_has_the_providers_reason(server: FakeEmbeddings) -> None:
+    server.refuse = [(404, {})]
+    with pytest.raises(Unreachable, match=r"HTTP 404 .*the test says so"):
+        hosted(server, "openai").embed(["a"])
