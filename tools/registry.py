@@ -52,7 +52,7 @@ from interlock.core.evidence.provenance import (
     capture_reads,
     select_text_arguments,
 )
-from interlock.core.formats.json_view import iter_json_strings
+from interlock.core.formats.json_view import iter_json_strings, parse_json_or_none
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize, check, refusal
 from interlock.core.text.truncation import truncate_middle_lines
@@ -734,6 +734,8 @@ def validate_tool_arguments(tool_name: str, model: type[_ModelT], args: Mapping[
     try:
         return model.model_validate(dict(args))
     except ValidationError as error:
+        if decoded_args := _decode_json_arguments(args, error):
+            return validate_tool_arguments(tool_name, model, {**args, **decoded_args})
         # A misspelled argument also causes a missing one. Report the misspelling, which is more helpful.
         first_error = min(error.errors(), key=lambda error_detail: error_detail["type"] != "extra_forbidden")
         name = ".".join(str(part) for part in first_error["loc"]) or "arguments"
@@ -747,6 +749,19 @@ def validate_tool_arguments(tool_name: str, model: type[_ModelT], args: Mapping[
             )
             raise unknown_name_error from None
         raise BadInput(f"{tool_name}: {name}: {first_error['msg']}") from None
+
+
+def _decode_json_arguments(args: Mapping[str, JsonValue], error: ValidationError) -> dict[str, JsonValue]:
+    """Return the lists and objects that a client sent as JSON text, where the tool takes no text."""
+    decoded_args: dict[str, JsonValue] = {}
+    for detail in error.errors():
+        name = str(detail["loc"][0]) if detail["loc"] else ""
+        text = args.get(name)
+        if isinstance(text, str) and detail["type"].endswith("_type"):
+            value = parse_json_or_none(text)
+            if isinstance(value, list | dict):
+                decoded_args[name] = value
+    return decoded_args
 
 
 def _merge_counts_by_max(*all_counts: Mapping[str, int]) -> dict[str, int]:
