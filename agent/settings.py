@@ -97,8 +97,8 @@ class ModelSettings(LazyModel):
     project: str = Field(default="", description="The Google Cloud project in which Vertex AI is called.")
     base_model: str = Field(
         default="",
-        description="The ID of the model behind a Bedrock ARN, from which Interlock learns what the model "
-        "supports.",
+        description="The ID of the model behind a Bedrock ARN or a gateway's alias, from which Interlock "
+        "learns what the model supports.",
     )
     effort: str = Field(
         default="",

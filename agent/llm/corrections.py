@@ -30,8 +30,6 @@ CORRECTION_PROMPTS = {
 TEXT_ONLY_PROMPT = (
     "Your last reply called a tool, which did not run. Write your answer now, without any call."
 )
-_CLASSES_TOLD_IN_WORDS = ("ChatAnthropic", "ChatBedrockConverse", "ChatOllama")
-"""Anthropic bills all messages anew for another tool choice, so words are tried first. The others have none."""
 _CORRECTION_KEY = "interlock_correction"
 """The key in a reply's metadata for the correction that preceded it."""
 
@@ -47,7 +45,7 @@ class Correction(AgentMiddleware):
         request = request.override(messages=list(_restore_corrections(request.messages)))
         if not request.tools:
             return handler(request)
-        if request.tool_choice == "none" and type(request.model).__name__ in _CLASSES_TOLD_IN_WORDS:
+        if request.tool_choice == "none":
             return self._request_text(request, handler)
         return self._request_whole_reply(request, handler)
 
@@ -67,6 +65,7 @@ class Correction(AgentMiddleware):
             request.runtime.stream_writer(StatusEvent(text=status))
 
     def _request_text(self, request: ModelRequest, handler: ModelHandler) -> ModelResponse:
+        """Ask in words first. Claude bills all messages anew for another tool choice, and some servers have none."""
         response = self._request_whole_reply(request.override(tool_choice=None), handler)
         reply = response.result[0]
         has_calls = isinstance(reply, AIMessage) and bool(reply.tool_calls or reply.invalid_tool_calls)

@@ -41,7 +41,7 @@ class Failure(Enum):
     EMPTY = ("it declined or sent no text", "ask in other words, or name a fallback")
     REJECTED = (
         "the provider rejected the request",
-        "check `api`, `effort`, and that the model can call tools",
+        "read the provider's reason in the details, and check that the model can call tools",
     )
     SIGNATURE = (
         "the provider refused its own earlier reasoning",
@@ -76,7 +76,10 @@ _CONTEXT_OVERFLOW_PATTERN = re.compile(
     r"context[ _](?:length|window|size)|(?:prompt|input) is too long|exceeds the maximum number of tokens",
     re.IGNORECASE,
 )
-_CONTENT_FILTER_PATTERN = re.compile(r"content_filter|content_policy_violation|ResponsibleAIPolicyViolation")
+_CONTENT_FILTER_PATTERN = re.compile(
+    r"content.?filter|content.?policy.?violation|ResponsibleAIPolicyViolation|guardrail|invalid_prompt",
+    re.IGNORECASE,
+)
 # Gemini reports an invalid key with HTTP 400.
 _INVALID_KEY_PATTERN = re.compile(r"API_KEY_INVALID|API key not valid")
 # OpenAI reports an empty account with HTTP 429, but waiting does not help.

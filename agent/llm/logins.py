@@ -4,13 +4,16 @@ authority, and a client certificate.
 
 from __future__ import annotations
 
+import os
 import ssl
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 
 from interlock.agent.llm.access import ModelAccess
 from interlock.agent.settings import ModelSettings
+from interlock.core.connections.tls import create_tls_context
 from interlock.core.errors import BadInput
+from interlock.core.http.ca_trust import get_bundle_tls_context
 from interlock.core.http.entra import EntraIdentity, fetch_entra_token
 from interlock.core.http.service_auth import RenewedToken
 
@@ -25,14 +28,15 @@ _SCOPE_BY_PROVIDER = {
 def build_tls_context(model_settings: ModelSettings) -> ssl.SSLContext | None:
     """Build a TLS context with the model's CA file and client certificate.
 
-    Return None if the model configures neither.
+    Without them, trust `SSL_CERT_FILE`, which holds `INTERLOCK_CA_FILE`. Return None if that is not set either.
 
     Raises BadInput if a file cannot be read or is not in PEM format.
     """
     if not model_settings.ca_file and not model_settings.client_certificate:
-        return None
+        ca_bundle = os.environ.get("SSL_CERT_FILE")
+        return get_bundle_tls_context(ca_bundle) if ca_bundle else None
     try:
-        context = ssl.create_default_context(cafile=model_settings.ca_file or None)
+        context = create_tls_context(model_settings.ca_file)
         if model_settings.client_certificate:
             # Without the password argument, OpenSSL would prompt on the terminal for the password of an
             # encrypted key.
@@ -50,6 +54,27 @@ def build_tls_context(model_settings: ModelSettings) -> ssl.SSLContext | None:
             hint="ca_file, client_certificate and client_key are PEM files without a password",
         ) from error
     return context
+
+
+@lru_cache(maxsize=8)
+def get_http_client(
+    client_class: Callable[..., object], context: ssl.SSLContext, proxy: str | None = None
+) -> object:
+    """Return a library's HTTP client. Questions with the same context share its connections."""
+    return client_class(verify=context, proxy=proxy)
+
+
+def hide_ipv6_ranges_from_libraries() -> None:
+    """Remove IPv6 ranges from `no_proxy`, because httpx and Anthropic's client fail on them with "Invalid port".
+
+    Python prefers the lowercase variable. Clusters and Go programs prefer `NO_PROXY`, which keeps the ranges.
+    """
+    no_proxy = os.environ.get("no_proxy", os.environ.get("NO_PROXY", ""))
+    entries = no_proxy.split(",")
+    usable_entries = [entry for entry in entries if not (entry.count(":") > 1 and entry.count("/") == 1)]
+    if usable_entries != entries:
+        os.environ["NO_PROXY"] = os.environ.get("NO_PROXY") or no_proxy
+        os.environ["no_proxy"] = ",".join(usable_entries)
 
 
 def build_entra_token_provider(provider: str, environment: Mapping[str, str]) -> Callable[[], str]:

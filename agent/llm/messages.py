@@ -34,24 +34,25 @@ OMITTED_ANSWER = "(This answer is left out to save space.)"
 MessageT = TypeVar("MessageT", bound=BaseMessage)
 
 
-def add_prompt_cache_markers(request: ModelRequest) -> ModelRequest:
+def add_prompt_cache_markers(request: ModelRequest, model_id: str) -> ModelRequest:
     """Return the request with prompt caching turned on for its model.
 
-    For Anthropic, mark the system prompt, the earlier turns and the last message. The tools come before the
+    For Claude, mark the system prompt, the earlier turns and the last message. The tools come before the
     system prompt, so its marker also covers them.
     Bedrock models that support caching get a call argument instead. Other models
     get nothing: OpenAI, Azure and Gemini cache without markers.
     """
     model = request.model
     class_name = type(model).__name__
-    if class_name == "ChatAnthropic" and request.system_message:
+    uses_chat_api = getattr(model, "use_responses_api", None) is False
+    is_claude = class_name == "ChatAnthropic" or (uses_chat_api and "claude" in model_id.lower())
+    if is_claude and request.system_message:
         messages = [*request.messages[:-1], _add_cache_marker(request.messages[-1])]
         history_end = _find_last_earlier_answer(messages)
         if history_end is not None:
             messages[history_end] = _add_cache_marker(messages[history_end])
         return request.override(system_message=_add_cache_marker(request.system_message), messages=messages)
-    model_id = getattr(model, "base_model_id", None) or getattr(model, "model_id", "")
-    if class_name == "ChatBedrockConverse" and _BEDROCK_CACHING_MODEL_PATTERN.search(str(model_id)):
+    if class_name == "ChatBedrockConverse" and _BEDROCK_CACHING_MODEL_PATTERN.search(model_id):
         return request.override(model_settings={**request.model_settings, "cache_control": _CACHE_CONTROL})
     return request
 

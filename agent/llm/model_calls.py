@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from langchain_core.language_models import BaseChatModel
     from langchain_core.messages import AIMessage
 
-MAX_ERROR_DETAIL_LENGTH = 200
+MAX_ERROR_DETAIL_LENGTH = 400
 _REASONING_PATTERN = re.compile(
     r"\A(?:\s*<think>.*?(?:</think>|\Z)|.*?\n</think>$)\s*", re.DOTALL | re.MULTILINE
 )
@@ -109,6 +109,8 @@ class ModelCalls:
     """A probe reports a rate limit, and does not wait for its end."""
     opened_models: dict[str, BaseChatModel] = field(default_factory=dict)
     fit_by_model: dict[str, ContextFit] = field(default_factory=dict)
+    plain_models: set[str] = field(default_factory=set)
+    """The models that answered only without cache markers and a tool choice."""
 
     @property
     def max_wait_seconds(self) -> float:

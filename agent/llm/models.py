@@ -9,7 +9,7 @@ import os
 from collections.abc import Mapping
 from importlib import import_module
 from importlib.util import find_spec
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from interlock.agent.llm.access import (
     PROVIDERS,
@@ -17,7 +17,12 @@ from interlock.agent.llm.access import (
     resolve_configured_model_url,
     resolve_model_access,
 )
-from interlock.agent.llm.logins import build_entra_token_provider, build_tls_context
+from interlock.agent.llm.logins import (
+    build_entra_token_provider,
+    build_tls_context,
+    get_http_client,
+    hide_ipv6_ranges_from_libraries,
+)
 from interlock.agent.llm.options import build_chat_model_options, is_recent_claude
 from interlock.agent.llm.refused_defaults import CLAUDE_OUTPUT_TOKENS
 from interlock.agent.llm.response_watch import add_response_hook
@@ -83,6 +88,7 @@ def open_chat_model(name: str, settings: AgentSettings, environment: Mapping[str
     """
     validate_model_configuration(name, settings, environment)
     disable_langsmith_tracing()
+    hide_ipv6_ranges_from_libraries()
     access = resolve_model_access(name, settings, environment)
     try:
         options = build_chat_model_options(access, settings, environment)
@@ -98,6 +104,8 @@ def open_chat_model(name: str, settings: AgentSettings, environment: Mapping[str
             knows_output_limit = "max_tokens" in options or (model.profile or {}).get("max_output_tokens")
             if not knows_output_limit and is_recent_claude(access):
                 vars(model)["max_tokens"] = CLAUDE_OUTPUT_TOKENS
+        if access.module == "langchain_ollama":
+            _forbid_ollama_truncation(model)
         add_response_hook(model, access.module)
     except ImportError as error:
         raise build_missing_extra_error(error) or BadInput(
@@ -141,13 +149,27 @@ def _replace_anthropic_client(
     from anthropic import Anthropic, AnthropicFoundry, DefaultHttpxClient
 
     arguments = dict(model._client_params)  # type: ignore[attr-defined]
-    arguments["http_client"] = DefaultHttpxClient(verify=context) if context else None
+    proxy = getattr(model, "anthropic_proxy", None)
+    arguments["http_client"] = get_http_client(DefaultHttpxClient, context, proxy) if context else None
     if uses_entra:
         arguments |= {
             "api_key": None,
             "azure_ad_token_provider": build_entra_token_provider(access.provider, environment),
         }
     vars(model)["_client"] = (AnthropicFoundry if is_on_azure else Anthropic)(**arguments)
+
+
+def _forbid_ollama_truncation(model: Any) -> None:  # noqa: ANN401 - the library is optional
+    """Make Ollama report a full context. By default it drops the oldest text, and with it the question.
+
+    Its client has no arguments for these fields.
+    """
+    send_request = model._client._request
+
+    def send_whole_prompt(*args: object, json: Mapping[str, object], **options: object) -> object:
+        return send_request(*args, json={**json, "truncate": False, "shift": False}, **options)
+
+    model._client._request = send_whole_prompt
 
 
 def _describe_library_error(error: Exception) -> str:

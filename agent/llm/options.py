@@ -12,7 +12,12 @@ from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
 from interlock.agent.llm.access import ModelAccess
-from interlock.agent.llm.logins import build_bedrock_client, build_entra_token_provider, build_tls_context
+from interlock.agent.llm.logins import (
+    build_bedrock_client,
+    build_entra_token_provider,
+    build_tls_context,
+    get_http_client,
+)
 from interlock.agent.llm.refused_defaults import DEFAULT_OUTPUT_TOKENS, Default, select_unrefused_defaults
 from interlock.agent.settings import AgentSettings
 from interlock.core.errors import BadInput
@@ -99,12 +104,13 @@ def _build_openai_options(
     if context := build_tls_context(model_settings):
         from openai import DefaultHttpxClient
 
-        options["http_client"] = DefaultHttpxClient(verify=context)
+        options["http_client"] = get_http_client(DefaultHttpxClient, context)
     if access.provider == "databricks":
         root = access.url.rstrip("/")
         options["base_url"] = root if urlsplit(root).path else f"{root}/serving-endpoints"
         # Some endpoints reject `stream_options`. All report the usage without it.
         options["stream_usage"] = False
+        options["marks_result_blocks"] = True
         # Databricks accepts the limit only under its older name.
         options["extra_body"] = {"max_tokens": limit} if (limit := options.pop("max_tokens")) else None
     return (
@@ -262,7 +268,7 @@ def _build_ollama_options(access: ModelAccess, settings: AgentSettings, _: Mappi
     return {
         "base_url": access.url,
         "client_kwargs": {**client_options, "verify": context} if context else client_options,
-        # Ollama silently drops the start of a longer prompt, and its default may be only 4,096 tokens.
+        # Ollama's default may be only 4,096 tokens.
         "num_ctx": settings.context_tokens,
         "reasoning": access.settings.effort,
         "num_predict": access.settings.max_output_tokens or DEFAULT_OUTPUT_TOKENS,

@@ -30,6 +30,8 @@ Json = dict[str, Any]
 class GatewayChat(ChatOpenAI):
     """A chat model that sends each tool call back with the signature fields that it arrived with."""
 
+    marks_result_blocks: bool = False
+    """Databricks takes a tool result's cache marker on its text block. LiteLLM takes it on the message."""
     _signatures: dict[str, Json] = PrivateAttr(default_factory=dict)
     _last_call_id: str = PrivateAttr(default="")
 
@@ -64,10 +66,26 @@ class GatewayChat(ChatOpenAI):
         payload = super()._get_request_payload(input_, stop=stop, **kwargs)
         originals = self._convert_input(input_).to_messages()
         for message, original in zip(payload.get("messages", ()), originals, strict=False):
+            self._convert_content(message, original)
             message.update(_join_reasoning(original.additional_kwargs.get(GATEWAY_REASONING_KEY, ())))
             for call in message.get("tool_calls") or ():
                 call.update(self._signatures.get(call.get("id"), {}))
         return payload
+
+    def _convert_content(self, message: Json, original: BaseMessage) -> None:
+        """Restore the cache marker that LangChain drops from a tool result, and send a reply as plain text."""
+        if isinstance(original.content, str) or not original.content:
+            return
+        last_block = original.content[-1]
+        marker = last_block.get("cache_control") if isinstance(last_block, dict) else None
+        if original.type == "tool" and marker:
+            if self.marks_result_blocks:
+                message["content"] = original.content
+            else:
+                message.update(content=str(original.text), cache_control=marker)
+        elif original.type == "ai" and not marker:
+            # A stream of reasoning blocks and text becomes a list with bare strings, which no schema allows.
+            message["content"] = str(original.text) or None
 
     def _store_thought_signatures(self, messages: Iterable[Mapping[str, Any] | None]) -> None:
         for call in (call for message in messages if message for call in message.get("tool_calls") or ()):

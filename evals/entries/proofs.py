@@ -467,6 +467,12 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "gateway",
+        "Through real LiteLLM, 15 reads end in the model's answer, and most input is cached",
+        "evals.prove.providers.gateway",
+    ),
+    Entry(
+        "proof",
         "coverage-approvals",
         "Every branch of approvals/ is covered by its tests",
         "pytest",

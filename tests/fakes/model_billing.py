@@ -78,8 +78,12 @@ def list_prompt_parts(body: Json) -> list[Json]:
     if "max_tokens" in body and isinstance(body.get("tool_choice"), dict):
         parts.append(body["tool_choice"])  # Anthropic caches the messages for each tool choice apart.
     for message in body.get("messages") or body.get("contents") or body.get("input") or ():
-        parts.append({key: value for key, value in message.items() if key not in ("content", "parts")})
+        parts.append(
+            {key: value for key, value in message.items() if key not in ("content", "parts", "cache_control")}
+        )
         parts += _list_blocks(message.get("content") or message.get("parts"))
+        if "cache_control" in message:  # LiteLLM moves it to the end of the message
+            parts[-1] = {**parts[-1], "cache_control": message["cache_control"]}
     return parts
 
 

@@ -179,6 +179,8 @@ class DatabricksChat(ChatCompletions):
 class ClaudeGateway(ChatCompletions):
     """Claude behind LiteLLM, which passes its thinking on in a field of its own."""
 
+    needs_cache_markers = True
+
     def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
         first_frame, *later_frames = super().frames(answer, number, tokens)
         chunk = json.loads(first_frame.removeprefix(b"data: "))

@@ -14,7 +14,7 @@ Json = dict[str, Any]
 PAUSE_SECONDS = 180
 FINAL_TEXT = "Note: this is the model's own answer."
 _NAMESPACE = {"namespace": "wisteria"}
-_READS: tuple[tuple[str, Json], ...] = (
+READS: tuple[tuple[str, Json], ...] = (
     ("kubernetes_list", {**_NAMESPACE, "kind": "pods"}),
     ("kubernetes_events", _NAMESPACE),
     ("recent_changes", _NAMESPACE),
@@ -112,18 +112,18 @@ def _has_waited(outcome: Outcome, seconds: float) -> bool:
 CASES = (
     Case(
         "three minutes of pings",
-        [Answer(call=_READS[0]), Answer(FINAL_TEXT, pause_seconds=PAUSE_SECONDS)],
+        [Answer(call=READS[0]), Answer(FINAL_TEXT, pause_seconds=PAUSE_SECONDS)],
         lambda outcome: _has_waited(outcome, PAUSE_SECONDS),
     ),
     Case(
         "a minute of throttling",
-        [Answer(call=_READS[0]), Answer(exhausts_quota=True)],
+        [Answer(call=READS[0]), Answer(exhausts_quota=True)],
         lambda outcome: _has_waited(outcome, QUOTA_SECONDS),
     ),
     Case(
         "twelve rounds of reads",
-        [Answer(call=read) for read in _READS],
-        lambda outcome: outcome.answer["usage"]["tool_calls"] == len(_READS),
+        [Answer(call=read) for read in READS],
+        lambda outcome: outcome.answer["usage"]["tool_calls"] == len(READS),
     ),
     Case(
         "a cut draft",

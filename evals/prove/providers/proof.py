@@ -8,13 +8,13 @@ import tempfile
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 
 import click
 
 from evals.bench.report import Figure, report
-from evals.prove.providers.cases import CASES, FINAL_TEXT, Case, Outcome
+from evals.prove.providers.cases import CASES, FINAL_TEXT, Case, Json, Outcome
 from interlock.agent.runtime import Runtime
 from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished
 from interlock.core.settings.load import resolve_cache_dir
@@ -63,11 +63,15 @@ def _set_event(event: threading.Event, _: object) -> None:
     event.set()
 
 
-@contextmanager
-def _open_demo(provider: str, url: str) -> Iterator[Runtime]:
+def _open_demo(provider: str, url: str) -> AbstractContextManager[Runtime]:
     section = build_agent_section(provider, url, **_MODEL_NAME_AT_PROVIDER.get(provider, {}))
     if provider == "anthropic":
         del section["models"]  # as in the README: only the model's name, and its key in the environment
+    return open_demo_with_model(section, url)
+
+
+@contextmanager
+def open_demo_with_model(section: Json, url: str) -> Iterator[Runtime]:
     with tempfile.TemporaryDirectory(prefix="providers-") as state_dir:
         environment = {
             "PATH": os.environ["PATH"],
@@ -95,7 +99,7 @@ def _run_conversation(provider: str) -> Figure:
 
 def _run_case(provider: str, case: Case, on_wait: Callable[[], None]) -> Figure:
     with standing_in(case.build_script(on_wait)) as server, _open_demo(provider, server.url) as runtime:
-        outcome = _collect_outcome(list(runtime.ask(QUESTION)))
+        outcome = collect_outcome(list(runtime.ask(QUESTION)))
     answer = outcome.answer
     problems = [*server.refused, *outcome.tool_errors, *answer["notices"]]
     if answer["mode"] != runtime.limits.model or FINAL_TEXT not in answer["answer"]:
@@ -107,7 +111,7 @@ def _run_case(provider: str, case: Case, on_wait: Callable[[], None]) -> Figure:
     return Figure(name, len(problems), "problems", "0", peer="", holds=not problems)
 
 
-def _collect_outcome(events: Sequence[Event]) -> Outcome:
+def collect_outcome(events: Sequence[Event]) -> Outcome:
     tool_calls = [event for event in events if isinstance(event, ToolFinished)]
     return Outcome(
         answer=next(event.answer for event in events if isinstance(event, AnswerEvent)),

@@ -194,7 +194,7 @@ def test_a_request_that_exceeds_a_whole_minute_of_tokens_is_made_smaller():
 @pytest.mark.system
 @pytest.mark.parametrize(
     ("provider", "choices"),
-    [("openai", [None, "none"]), ("anthropic", [None, None, {"type": "none"}])],
+    [("openai", [None, None, "none"]), ("anthropic", [None, None, {"type": "none"}])],
 )
 def test_the_closing_call_forbids_tools(opened, provider, choices):
     replies = [Answer(call=LIST)] * (len(choices) - 1)

@@ -56,7 +56,7 @@ def test_a_question_with_tools_streams_and_takes_a_follow_up(provider: str, open
     }
     assert len(prefixes) == 1
     marks = sum("cache_control" in node or "cachePoint" in node for node in nodes(fake.requests[1].body))
-    assert (marks >= 2) == (provider in ("anthropic", "foundry", "bedrock"))
+    assert (marks >= 2) == (provider in ("anthropic", "foundry", "bedrock", "gateway"))
 
 
 FAULTS = (
