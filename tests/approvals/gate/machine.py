@@ -277,7 +277,7 @@ class Machine(Hands):
         inbox.store_new_deliveries([NewDelivery(str(self.tally["steps"]), QUESTION_KIND, body)])
         delivery = inbox.lease_next_delivery([QUESTION_KIND])
         case.is_held = case.is_in_thread and not (case.released_at and stage.clock.now() <= case.released_at)
-        with stage.frame(Frame("release")):
+        with stage.frame(Frame("release", person=releaser)):
             stage.change_client.release_hold(releaser, case.id)
         self.tally["holds"] += case.is_held
         self.execute(case, 0, None)

@@ -95,7 +95,7 @@ class Hands(RuleBasedStateMachine):
             self.stage.workflow.revoke_change(self.decider(name).principal, case.id, "not any more")
 
     def withdraw_in_chat(self, case: Case, person_id: str) -> None:
-        with self.stage.frame(Frame("withdraw")):
+        with self.stage.frame(Frame("withdraw", person=person_id)):
             self.stage.change_client.withdraw_change(
                 Principal(person_id), case.id, note="stop", stops_run=True
             )

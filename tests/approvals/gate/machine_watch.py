@@ -120,7 +120,7 @@ class Watch(World):
             case "change.join", Case():
                 self._add_joiners(case, self.cases[body["request"]])
             case "change.cancel" | "change.withdraw" | "change.release", Case():
-                self._note_intervention(case, kind, body["by"])
+                self._note_intervention(case, kind, frame.person)
             case "change.intend", Case():
                 self._begins(case, frame)
             case "change.step", Case() if body["state"] == "started":
