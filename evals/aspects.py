@@ -3,7 +3,7 @@
     python -m evals run train-aspects            cross-validated, a fifth of the sets of questions at a time
     python -m evals run train-aspects --write    writes what the product loads
 
-`evals/asked/aspects.tsv` has the questions of the invented sets, `phrases.tsv` and `agent/question/examples.tsv` more
+`evals/asked/aspects.tsv` has the questions of the invented sets, `phrases.tsv` and `agent/builtin/language/examples.tsv` more
 wordings; names stand as `it`. All labels are model-labelled.
 """
 
@@ -19,13 +19,13 @@ import click
 import numpy as np
 from numpy.typing import NDArray
 
-from interlock.agent.builtin.route import INTENT_BY_LABEL
-from interlock.agent.question.classify import (
+from interlock.agent.builtin.language.classify import (
     WEIGHT_SCALE,
     WEIGHTS_PATH,
     extract_question_features,
     load_example_questions,
 )
+from interlock.agent.builtin.route import INTENT_BY_LABEL
 
 ASKED = Path(__file__).parent / "asked"
 SHRINK, STEPS, RATE, FOLDS = 3e-5, 80, 0.3, 5

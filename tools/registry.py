@@ -15,7 +15,7 @@ import errno
 import hashlib
 import pkgutil
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from copy import deepcopy
+from copy import copy, deepcopy
 from dataclasses import dataclass, field, replace
 from functools import cache, lru_cache
 from importlib import import_module
@@ -229,6 +229,12 @@ class ToolRunner:
         if not self._dependencies.clusters:
             raise BadInput("no cluster is configured", hint="name one in interlock.yaml, or use --replay DIR")
         return self._dependencies.clusters[self.resolve_cluster_name(name)]
+
+    def copy_for_cluster(self, cluster: str) -> ToolRunner:
+        """Return a runner with another default cluster. Both share what they learn, and their time limits."""
+        runner = copy(self)
+        runner._dependencies = replace(self._dependencies, default_cluster=self.resolve_cluster_name(cluster))
+        return runner
 
     def add_backend(self, backend: object) -> None:
         """Add a backend that belongs to this question."""

@@ -15,9 +15,9 @@ from interlock.agent.builtin.exact.normalize_text import expand_abbreviations
 from interlock.agent.builtin.exact.plans import CHANGES, FACTS, QUERY, USES, Plan, plan
 from interlock.agent.builtin.exact.problem_words import is_list_or_count_question, is_troubleshooting_question
 from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
+from interlock.agent.builtin.language.classify import classify_question
 from interlock.agent.builtin.model import ParsedQuestion, Reply, build_cannot_tell_reply
 from interlock.agent.context.reader import Reader
-from interlock.agent.question.classify import classify_question
 from interlock.agent.question.words import FUNCTION_WORDS, parse_word_set, tokenize_text
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.tool import ToolCall

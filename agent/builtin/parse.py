@@ -6,17 +6,10 @@ import re
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
-from interlock.agent.builtin.model import ParsedQuestion, PreviousAnswer
-from interlock.agent.context.names import (
-    COMMON_WORD_SCORE,
-    NameDirectory,
-    NameMention,
-    find_implied_namespace,
-)
-from interlock.agent.question.classify import classify_question
-from interlock.agent.question.clauses import Clause, split_into_clauses
-from interlock.agent.question.language import translate_words_to_english
-from interlock.agent.question.vocabulary import (
+from interlock.agent.builtin.language.classify import classify_question
+from interlock.agent.builtin.language.clauses import Clause, split_into_clauses
+from interlock.agent.builtin.language.translation import translate_words_to_english
+from interlock.agent.builtin.language.vocabulary import (
     ACTIONS,
     AUXILIARIES,
     CHANGE_VERBS,
@@ -30,6 +23,13 @@ from interlock.agent.question.vocabulary import (
     QUESTION_WORDS,
     SOURCE_PHRASES,
     WORRY_WORDS,
+)
+from interlock.agent.builtin.model import ParsedQuestion, PreviousAnswer
+from interlock.agent.context.names import (
+    COMMON_WORD_SCORE,
+    NameDirectory,
+    NameMention,
+    find_implied_namespace,
 )
 from interlock.agent.question.words import (
     KIND_WORDS,

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
-from interlock.agent.question.vocabulary import PLATFORM_KEYWORDS
+from interlock.agent.builtin.language.vocabulary import PLATFORM_KEYWORDS
 from interlock.agent.question.words import parse_word_set, tokenize_text
 
 COST_WORDS = parse_word_set(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from itertools import dropwhile, takewhile
 
-from interlock.agent.question.vocabulary import AUXILIARIES
+from interlock.agent.builtin.language.vocabulary import AUXILIARIES
 from interlock.agent.question.words import FUNCTION_WORDS, parse_word_set, tokenize_text
 
 _ATTRIBUTE_BY_ADJECTIVE = {

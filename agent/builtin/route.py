@@ -39,6 +39,17 @@ from interlock.agent.builtin.intents import (
     value,
     watches,
 )
+from interlock.agent.builtin.language.classify import classify_question
+from interlock.agent.builtin.language.clauses import split_into_clauses, strip_courtesy_phrases
+from interlock.agent.builtin.language.follow_ups import classify_follow_up
+from interlock.agent.builtin.language.requests import is_draft_request, is_remedy_outcome_question
+from interlock.agent.builtin.language.vocabulary import (
+    AUXILIARIES,
+    PLATFORM_KEYWORDS,
+    PRONOUNS,
+    QUESTION_WORDS,
+)
+from interlock.agent.builtin.language.watch_request import parse_watch_request
 from interlock.agent.builtin.model import (
     ParsedQuestion,
     PreviousAnswer,
@@ -55,12 +66,6 @@ from interlock.agent.charts.plot_request import is_plot_request
 from interlock.agent.context.hosts import find_workload_by_url
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import contains_word_or_synonym
-from interlock.agent.question.classify import classify_question
-from interlock.agent.question.clauses import split_into_clauses, strip_courtesy_phrases
-from interlock.agent.question.follow_ups import classify_follow_up
-from interlock.agent.question.frames import is_draft_request, is_remedy_outcome_question
-from interlock.agent.question.vocabulary import AUXILIARIES, PLATFORM_KEYWORDS, PRONOUNS, QUESTION_WORDS
-from interlock.agent.question.watch_request import parse_watch_request
 from interlock.agent.question.words import (
     COMMON_QUESTION_WORDS,
     FUNCTION_WORDS,

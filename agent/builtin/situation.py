@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 from functools import partial
 
 from interlock.agent.backends.platforms import ConnectedPlatform
+from interlock.agent.builtin.language.vocabulary import SYMPTOMS_BY_WORD
 from interlock.agent.builtin.model import ParsedQuestion
 from interlock.agent.context import suspects
 from interlock.agent.context.diagnosis import CitedProblem, Diagnosis, has_same_name_and_namespace
@@ -20,7 +21,6 @@ from interlock.agent.context.objects import CitedObject
 from interlock.agent.context.ranking import NAME_WEIGHT, RankedMatch, rank_problems_and_workloads
 from interlock.agent.context.reader import Reader, SimilarityScorer
 from interlock.agent.context.search import Passage
-from interlock.agent.question.vocabulary import SYMPTOMS_BY_WORD
 from interlock.agent.question.words import is_http_error_status
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.diagnose.problem import Problem, Symptom

@@ -121,6 +121,7 @@ class QuestionCalls:
         self._start_lock = threading.Lock()
         self._is_reading_ahead = False
         self.now = now
+        self.call_id_prefix = "call"
         self.unavailable_tools: frozenset[str] = frozenset()
         self.unavailable_reason = "not read: nothing is configured for it"
         self.skipped_tools: set[str] = set()
@@ -196,7 +197,7 @@ class QuestionCalls:
                 return CompletedCall(call, error=error.message, error_type=type(error))
         if not self._spend.can_call_model() or not self._spend.try_reserve_tool_call():
             return CompletedCall(call, error=f"not read: {self._spend.stop_reason}")
-        call_id = f"call_{len(self._completed_calls)}"
+        call_id = f"{self.call_id_prefix}_{len(self._completed_calls)}"
         self._emit(ToolStarted(call=call_id, tool=call.tool, args=dict(call.args)))
         try:
             evidence = self._start_call(call).take_result()

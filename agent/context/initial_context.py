@@ -1,4 +1,4 @@
-"""Builds the facts that a language model receives with a question: the state and settings of the subject and its
+"""Builds the facts that a language model receives about a fault: the state and settings of the subject and its
 dependencies, what differs from before, and what happened nearby.
 
 Unrelated problems are only counted. No advice is included, because a model repeats any fix that it is given.
@@ -37,7 +37,6 @@ from interlock.agent.context.search import Passage, parse_search_passages
 from interlock.agent.context.sections import Line, Section, render_sections
 from interlock.agent.context.suspects import parse_symptom_start_time
 from interlock.agent.context.telemetry import iter_telemetry_facts
-from interlock.agent.question.language import translate_words_to_english
 from interlock.agent.question.words import extract_content_words, select_topic_words
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import format_time
@@ -72,12 +71,14 @@ def build_initial_context(
     question: str,
     redact: Callable[[str], str],
     *,
+    symptom: str = "",
     alert: Mapping[str, JsonValue] | None = None,
     has_monitoring: bool = False,
     telemetry_tools: Collection[str] = (),
 ) -> str:
-    """Build the text that a model starts with. `has_monitoring` is true if alerts can be listed.
+    """Build the text about what `question` names. `symptom` adds words to look for.
 
+    `has_monitoring` is true if alerts can be listed.
     A section that raises an exception is marked as not read. The model can read the same data with its tools.
     """
     try:
@@ -87,7 +88,7 @@ def build_initial_context(
     except Exception as error:
         _log.warning("the subject of a question was not resolved: %s", type(error).__name__)
         scope = Scope()
-    context = _InitialContextReader(reader, question, scope, alert, telemetry_tools)
+    context = _InitialContextReader(reader, f"{question} {symptom}", scope, alert, telemetry_tools)
     with reader.calls.read_ahead(context.list_independent_reads(has_monitoring=has_monitoring)):
         sections = _read_sections(context, redact, has_monitoring=has_monitoring)
     # The digests have a budget of their own, so that they take no room from the cluster's facts.
@@ -257,7 +258,6 @@ class _InitialContextReader:
             namespaces=self.scope.namespaces,
             workloads=self.scope.workloads,
             dependencies=(*self.scope.local_dependencies, *self.scope.remote_dependencies),
-            is_alert=bool(self.alert),
         )
 
     def iter_related_object_facts(self) -> Iterator[Fact]:
@@ -460,9 +460,7 @@ class _InitialContextReader:
 
     def iter_matching_passage_facts(self) -> Iterator[Fact]:
         """Yield the passages that match the words of a question that names no namespace or object."""
-        words: Sequence[str] = select_topic_words(
-            extract_content_words(translate_words_to_english(self.question))
-        )
+        words: Sequence[str] = select_topic_words(extract_content_words(self.question))
         if self.is_large_unscoped:
             return
         counts_by_owner = Counter[ObjectRef]()

@@ -6,7 +6,6 @@ from collections.abc import Callable, Mapping, Sequence
 
 from pydantic import JsonValue
 
-from interlock.agent.question.frames import Frame
 from interlock.agent.question.words import extract_content_words
 from interlock.core.formats.json_view import JsonView
 from interlock.index.links.address import extract_alert_runbook_link, iter_links_in_query
@@ -43,22 +42,18 @@ def build_runbook_query(
 
 
 def choose_runbook_scope(
-    library: KnowledgeBase, query: str, *, frame: Frame, is_shared: bool, can_send: Callable[[str], bool]
+    library: KnowledgeBase, query: str, *, is_shared: bool, can_send: Callable[[str], bool]
 ) -> RunbookScope | None:
     """Return what an unasked search may cover, or None if that is nothing. `can_send` tests a source's label."""
     sendable_labels = set(filter(can_send, {source.label for source in library.folders}))
     # The shipped pages give general advice, which a model would repeat instead of finding the cause.
-    library = library.select_sources(sendable_labels, use_shipped_runbooks=frame == "how_to")
-    if frame == "how_to":
-        return RunbookScope(library)
+    library = library.select_sources(sendable_labels, use_shipped_runbooks=False)
     has_runbooks = any(source.kind != "iac" for source in library.folders)
     if not has_runbooks and not any(mention.is_runbook for mention in iter_links_in_query(query)):
         return None
-    # A restricted page hides the answer from a channel's other members, and an inventory seldom needs a page.
+    # A restricted page hides the answer from a channel's other members.
     strict_folders = frozenset(
-        str(source.path)
-        for source in library.folders
-        if frame == "inventory" or (is_shared and (source.readers or source.audience))
+        str(source.path) for source in library.folders if is_shared and (source.readers or source.audience)
     )
     return RunbookScope(library, strict_folders)
 

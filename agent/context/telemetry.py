@@ -1,7 +1,6 @@
-"""Selects the digests of traces, databases, queues and metrics that a language model receives with a question.
+"""Selects the digests of traces, databases, queues and metrics that a language model receives about a fault.
 
-They are read for an alert and for every question that is not clearly a look-up. The anomalies of the subject's
-dependencies come first; other lines follow while there is room, and the rest is counted.
+The anomalies of the subject's dependencies come first; other lines follow while there is room, and the rest is counted.
 """
 
 from __future__ import annotations
@@ -14,8 +13,6 @@ from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.cloud import CLOUD_TOOL
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
-from interlock.agent.question.classify import classify_question
-from interlock.agent.question.language import translate_words_to_english
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.dependencies.candidates import RankingReport
@@ -27,27 +24,6 @@ TELEMETRY_TOOLS = frozenset({TRACE_TOOL, RANKING_TOOL, CLOUD_TOOL, *SERVER_TOOLS
 MAX_CHARACTERS, _MAX_CHARACTERS_OF_ANOMALIES = 3000, 4000
 _MAX_TRACED_WORKLOADS, _MAX_TRACE_IDS, _MAX_UNRELATED_ANOMALIES = 20, 2, 2
 _MAX_CANDIDATES = 3
-_LOOK_UP_LABELS = frozenset(
-    {
-        "code",
-        "runbook",
-        "version",
-        "release",
-        "owner",
-        "schedule",
-        "count",
-        "where",
-        "expiry",
-        "setting",
-        "outside",
-    }
-)
-_MIN_LOOK_UP_PROBABILITY = 0.8
-_SYMPTOM_PATTERN = re.compile(
-    r"(?i)\b(?:why|slow|laten|lag|time.?out|timing|hang|stuck|stall|block|lock|wait|delay|late\b|err|fail|5\d\d|5xx|p9\d"
-    r"|backlog|behind|queue|consum|connection|pool|evict|cache|database|trace)"
-)
-"""Words that overrule the classifier. A question needs none of them to get the digests."""
 _TRACE_ID_PATTERN = re.compile(
     r"(?i)\btrace(?:[ _.-]?id|parent)?\W{1,4}(?:00-)?([0-9a-f]{32}|[0-9a-f]{15,16})\b"
 )
@@ -80,13 +56,12 @@ def iter_telemetry_facts(
     namespaces: Sequence[str],
     workloads: Sequence[ObjectRef],
     dependencies: Sequence[ObjectRef],
-    is_alert: bool,
 ) -> Iterator[Fact]:
     """Yield the digests for a subject. `tools` are those of `TELEMETRY_TOOLS` that the user can call.
 
     Without `workloads` the subject is all of `namespaces`, and without those the whole cluster.
     """
-    if not tools or not (is_alert or is_symptom_question(question) or _find_trace_ids(question)):
+    if not tools:
         return
     subjects = workloads or [
         ref for ref in reader.names.objects if ref.kind in CONTROLLER_KINDS and ref.namespace in namespaces
@@ -125,15 +100,6 @@ def iter_telemetry_facts(
         ranking = reader.calls.call_tool(RANKING_TOOL, namespace=namespace)
         for candidate in ranking.parse_data(RankingReport).candidates[:_MAX_CANDIDATES]:
             yield ranking.build_fact(f"by the metrics of {namespace}, not a cause, {candidate.text}")
-
-
-def is_symptom_question(question: str) -> bool:
-    """Return whether a question may be about slowness, errors or a backlog. In doubt, it is."""
-    english_question = translate_words_to_english(question)
-    if _SYMPTOM_PATTERN.search(f"{question} {english_question}"):
-        return True
-    probabilities = classify_question(english_question)
-    return sum(share for label, share in probabilities if label in _LOOK_UP_LABELS) < _MIN_LOOK_UP_PROBABILITY
 
 
 def _find_trace_ids(text: str) -> list[str]:

@@ -18,6 +18,7 @@ from langchain.agents.middleware.types import InputAgentState, ModelRequest, Mod
 from langchain_core.messages import AIMessage, AnyMessage, BaseMessage, HumanMessage
 from langchain_core.runnables import RunnableConfig
 from langchain_core.tools import BaseTool, StructuredTool
+from langgraph.config import get_stream_writer
 from langgraph.errors import GraphRecursionError
 from pydantic import JsonValue
 
@@ -43,7 +44,8 @@ from interlock.agent.llm.prompts import FINAL_ANSWER_PROMPT
 from interlock.agent.llm.schemas import to_portable_schema
 from interlock.agent.llm.streaming import ModelHandler
 from interlock.agent.llm.tool_list import INDIRECT_TOOL, ToolLookup
-from interlock.agent.llm.tools import ToolArtifact
+from interlock.agent.llm.tools import CompositeTool, ToolArtifact
+from interlock.core.call_order import get_current_branch
 from interlock.core.cancellation import Stopped
 from interlock.core.errors import UnknownName
 from interlock.core.evidence.model import Evidence
@@ -70,11 +72,27 @@ ToolCaller = Callable[[str, Mapping[str, JsonValue]], Evidence]
 def _build_tools(model_run: ModelRun) -> list[BaseTool]:
     """Wrap every tool as a LangChain tool. Only the registry validates arguments."""
     definitions = model_run.offer.define_tools(model_run.extra_tools)
-    wrapped_tools = [
-        _wrap_as_langchain_tool(definition, model_run.call_tool, model_run.evidence)
-        for definition in definitions.values()
-    ]
-    return [_build_evidence_paging_tool(model_run.evidence), *wrapped_tools]
+    wrapped_tools = [_wrap_as_langchain_tool(definition, model_run) for definition in definitions.values()]
+    composite_tools = map(_wrap_composite_tool, model_run.composite_tools)
+    return [*composite_tools, _build_evidence_paging_tool(model_run.evidence), *wrapped_tools]
+
+
+def _wrap_composite_tool(tool: CompositeTool) -> BaseTool:
+    def run_composite_tool(**arguments: Any) -> tuple[str, CompositeTool]:  # noqa: ANN401 - checked below
+        args = validate_tool_arguments(tool.name, tool.args, arguments)
+        if branch := get_current_branch():
+            branch.merge()  # Its reads need their display ids at once.
+        return tool.run(args, get_stream_writer()), tool
+
+    schema = to_portable_schema(tool.args.model_json_schema())
+    schema.pop("description", None)
+    return _JsonSchemaTool(
+        name=tool.name,
+        description=tool.description,
+        args_schema=schema,
+        func=run_composite_tool,
+        response_format="content_and_artifact",
+    )
 
 
 def _build_evidence_paging_tool(evidence_list: EvidenceList) -> BaseTool:
@@ -124,13 +142,12 @@ class _Investigation(AgentMiddleware):
         return response if _is_final_answer(response.result[0]) else ModelResponse([AIMessage("")])
 
 
-def _wrap_as_langchain_tool(
-    definition: ToolDefinition, call: ToolCaller, evidence_list: EvidenceList
-) -> BaseTool:
+def _wrap_as_langchain_tool(definition: ToolDefinition, model_run: ModelRun) -> BaseTool:
     def call_tool_and_add_evidence(**arguments: Any) -> tuple[str, ToolArtifact]:  # noqa: ANN401 - the registry checks them
-        evidence = call(definition.name, arguments)
-        display_id = evidence_list.assign_display_id(evidence)
-        return format_evidence_for_model(display_id, evidence), ToolArtifact(display_id, evidence)
+        evidence = model_run.call_tool(definition.name, arguments)
+        display_id = model_run.evidence.assign_display_id(evidence)
+        text = format_evidence_for_model(display_id, evidence) + model_run.load_instructions(evidence)
+        return text, ToolArtifact(display_id, evidence)
 
     return _JsonSchemaTool(
         name=definition.name,
@@ -158,6 +175,9 @@ class ModelRun:
     initial_context: str
     """The evidence that was read before the first model call, formatted for the model."""
     closing_prompt: str = FINAL_ANSWER_PROMPT
+    composite_tools: Sequence[CompositeTool] = ()
+    load_instructions: Callable[[Evidence], str] = lambda _: ""
+    """Returns the team's instructions that first apply with this result."""
 
 
 @dataclass(frozen=True)
@@ -186,9 +206,11 @@ def run_agent_loop(
     offered_tools = [tool for tool in tools if tool.name not in model_run.offer.omitted_tools]
     system_prompt = model_run.system_prompt
     terraform_tools = (tool.name for tool in tools if tool.name.startswith("terra"))
+    composite_tools = (tool.name for tool in model_run.composite_tools)
     middleware = [
         ToolCallOrder(
-            context.spend, stateful_tools={*model_run.extra_tools, *terraform_tools, INDIRECT_TOOL}
+            context.spend,
+            stateful_tools={*model_run.extra_tools, *terraform_tools, *composite_tools, INDIRECT_TOOL},
         ),
         ToolLookup(tools),
         ToolCallGuard(context.spend, context.redact),

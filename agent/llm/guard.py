@@ -22,7 +22,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import summarize_evidence
 from interlock.agent.llm.schemas import decode_json_text
-from interlock.agent.llm.tools import ToolArtifact
+from interlock.agent.llm.tools import CompositeTool, ToolArtifact
 from interlock.agent.spend import Spend
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.errors import InterlockError
@@ -111,6 +111,10 @@ class ToolCallGuard(AgentMiddleware):
         self, call_id: str, name: str, key: str, tool_result: ToolMessage | Command[Any]
     ) -> ToolFinished:
         artifact = tool_result.artifact if isinstance(tool_result, ToolMessage) else None
+        if isinstance(artifact, CompositeTool):
+            with self._lock:
+                self._display_id_by_call[key] = "several results"
+            return ToolFinished(call=call_id, tool=name, summary="done")
         if not isinstance(artifact, ToolArtifact):
             return ToolFinished(call=call_id, tool=self._redact(name), error="no such tool")
         evidence, display_id = artifact.evidence, artifact.display_id

@@ -36,9 +36,9 @@ _RARELY_USED_ARGUMENTS: Mapping[str, tuple[str, ...]] = {
     "log_search": ("until_minutes", "count_by"),
 }
 _SHORT_DESCRIPTIONS = {
-    "compare": "What differs from before and between replicas, in logs and metrics. The initial context has it for the subject.",
+    "compare": "What differs from before and between replicas, in logs and metrics.",
     "dependencies": "What a workload calls, who else uses that in any namespace, and what changed there around `at`.",
-    "diagnose": "Fixed checks of a namespace or workload, with cause chains. An incident's initial context has its result.",
+    "diagnose": "Fixed checks of a namespace or workload, with cause chains.",
     "kubernetes_events": "Events, newest last. Clusters keep them for about an hour.",
     "kubernetes_get": "One object with its status, one `path: value` a line. Of a Secret only key names.",
     "kubernetes_list": "A table of one kind, as kubectl shows it.",
@@ -164,8 +164,9 @@ class ToolOffering:
 
 
 def build_tool_offering(sources: Sequence[SourceInterface], tool_runner: ToolRunner) -> ToolOffering:
-    """Determine which tools and arguments the model is offered for this principal."""
-    omitted_tools = REDUNDANT_TOOLS | list_unavailable_tools(sources, tool_runner)
+    """Determine which tools and arguments the model is offered for this principal. It reads no system."""
+    unconfigured_tools = {tool for source in sources for tool in source.list_unconfigured_tools(tool_runner)}
+    omitted_tools = REDUNDANT_TOOLS | unconfigured_tools
     if not has_live_sources(omitted_tools):
         omitted_tools |= {"diagnose"}
     unused_arguments = {

@@ -20,6 +20,7 @@ from interlock.agent.llm.schemas import decode_json_text
 
 INDIRECT_TOOL = "call_tool"
 _MAIN_TOOLS = (
+    "investigate",
     "runbook_search", "runbook_read", "kubernetes_get", "kubernetes_list", "log_search", "request_change",
     "offer_fix", "iac_grep", "iac_read", "recent_changes", "evidence_read", "pod_logs", "iac_draft", "iac_values",
     "kubernetes_fields", "sql_query", "kubernetes_query", "metrics_measure", "metrics_query",

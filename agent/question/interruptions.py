@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from interlock.agent.question.discussion import is_summary_request
 from interlock.agent.question.note_request import parse_note_request
 
 _STOP_PATTERN = re.compile(r"\W*(?:(?:no|wait|please)\W+)*stop(?:\W+please)?\W*", re.IGNORECASE)
@@ -17,8 +16,8 @@ def is_stop_request(text: str) -> bool:
 
 
 def can_join_message(text: str) -> bool:
-    """Return False for a note or a summary, which would swallow the other message."""
-    return not is_summary_request(text) and parse_note_request(text) is None
+    """Return False for a command for notes, which would swallow the other message."""
+    return parse_note_request(text) is None
 
 
 def join_messages(texts: Iterable[str]) -> str:

@@ -22,6 +22,7 @@ from interlock.core.store.conversations import Turn
 from interlock.core.strict_model import StrictModel
 
 if TYPE_CHECKING:
+    from interlock.agent.question.discussion import ChannelContent
     from interlock.agent.question.watches import Subscriber
 
 MAX_QUESTION_LENGTH = 20_000
@@ -66,7 +67,7 @@ class Question:
     note_request: NoteRequest | None = None
     """What a form or command wants done with the team's notes. `text` is then only a title."""
     discussion: tuple[Quote, ...] = ()
-    """The messages of the channel, if the user asks for their summary."""
+    """Messages that the model gets at once, for their summary."""
     model: str = ""
     """The model that answers in place of `agent.model`. Only the owner of the settings and keys may choose it."""
     typed_values: tuple[str, ...] = ()
@@ -81,6 +82,8 @@ class Question:
     """Returns the other people who will read the answer."""
     is_public: bool = False
     """Whether it was asked under an incident, in a channel that the whole workspace can read."""
+    read_channel: Callable[[], ChannelContent] | None = None
+    """Reads the chat channel, if a language model asks for it."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:

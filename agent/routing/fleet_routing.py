@@ -11,8 +11,7 @@ from dataclasses import dataclass, replace
 
 from pydantic import JsonValue
 
-from interlock.agent.routing.fleet_question import FleetQuestion
-from interlock.agent.routing.target_cluster import TargetCluster
+from interlock.agent.routing.target_cluster import FleetQuestion, TargetCluster
 from interlock.core.errors import PolicyDenied
 from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import format_name_list

@@ -1,47 +1,37 @@
-"""Determines which cluster a question is about, and removes the cluster's name from the question text.
-
-`cluster NAME` and `NAME cluster` select a cluster. A bare name selects one only if several clusters are
-configured, and only after `in`, `on`, `at` or `from`, or at the start of the text before `:` or `,`. An alias
-or a label's value can take the place of the name. Nothing is read here; `fleet_routing` looks for the workload.
-"""
+"""Chooses a question's default cluster from what surrounds its words: a flag, an alert, the thread or the channel."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from typing import Literal
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.clusters.connections import Clusters
 from interlock.agent.question.model import Question, read_stored_question
-from interlock.agent.question.watch_request import parse_watch_request
-from interlock.agent.routing.fleet_question import (
-    FleetQuestion,
-    parse_fleet_comparison,
-    parse_fleet_question,
-    remove_all_clusters_words,
-)
-from interlock.core.clusters.directory import ClusterDirectory, build_unknown_cluster_error
+from interlock.core.clusters.directory import build_unknown_cluster_error
 from interlock.core.clusters.settings import CLUSTER_LABELS
-from interlock.core.errors import BadInput, UnknownName, find_similar_names
+from interlock.core.errors import UnknownName
 from interlock.core.store.conversations import Turn
-from interlock.tools.diagnose.inputs.names import extract_possible_object_names
 
 _MAX_LABEL_LENGTH = 100
-_OPTIONAL_QUOTE = "[`'\"]?"
-_NAME_PATTERN = r"[A-Za-z][A-Za-z0-9._]*-[A-Za-z0-9._-]*[A-Za-z0-9]|[A-Za-z]+\d+"
-_NOT_COMPOUND_TERM = r"(?!\s+(?:role|issuer|roles|autoscaler|ip|name|dns|domain|admin)\b)"
-_EXPLICIT_CLUSTER_PATTERN = re.compile(
-    rf"\bcluster\s+(?:named\s+|called\s+)?{_OPTIONAL_QUOTE}(?P<name>{_NAME_PATTERN}){_OPTIONAL_QUOTE}(?![\w/-])",
-    re.IGNORECASE,
-)
-_LOCATION_PATTERN = re.compile(
-    rf"\b(?:in|on|at|from)\s+{_OPTIONAL_QUOTE}(?P<name>{_NAME_PATTERN}){_OPTIONAL_QUOTE}(?![\w/-])(?!\s+(?:namespace|ns|node)\b)"
-)
-_MIN_TYPO_SIMILARITY = 0.8
-"""Minimum similarity to a configured cluster name at which a word is treated as a typo of that name and not
-as a namespace.
-"""
+FleetTopic = Literal["differences", "locations", "health", "other"]
+
+
+@dataclass(frozen=True)
+class FleetQuestion:
+    """What a question asks of the clusters.
+
+    `selectors` are the sides of a comparison. `possible_names` are the words that may name a workload or a
+    namespace. `asks_all_clusters` is true for words such as `anywhere`, and `is_general` for a question about
+    health that has no subject.
+    """
+
+    topic: FleetTopic
+    possible_names: tuple[str, ...] = ()
+    selectors: tuple[str, ...] = ()
+    asks_all_clusters: bool = False
+    is_general: bool = False
 
 
 @dataclass(frozen=True)
@@ -61,141 +51,21 @@ class TargetCluster:
     is_follow_up: bool = False
 
 
-def drop_overridden_default(
+def choose_default_cluster(
     clusters: Clusters, question: Question, previous_turns: Sequence[Turn]
-) -> Question:
-    """Return the question without its default cluster, if its text or else the previous turn names another."""
-    if not question.is_cluster_default or not question.cluster:
-        return question
-    _, selectors = extract_cluster_mentions(question.text, clusters.directory)
-    named_clusters = _select_mentioned_clusters(selectors, clusters.directory)
-    previous_cluster = read_stored_question(previous_turns[-1]).cluster if previous_turns else ""
-    if not named_clusters and previous_cluster in clusters.names:
-        named_clusters = (previous_cluster,)
-    is_overridden = bool(named_clusters) and question.cluster not in named_clusters
-    return replace(question, cluster="") if is_overridden else question
-
-
-def resolve_target_cluster(
-    clusters: Clusters, question: Question, previous_turns: Sequence[Turn], *, supports_multiple: bool
 ) -> TargetCluster:
-    """Choose the cluster for a question.
-
-    It is the one named by the question, its alert, the previous turn or quoted text, or else the default.
-    `supports_multiple` tells whether a language model can query several clusters in turn.
-
-    Raises UnknownName if the question or its alert names a cluster that is not configured. Raises BadInput if
-    the question names several clusters and `supports_multiple` is False.
-    """
+    """Return the cluster of calls that name none. Raises UnknownName if a flag or an alert names an unknown one."""
     if question.cluster and question.cluster not in clusters.names:
         raise build_unknown_cluster_error(question.cluster, clusters.names)
-    directory = clusters.directory
-    text, selectors = extract_cluster_mentions(question.text, directory)
-    if len(clusters.names) > 1 and _is_scheduled_watch(question.text):
-        # Each run resolves the clusters of its questions again, so they keep their wording.
-        return TargetCluster(question.text, question.cluster or clusters.default, is_explicit=True)
-    if question.alert is None and (comparison := parse_fleet_comparison(question.text, directory)):
-        candidates = directory.select_clusters(comparison.selectors)
-        return TargetCluster(
-            question.text, _prefer_default(clusters, candidates), True, comparison, candidates
-        )
-    mentioned_clusters = _select_mentioned_clusters(selectors, directory)
-    if len(mentioned_clusters) > 1 and not (question.cluster and len(selectors) == 1):
-        return _resolve_among_mentioned_clusters(
-            clusters, question, text, selectors, supports_multiple=supports_multiple
-        )
-    requested_cluster = (
-        question.cluster or next(iter(mentioned_clusters), "") or find_alert_cluster(question.alert, clusters)
-    )
-    if requested_cluster and requested_cluster not in clusters.names:
-        raise _build_unknown_alert_cluster_error(requested_cluster, clusters)
+    given_cluster = question.cluster or find_alert_cluster(question.alert, clusters)
+    if given_cluster and given_cluster not in clusters.names:
+        raise build_unknown_alert_cluster_error(given_cluster, clusters)
     if len(clusters.names) < 2:
-        return TargetCluster(remove_all_clusters_words(text), "", is_explicit=True)
-    if mentioned_clusters:
-        return TargetCluster(remove_all_clusters_words(text), requested_cluster, is_explicit=True)
-    return _resolve_unnamed_cluster(clusters, question, previous_turns, requested_cluster)
-
-
-def _resolve_unnamed_cluster(
-    clusters: Clusters, question: Question, previous_turns: Sequence[Turn], requested_cluster: str
-) -> TargetCluster:
-    """Choose the cluster for a question whose text names none. `requested_cluster` comes from outside the text."""
+        return TargetCluster(question.text, "", is_explicit=True)
     previous_cluster = read_stored_question(previous_turns[-1]).cluster if previous_turns else ""
-    previous_cluster = previous_cluster if previous_cluster in clusters.names else ""
-    quoted_cluster = "" if previous_cluster else _find_cluster_in_quotes(question, clusters.names)
-    explicit_cluster = requested_cluster or previous_cluster or quoted_cluster
-    target = TargetCluster(
-        question.text, explicit_cluster or clusters.default, is_explicit=bool(explicit_cluster)
-    )
-    fleet_question = parse_fleet_question(question.text)
-    if question.alert or ((requested_cluster or quoted_cluster) and not fleet_question.asks_all_clusters):
-        return target
-    return replace(
-        target,
-        is_explicit=target.is_explicit and not fleet_question.asks_all_clusters,
-        fleet_question=fleet_question,
-        candidates=clusters.names,
-        is_follow_up=bool(explicit_cluster),
-    )
-
-
-def _resolve_among_mentioned_clusters(
-    clusters: Clusters, question: Question, text: str, selectors: Sequence[str], *, supports_multiple: bool
-) -> TargetCluster:
-    """Prepare a question that names a group of clusters, or several clusters."""
-    candidates = _select_mentioned_clusters(selectors, clusters.directory)
-    fleet_question, preferred_cluster = parse_fleet_question(text), _prefer_default(clusters, candidates)
-    if len(selectors) > 1 and candidates == clusters.directory.select_clusters(selectors):
-        if fleet_question.topic == "other" and supports_multiple:
-            return TargetCluster(question.text, question.cluster or preferred_cluster, is_explicit=True)
-        if fleet_question.topic == "other":
-            raise BadInput(
-                f"the question names several clusters: {', '.join(candidates)}",
-                hint="ask about one at a time",
-            )
-        fleet_question = replace(fleet_question, asks_all_clusters=True)
-    return TargetCluster(text, preferred_cluster, False, fleet_question, candidates)
-
-
-def _select_mentioned_clusters(selectors: Sequence[str], directory: ClusterDirectory) -> tuple[str, ...]:
-    """Return the clusters that all selectors match, as for `in prod in eu`, or else those that any matches."""
-    if not selectors:
-        return ()
-    groups = [directory.select_clusters([selector]) for selector in selectors]
-    common_clusters = tuple(name for name in groups[0] if all(name in group for group in groups))
-    return common_clusters or directory.select_clusters(selectors)
-
-
-def _prefer_default(clusters: Clusters, candidates: Sequence[str]) -> str:
-    return clusters.default if clusters.default in candidates else candidates[0]
-
-
-def _is_scheduled_watch(text: str) -> bool:
-    watch_request = parse_watch_request(text)
-    return watch_request is not None and watch_request.operation != "wait"
-
-
-def extract_cluster_mentions(text: str, directory: ClusterDirectory) -> tuple[str, tuple[str, ...]]:
-    """Return the question text without its cluster mentions, and the names, aliases and labels that it mentions.
-
-    Raises UnknownName if the text mentions no configured cluster but names an unknown or misspelled one.
-    """
-    remaining_text, mentioned_selectors = text, []
-    for selector in sorted(directory.selectors, key=len, reverse=True):
-        if selector not in remaining_text.lower():
-            continue
-        stripped_text = _compile_cluster_mention_pattern(
-            selector, has_multiple_clusters=len(directory.names) > 1
-        ).sub(" ", remaining_text)
-        if stripped_text != remaining_text:
-            mentioned_selectors.append(selector)
-            remaining_text = stripped_text
-    if not mentioned_selectors:
-        _reject_unknown_cluster_mention(text, directory.names)
-        return text, ()
-    return " ".join(remaining_text.split()).replace(" ?", "?").replace(" ,", ",").strip(" ,:") or text, tuple(
-        mentioned_selectors
-    )
+    if previous_cluster in clusters.names and (question.is_cluster_default or not given_cluster):
+        return TargetCluster(question.text, previous_cluster, is_explicit=True, is_follow_up=True)
+    return TargetCluster(question.text, given_cluster or clusters.default, is_explicit=bool(given_cluster))
 
 
 def find_alert_cluster(alert: Alert | None, clusters: Clusters) -> str:
@@ -214,56 +84,9 @@ def find_alert_cluster(alert: Alert | None, clusters: Clusters) -> str:
     return label_values[0][:_MAX_LABEL_LENGTH] if label_values and clusters.has_configured_names else ""
 
 
-def _build_unknown_alert_cluster_error(label: str, clusters: Clusters) -> UnknownName:
+def build_unknown_alert_cluster_error(label: str, clusters: Clusters) -> UnknownName:
     error = build_unknown_cluster_error(label, clusters.names)
     error.hint = (
         f"{error.hint}; if the alert's label means one of them, add it to clusters.named.NAME.aliases"
     )
     return error
-
-
-def _find_cluster_in_quotes(question: Question, cluster_names: Sequence[str]) -> str:
-    """Return the cluster named in an attachment or in the alert post that started the thread.
-
-    Return '' unless exactly one is named.
-    """
-    quoted_names = extract_possible_object_names(
-        " ".join(quote.text for quote in question.quotes if quote.origin != "thread")
-    )
-    mentioned_clusters = [name for name in cluster_names if name.lower() in quoted_names]
-    return mentioned_clusters[0] if len(mentioned_clusters) == 1 else ""
-
-
-def _compile_cluster_mention_pattern(name: str, *, has_multiple_clusters: bool) -> re.Pattern[str]:
-    name_pattern = rf"(?<![\w./-]){_OPTIONAL_QUOTE}{re.escape(name)}{_OPTIONAL_QUOTE}(?![\w/-]|\.\w)"
-    prefix_pattern = r"(?:\b(?:in|on|at|of|for|from)\s+)?(?:\bthe\s+)?"
-    alternatives = [
-        rf"{prefix_pattern}\bcluster\s+(?:named\s+|called\s+)?{name_pattern}",
-        rf"{prefix_pattern}{name_pattern}\s+cluster\b{_NOT_COMPOUND_TERM}",
-    ]
-    if has_multiple_clusters:
-        alternatives.append(
-            rf"{prefix_pattern}(?:\b(?:all|any|every|our)\s+)?{name_pattern}\s+(?:clusters?|environment|env|region)\b{_NOT_COMPOUND_TERM}"
-        )
-        alternatives.append(rf"\b(?:in|on|at|from)\s+{name_pattern}(?!\s+(?:namespace|ns|node)\b)")
-        alternatives.append(rf"^\s*{name_pattern}\s*[:,]")
-    return re.compile("|".join(alternatives), re.IGNORECASE)
-
-
-def _reject_unknown_cluster_mention(text: str, cluster_names: Sequence[str]) -> None:
-    """Raise UnknownName if the text says `cluster NAME` for an unknown cluster, or contains a typo of a
-    configured cluster's name.
-    """
-    explicit_match = _EXPLICIT_CLUSTER_PATTERN.search(text)
-    if explicit_match and cluster_names:
-        raise build_unknown_cluster_error(explicit_match["name"], cluster_names)
-    for location_match in _LOCATION_PATTERN.finditer(text) if len(cluster_names) > 1 else ():
-        nearest_names = find_similar_names(location_match["name"], cluster_names, limit=1)
-        if nearest_names and _has_similar_spelling(location_match["name"], nearest_names[0]):
-            raise build_unknown_cluster_error(location_match["name"], cluster_names)
-
-
-def _has_similar_spelling(name: str, other_name: str) -> bool:
-    import difflib
-
-    return difflib.SequenceMatcher(None, name.lower(), other_name.lower()).ratio() >= _MIN_TYPO_SIMILARITY

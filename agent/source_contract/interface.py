@@ -91,6 +91,10 @@ class SourceInterface(ABC):
         """
         return ()
 
+    def list_unconfigured_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
+        """Return the tools that are known to be unavailable without asking any system."""
+        return self.list_unavailable_tools(tool_runner)
+
     def list_unused_arguments(self) -> Mapping[str, Iterable[str]]:
         """Return, by tool, the arguments that a model is not offered because nothing is configured for them."""
         return {}

@@ -85,6 +85,14 @@ class PlatformSource(NamedSource[Platforms]):
         shapes = {shape for platform in list_connected_platforms(tool_runner) for shape in platform.shapes}
         return [tool for shape, tool in TOOL_BY_SHAPE.items() if shape not in shapes]
 
+    def list_unconfigured_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
+        """Any cluster may have runs and endpoints as custom resources."""
+        platforms = tool_runner.get_backend(Platforms)
+        shapes = {"runs", "endpoints"} if tool_runner.cluster_names else set()
+        for platform in platforms.readable if platforms else ():
+            shapes.update(platform.shapes)
+        return [tool for shape, tool in TOOL_BY_SHAPE.items() if shape not in shapes]
+
     def predict_origins(self, tool: str, args: Mapping[str, JsonValue], default_cluster: str) -> Origins:
         """Return the platform that the arguments name, or else all platforms.
 

@@ -1,13 +1,15 @@
 """Provides team knowledge to the language model for one question.
 
-The team's guidance goes into the question's message. Past incidents are available as a tool.
+The team's guidance goes into the question's message, or follows the first result from its cluster or namespace.
+Past incidents are available as a tool.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import dataclass
-from functools import cache
+import re
+import threading
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from interlock.agent.answers.answer import Answer, build_shown_evidence
@@ -16,18 +18,21 @@ from interlock.agent.team.guidance import GuidanceContext, TeamGuidance, format_
 from interlock.agent.team.past_incidents import PastIncidents
 from interlock.agent.team.settings import TeamSettings
 from interlock.core.errors import PolicyDenied
-from interlock.core.formats.json_view import JsonView
+from interlock.core.evidence.model import Evidence, ObjectLocator
+from interlock.core.formats.json_view import JsonView, view_json
 
 if TYPE_CHECKING:
     from interlock.agent.answers.evidence_list import EvidenceList
-    from interlock.agent.context.reader import Reader
     from interlock.agent.incidents.answers import IncidentServices
     from interlock.agent.question.model import Question
     from interlock.agent.visibility.data_origins import OriginTracker
     from interlock.tools.tool import Tool
 
 
-@dataclass(frozen=True)
+_NAME_PATTERN = re.compile(r"[a-z0-9-]+")
+
+
+@dataclass
 class TeamBriefing:
     """The team knowledge for one question. `report_limit` adds a limitation to the answer."""
 
@@ -38,6 +43,10 @@ class TeamBriefing:
     origins: OriginTracker
     evidence: EvidenceList
     report_limit: Callable[[str], None]
+    provider: str
+    _question_text: str = field(default="", init=False)
+    _loaded_lengths: dict[str, int] = field(default_factory=dict, init=False)
+    _lock: threading.Lock = field(default_factory=threading.Lock, init=False)
 
     def build_past_incident_tools(self) -> dict[str, Tool[Any]]:
         """Return the `past_incidents` tool by its name, or {} for automatic triage."""
@@ -46,48 +55,52 @@ class TeamBriefing:
         )
         return {tool.name: tool} if tool.is_offered() else {}
 
-    def load_team_instructions(
-        self, provider: str, reader: Reader, question_text: str, initial_context: str
+    def load_instructions_for_question(
+        self, clusters: Sequence[str], question_text: str, known_text: str
     ) -> str:
-        """Return the team's instructions and skills as text to append after the initial context.
+        """Return the instructions and skills that apply before anything is read, as text for the model."""
+        self._question_text = question_text
+        namespaces = {*_NAME_PATTERN.findall(question_text.lower()), self.question.namespace}
+        return "".join(self.load_instructions(cluster, namespaces, known_text) for cluster in clusters)
 
-        The initial context is the evidence that was read before the first model call. Return an empty string
-        if no text applies or the policy denies the read.
-        """
-        runtime, question = self.runtime, self.question
-        if not runtime.settings.get_section(TeamSettings).get_guidance_sources_by_label():
-            return ""
-
-        @cache
-        def find_question_namespaces() -> set[str]:
-            mentioned_objects = (
-                ref for mention in reader.names.find_object_mentions(question_text) for ref in mention.objects
-            )
-            alert_namespace = question.alert.labels.get("namespace", "") if question.alert else ""
-            return {ref.namespace or ref.name for ref in mentioned_objects} | (
-                {alert_namespace} if alert_namespace else set()
-            ) or {question.namespace}
-
-        guidance_context = GuidanceContext(
-            question.principal,
-            provider,
-            self.cluster,
-            question.channel,
-            find_question_namespaces,
-            question_text,
-            initial_context,
+    def load_instructions_for_evidence(self, evidence: Evidence) -> str:
+        """Return the instructions for the cluster and namespace that a call read, unless the model has them."""
+        cluster = str(evidence.args.get("cluster") or self.cluster)
+        namespaces = list_evidence_namespaces(evidence)
+        scopes = self.runtime.settings.get_section(TeamSettings).get_guidance_sources_by_label()
+        has_new_scope = any(
+            namespaces.intersection(scope.namespaces) or scope.cluster == evidence.args.get("cluster")
+            for label, scope in scopes.items()
+            if label not in self._loaded_lengths
         )
-        tool = TeamGuidance(runtime, guidance_context)
-        try:
-            guidance = runtime.calls(question.principal, self.conversation, more={tool.name: tool}).call_tool(
-                tool.name, {}
-            )
-        except PolicyDenied as denial:
-            self.report_limit(f"the team's instructions were not read: {denial.message}")
+        return self.load_instructions(cluster, namespaces, "") if has_new_scope else ""
+
+    def load_instructions(self, cluster: str, namespaces: Collection[str], known_text: str) -> str:
+        """Return the texts that apply and that the model does not have yet. Skills also match `known_text`."""
+        if not self.runtime.settings.get_section(TeamSettings).get_guidance_sources_by_label():
             return ""
+        guidance_context = GuidanceContext(
+            principal=self.question.principal,
+            provider=self.provider,
+            cluster=cluster,
+            channel=self.question.channel,
+            namespaces=namespaces,
+            question_text=self._question_text,
+            initial_context=known_text,
+            loaded_lengths=self._loaded_lengths,
+        )
+        tool = TeamGuidance(self.runtime, guidance_context)
+        runner = self.runtime.calls(self.question.principal, self.conversation, more={tool.name: tool})
+        with self._lock:
+            try:
+                guidance = runner.call_tool(tool.name, {})
+            except PolicyDenied as denial:
+                self.report_limit(f"the team's instructions were not read: {denial.message}")
+                return ""
+            for text in view_json(guidance.data).get_children("texts"):
+                self._loaded_lengths[text.get_text("title")] = len(text.get_text("text"))
         self.origins.add_evidence_origins(guidance)
-        self.evidence.add(guidance)
-        return format_guidance_for_prompt(self.evidence.get_display_id(guidance.id), guidance)
+        return format_guidance_for_prompt(self.evidence.assign_display_id(guidance), guidance)
 
     def attach_guidance_to_answer(self, answer: Answer) -> Answer:
         """Return the answer with the team's instructions and skills added to its evidence.
@@ -114,6 +127,14 @@ class TeamBriefing:
         return answer.model_copy(
             update={
                 "evidence": [*answer.evidence, *uncited_guidance],
-                "notices": [*answer.notices, *read_errors],
+                "notices": [*answer.notices, *dict.fromkeys(read_errors)],
             }
         )
+
+
+def list_evidence_namespaces(evidence: Evidence) -> set[str]:
+    """Return the one namespace that a result is about. A list across namespaces is about none."""
+    if namespace := evidence.args.get("namespace"):
+        return {str(namespace)}
+    namespaces = {locator.namespace for locator in evidence.locators if isinstance(locator, ObjectLocator)}
+    return namespaces if len(namespaces) == 1 else set()

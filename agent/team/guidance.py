@@ -6,13 +6,13 @@ see it.
 Mechanism: only texts that the settings name are read. They pass through the tool gate and count as sources
 for the egress policy.
 
-Guarantee: the texts are only added to the question's message. They do not change any tool, any rule or the
+Guarantee: the texts are only added to a message. They do not change any tool, any rule or the
 cached prompt prefix.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -59,9 +59,11 @@ class GuidanceContext:
     provider: str
     cluster: str
     channel: str
-    namespaces: Callable[[], Collection[str]]
+    namespaces: Collection[str]
     question_text: str
     initial_context: str
+    loaded_lengths: Mapping[str, int]
+    """The length of each text that the model already has, by title."""
 
 
 @dataclass(frozen=True)
@@ -95,8 +97,12 @@ class TeamGuidance(Tool[Args]):
         A text that would take the total beyond `MAX_GUIDANCE_LENGTH` is omitted completely, because half a
         procedure is misleading.
         """
-        texts, remaining_length = list[_GuidanceText](), MAX_GUIDANCE_LENGTH
+        texts: list[_GuidanceText] = []
+        loaded_lengths = self._guidance_context.loaded_lengths
+        remaining_length = MAX_GUIDANCE_LENGTH - sum(loaded_lengths.values())
         for guidance in self._iter_applicable_texts():
+            if guidance.title in loaded_lengths:
+                continue
             if len(guidance.text) > remaining_length:
                 self._limits.append(
                     f"{guidance.title} was left out: {MAX_GUIDANCE_LENGTH:,} characters fit a question"
@@ -176,7 +182,7 @@ class TeamGuidance(Tool[Args]):
         return [
             namespace
             for namespace in scope.namespaces
-            if namespace in guidance_context.namespaces()
+            if namespace in guidance_context.namespaces
             and can_all_read_namespace(
                 self._runtime, [guidance_context.principal], guidance_context.cluster, namespace
             )

@@ -1,8 +1,9 @@
-"""Answers a question with the built-in model."""
+"""Answers a question with the built-in model. No other part of a turn may import that model."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Sequence
+from dataclasses import replace
 from functools import cache, partial
 from hashlib import sha256
 
@@ -11,28 +12,95 @@ from interlock.agent.backends.metrics import list_available_metric_tools
 from interlock.agent.backends.platforms import list_connected_platforms
 from interlock.agent.builtin.intents.chat_quotes import ChatQuotes
 from interlock.agent.builtin.intents.fleet import build_fleet_reply
+from interlock.agent.builtin.language.cluster_choice import drop_overridden_default, resolve_target_cluster
+from interlock.agent.builtin.language.requests import is_summary_request
 from interlock.agent.builtin.model import PreviousAnswer
-from interlock.agent.builtin.reply_check import verify_and_render_reply
+from interlock.agent.builtin.reply_check import build_partial_reply, verify_and_render_reply
 from interlock.agent.builtin.run import run_built_in_model
 from interlock.agent.builtin.situation import Sources
 from interlock.agent.context.comparison import find_earlier_comparison
 from interlock.agent.context.names import parse_object_ref
 from interlock.agent.llm.offered_tools import list_unavailable_tools
+from interlock.agent.question.model import Question
+from interlock.agent.routing.target_cluster import TargetCluster
 from interlock.agent.settings import BUILT_IN_MODEL
+from interlock.agent.turn.capabilities import (
+    asks_for_request_list,
+    build_help_reply,
+    build_request_list_reply,
+    is_help_request,
+)
+from interlock.agent.turn.clusters import route_question
+from interlock.agent.turn.notes import append_matching_notes
 from interlock.agent.turn.progress_feed import stream_events_from_thread
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.state import ActiveTurn, TurnServices
+from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import Event
+from interlock.core.store.conversations import Turn
 from interlock.tools.cloud.accounts import CloudAccounts
 from interlock.tools.platforms.sources import Platforms
 from interlock.tools.terraform.workspaces import Workspaces
 
 
+def guess_target_cluster(
+    runtime: TurnServices, question: Question, previous_turns: Sequence[Turn], *, has_models: bool
+) -> TargetCluster:
+    """Choose the clusters from the question's words. Raises UnknownName if they seem to name an unknown one."""
+    question = drop_overridden_default(runtime.clusters, question, previous_turns)
+    return resolve_target_cluster(runtime.clusters, question, previous_turns, supports_multiple=has_models)
+
+
 def stream_built_in_reply(turn: ActiveTurn) -> Generator[Event, None, CheckedReply]:
+    turn.mode = BUILT_IN_MODEL
+    if turn.models:
+        _route_by_words(turn)
+    if _is_help_request(turn):
+        return _build_help_reply(turn)
+    question = turn.question
+    if question.asks_for_summary or (question.read_channel and is_summary_request(question.text)):
+        turn.unread_notices.append("Not read: the channel (its summary needs a language model).")
+        turn.forbid_changes()
     turn.limit_cluster_reads()
     reply = yield from stream_events_from_thread(partial(run_built_in_turn, turn))
     _audit_built_in_model_call(turn, reply)
-    return reply
+    return append_matching_notes(turn, reply)
+
+
+def _route_by_words(turn: ActiveTurn) -> None:
+    """Take over a turn that no language model answered."""
+    target = guess_target_cluster(turn.runtime, turn.question, turn.previous_turns, has_models=True)
+    time_limits = turn.tool_runner.time_limits
+    turn.follow_route(route_question(turn.runtime, turn.question, target, turn.conversation, time_limits))
+
+
+def _is_help_request(turn: ActiveTurn) -> bool:
+    """Return whether the user asks what Interlock can do, and not for help with an alert or attachment."""
+    has_subject = turn.alert is not None or any(quote.origin != "thread" for quote in turn.question.quotes)
+    return not has_subject and is_help_request(turn.question.text)
+
+
+def _build_help_reply(turn: ActiveTurn) -> CheckedReply:
+    """List what can be asked. A follow-up still refers to the subjects of the answer before."""
+    turn.limit_cluster_reads()
+    if turn.change_requester and asks_for_request_list(turn.question.text):
+        evidence = turn.tool_runner.call_tool(REQUEST_LIST_TOOL, {})
+        display_id = turn.evidence.assign_display_id(evidence)
+        reply = build_request_list_reply(evidence, display_id, asker_id=turn.question.principal.id)
+    else:
+        reply = build_help_reply(
+            turn.runtime.sources, turn.tool_runner, turn.extra_tools, has_language_model=bool(turn.models)
+        )
+    previous_answer = JsonView(turn.previous_turns[-1].answer if turn.previous_turns else {})
+    return replace(reply, subjects=tuple(previous_answer.get_string_list("about")))
+
+
+def build_budget_exhausted_reply(turn: ActiveTurn) -> CheckedReply:
+    """Build a partial reply from the evidence read so far, after a budget ended the question early."""
+    reply = build_partial_reply(turn.evidence, turn.spend.stop_reason)
+    return verify_and_render_reply(
+        reply, turn.evidence, turn.tool_runner.clock.now(), turn.runtime.redactor.clean_text
+    )
 
 
 def run_built_in_turn(turn: ActiveTurn, emit: Callable[[Event], None]) -> CheckedReply:
@@ -65,7 +133,7 @@ def run_built_in_turn(turn: ActiveTurn, emit: Callable[[Event], None]) -> Checke
         quote.origin == "question" and quote.unread_reason for quote in turn.question.quotes
     )
     return run_built_in_model(
-        turn.append_default_namespace(reader),
+        turn.append_default_namespace(turn.question_text, reader),
         sources,
         turn.evidence,
         runtime.redactor.clean_text,

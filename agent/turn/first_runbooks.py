@@ -37,7 +37,7 @@ NOT_READY_MESSAGE = (
 
 
 class FirstRunbookSearch:
-    """Starts the search. The turn's frame must be chosen already."""
+    """Starts the search."""
 
     def __init__(self, turn: ActiveTurn, previous_question: str) -> None:
         self._turn = turn
@@ -74,8 +74,7 @@ class FirstRunbookSearch:
             return [wrap_in_evidence_markers(title, "\n".join(link_notes)) if link_notes else title]
         turn.origin_tracker.add_evidence_origins(evidence)
         display_id = turn.evidence.assign_display_id(evidence)
-        if turn.frame != "how_to":
-            turn.evidence.unasked_ids.add(display_id)
+        turn.evidence.unasked_ids.add(display_id)
         emit(
             ToolFinished(call=_CALL_ID, tool=_TOOL, evidence=display_id, summary=summarize_evidence(evidence))
         )
@@ -91,7 +90,6 @@ class FirstRunbookSearch:
         scope = choose_runbook_scope(
             library,
             query,
-            frame=turn.frame,
             is_shared=turn.question.shared,
             can_send=partial(can_send_source, turn),
         )

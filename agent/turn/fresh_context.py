@@ -21,7 +21,6 @@ from interlock.agent.offers.action_list import describe_enabled_actions
 from interlock.agent.offers.authors import list_answer_authors, list_asker_ids, list_offer_authors
 from interlock.agent.question.model import format_question_prompt, read_stored_question
 from interlock.agent.routing.fleet_routing import FleetRoute
-from interlock.agent.routing.target_cluster import resolve_target_cluster
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.spend import Spend
 from interlock.agent.turn.present import build_change_offers
@@ -161,14 +160,14 @@ def _format_data_block(title: str, text: str) -> str:
 
 def _build_built_in_offers(turn: ActiveTurn, author_ids: frozenset[str]) -> list[Offer]:
     """The built-in model is deterministic and cheap, so it answers the whole question again."""
-    from interlock.agent.turn.fallback import run_built_in_turn
+    from interlock.agent.turn.fallback import guess_target_cluster, run_built_in_turn
 
     runtime = turn.runtime
     question = replace(turn.question, quotes=())
     own_turns = [
         earlier for earlier in turn.previous_turns if list_answer_authors(runtime, earlier) <= author_ids
     ]
-    route = FleetRoute(resolve_target_cluster(runtime.clusters, question, own_turns, supports_multiple=False))
+    route = FleetRoute(guess_target_cluster(runtime, question, own_turns, has_models=False))
     fresh_turn = ActiveTurn(runtime, question, own_turns, turn.conversation, [], route, Spend(runtime.limits))
     fresh_turn.limit_cluster_reads()
     return build_change_offers(fresh_turn, run_built_in_turn(fresh_turn, lambda _: None))

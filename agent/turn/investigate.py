@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Sequence
+from collections.abc import Generator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
+
+from pydantic import JsonValue
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
 from interlock.agent.answers.finding import REVISION_LINE_PATTERN, REVISION_PROMPT
@@ -36,12 +39,16 @@ from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
 from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
+from interlock.agent.turn.channel_tool import build_channel_tool, refuse_action_after_channel
+from interlock.agent.turn.clusters import adopt_read_cluster
+from interlock.agent.turn.investigation_tool import build_investigation_tool
 from interlock.agent.turn.model_choice import build_call_context, build_fallback_model
 from interlock.agent.turn.record_context import format_incident_record
 from interlock.agent.turn.requesters import create_requester_counter
 from interlock.agent.turn.state import ActiveTurn
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import format_time
+from interlock.core.evidence.model import Evidence
 from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent
 from interlock.tools.drafts.report import DRAFT_TOOL
 
@@ -59,6 +66,9 @@ def ask_language_models(
     if counter := create_requester_counter(turn, is_offer=False):
         counter.requester.list_requester_ids = counter.list_requester_ids
     offering = build_tool_offering(runtime.sources, turn.tool_runner)
+    composite_tools = [] if "diagnose" in offering.omitted_tools else [build_investigation_tool(turn)]
+    if read_channel := turn.question.read_channel:
+        composite_tools.append(build_channel_tool(turn, read_channel))
     fallbacks = ModelFallbacks(turn.models, limits=turn.limit_messages, notices=turn.notices)
     call_context = build_call_context(
         runtime, turn.question.principal, turn.conversation, turn.spend, turn.origin_tracker.get_origins
@@ -66,9 +76,9 @@ def ask_language_models(
     model_run = ModelRun(
         ModelCalls(fallbacks, call_context),
         turn.evidence,
-        turn.origin_tracker.wrap_tool_call(turn.tool_runner.call_tool),
+        partial(_call_tool, turn),
         {**runtime.remote, **turn.extra_tools},
-        offering,
+        replace(offering, omitted_tools=offering.omitted_tools | {"diagnose"}),
         system_prompt=build_system_prompt(
             can_request_changes=bool(turn.change_requester),
             allows_steps=runtime.settings.get_section(ApprovalsSettings).steps,
@@ -77,6 +87,8 @@ def ask_language_models(
         + CHART_PROMPT
         + REVISION_PROMPT,
         initial_context=initial_context,
+        composite_tools=composite_tools,
+        load_instructions=turn.briefing.load_instructions_for_evidence if turn.briefing else lambda _: "",
     )
     model_output = ModelAnswer("", failed=True)
     for event in run_agent_loop(
@@ -93,9 +105,10 @@ def ask_language_models(
     turn.mode = fallbacks.name
     if model_output.failed:
         return None
+    adopt_read_cluster(turn)
     text = _remove_control_lines(redact(model_output.text))
     turn.named_series = parse_named_series(model_output.text)
-    is_later_answer = bool(turn.previous_turns) and not turn.alert
+    is_later_answer = bool(turn.previous_turns) and not (turn.alert or turn.summary_conversation)
     turn.revises_finding = is_later_answer and bool(REVISION_LINE_PATTERN.search(model_output.text))
     named_forms = parse_named_forms(model_output.text)
     if named_forms and not text:
@@ -105,11 +118,18 @@ def ask_language_models(
         )
     if not text:
         turn.notices.append(NO_MODEL_TEXT_NOTICE)
-        return _build_budget_exhausted_reply(turn)
+        from interlock.agent.turn.fallback import build_budget_exhausted_reply
+
+        return build_budget_exhausted_reply(turn)
     turn.notices += [f"stopped early: {turn.spend.stop_reason}"] if turn.spend.stop_reason else []
     yield StatusEvent(text="checking the answer against its evidence")
     reply = _check_and_repair_reply(turn, text, model_output, model_run.calls)
     return replace(reply, named_forms=named_forms)
+
+
+def _call_tool(turn: ActiveTurn, name: str, args: Mapping[str, JsonValue]) -> Evidence:
+    refuse_action_after_channel(turn, name)
+    return turn.origin_tracker.wrap_tool_call(turn.tool_runner.call_tool)(name, args)
 
 
 def _remove_control_lines(text: str) -> str:
@@ -128,7 +148,7 @@ def _check_and_repair_reply(
     check_model = ModelCalls(ModelFallbacks(check_models), model_calls.context) if check_models else None
     now = format_time(turn.prompt_time)
     preface = f"It is {now}. The question was: {turn.question_prompt}\n\n"
-    diagnosis_id = "" if turn.route.fleet_call else select_diagnosis_for_answer(text, turn.evidence)
+    diagnosis_id = "" if turn.fleet_report else select_diagnosis_for_answer(text, turn.evidence)
     checker = StatementChecker(
         turn.evidence,
         lambda prompt: ask_checker_model(
@@ -161,16 +181,6 @@ def _check_and_repair_reply(
     if agrees_with_diagnosis(reply, diagnosis_id):
         return replace(reply, diagnosis_id=diagnosis_id)
     return replace(reply, diagnosis_id="", rejects_diagnosis=True)
-
-
-def _build_budget_exhausted_reply(turn: ActiveTurn) -> CheckedReply:
-    """Build a partial reply from the evidence read so far, after a budget ended the question early."""
-    from interlock.agent.builtin.reply_check import build_partial_reply, verify_and_render_reply
-
-    reply = build_partial_reply(turn.evidence, turn.spend.stop_reason)
-    return verify_and_render_reply(
-        reply, turn.evidence, turn.tool_runner.clock.now(), turn.runtime.redactor.clean_text
-    )
 
 
 def _format_default_namespace_hint(turn: ActiveTurn) -> str:

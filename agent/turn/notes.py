@@ -42,7 +42,7 @@ def answer_note_request(turn: ActiveTurn, request: NoteRequest) -> CheckedReply:
 
 
 def recall_notes_for_model(turn: ActiveTurn, previous_question: str) -> list[str]:
-    """Return prompt blocks with the notes that match the question or, with less weight, its diagnosis."""
+    """Return prompt blocks with the new notes that match the question or, with less weight, its diagnosis."""
     if not turn.notes.can_recall:
         return []
     summaries = [
@@ -51,8 +51,10 @@ def recall_notes_for_model(turn: ActiveTurn, previous_question: str) -> list[str
         if evidence.tool == "diagnose"
     ]
     notes = turn.notes.find_notes(turn.question_prompt, " ".join([previous_question, *summaries]))
+    notes = [note for note in notes if note.id not in turn.recalled_note_ids]
     if not notes:
         return []
+    turn.recalled_note_ids.update(note.id for note in notes)
     evidence = turn.notes.read_as_evidence(notes, turn.tool_runner)
     return [format_evidence_for_model(turn.evidence.get_display_id(evidence.id), evidence), NOTES_PROMPT]
 

@@ -54,9 +54,10 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
         turn.runtime.sources,
     )
     question = _build_stored_question(turn)
+    asked_cluster = turn.given_cluster if turn.models else question.cluster
     return Turn(
-        turn.conversation,
-        format_question_prompt(question.text, question.alert, question.cluster),
+        turn.summary_conversation or turn.conversation,
+        format_question_prompt(question.text, question.alert, asked_cluster),
         stored_answer,
         turn.origin_tracker.to_json(),
         key=turn.question.key,
@@ -69,9 +70,9 @@ def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:
     findings = turn.fleet_report.objects if turn.fleet_report else ()
     clusters = {finding.cluster for finding in findings}
     cluster = clusters.pop() if len(clusters) == 1 else turn.single_cluster
-    text = turn.question_text if turn.question_text.strip() else ALERT_QUESTION
+    text = turn.runtime.redactor.clean_text(turn.question.text)
     return StoredQuestion(
-        text=text,
+        text=text if text.strip() else ALERT_QUESTION,
         alert=turn.alert,
         cluster=cluster,
         asker_ids=[turn.question.principal.id, *turn.question.fed_by],

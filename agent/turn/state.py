@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Protocol
 
@@ -14,11 +15,11 @@ from interlock.agent.answers.finding import Finding
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.context.calls import CompletedCall, QuestionCalls
 from interlock.agent.context.reader import Reader
+from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.offers.action_list import describe_enabled_actions
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME, build_fix_tool
 from interlock.agent.offers.owners import GitOwnershipChecker
 from interlock.agent.offers.request_list import ListRequests
-from interlock.agent.question.frames import Frame
 from interlock.agent.question.model import Question, format_question_prompt
 from interlock.agent.question.quotes import (
     convert_quotes_to_evidence,
@@ -27,6 +28,7 @@ from interlock.agent.question.quotes import (
     list_attachments,
 )
 from interlock.agent.routing.fleet_routing import FleetRoute
+from interlock.agent.routing.mentions import list_mentioned_clusters
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.spend import Spend
@@ -47,8 +49,8 @@ from interlock.core.clock import SystemClock
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.messaging.events import Event
-from interlock.core.policy.egress import Origins, can_send_to_provider
 from interlock.core.redaction import Redactor
+from interlock.core.source_outages import limit_source_wait
 from interlock.core.store.conversations import Turn
 from interlock.core.store.typed_values import TypedValueStore
 from interlock.tools.fleet.report import FleetReport
@@ -98,8 +100,13 @@ class ActiveTurn:
         self.models = models
         self.limit_messages: list[str] = []
         self.notices: list[str] = []
-        self.frame: Frame = "incident"
-        self.initial_evidence_count = 0
+        self.survey_ids: set[str] = set()
+        """The ids of the evidence of which the model got only a selection of facts."""
+        self.recalled_note_ids: set[str] = set()
+        self.summary_conversation = ""
+        """Once the model has read the channel, the conversation that stores the answer."""
+        self.can_offer = True
+        self.investigated_clusters: list[str] = []
         self.step_marks: set[str] = set()
         self.finding = Finding()
         self.revises_finding = False
@@ -110,7 +117,7 @@ class ActiveTurn:
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend
         self.evidence = EvidenceList()
-        self.route = self._withhold_lookup_from_model(route)
+        self.route = route
         self.target = self.route.target
         self.change_requester = create_change_requester(
             runtime, question, conversation, self.mode, self.evidence
@@ -119,7 +126,15 @@ class ActiveTurn:
         self.extra_tools = {**self._build_change_tools(), **build_model_tools(self)}
         if question.subscriber:
             self.extra_tools[WatchTool.name] = WatchTool(runtime, question, question.subscriber)
-        self.origin_tracker = OriginTracker(runtime, self.target.cluster or clusters.default)
+        self.mentioned_clusters = list_mentioned_clusters(question, clusters.directory) if models else ()
+        """The clusters in the question's words. They choose nothing; they only keep code from assuming the default."""
+        is_cluster_given = bool(question.alert or (question.cluster and not question.is_cluster_default))
+        self.given_cluster = self.target.cluster if is_cluster_given else ""
+        """The cluster of a flag or an alert."""
+        self.named_clusters = tuple(filter(None, [self.given_cluster, *self.mentioned_clusters]))
+        self.origin_tracker = OriginTracker(
+            runtime, self.target.cluster or clusters.default, self.named_clusters
+        )
         self.origin_tracker.add_turn_origins(previous_turns)
         self.briefing: TeamBriefing | None = None
         if self.models:
@@ -132,6 +147,7 @@ class ActiveTurn:
                 self.origin_tracker,
                 self.evidence,
                 self.limit_messages.append,
+                provider=models[0].provider,
             )
             self.extra_tools |= self.briefing.build_past_incident_tools()
         self.notes = NoteSession(runtime, question, self.origin_tracker, [model.provider for model in models])
@@ -157,7 +173,9 @@ class ActiveTurn:
         self.drafts = TurnDrafts(runtime, self.question_text, previous_turns, self.evidence)
         self._add_backends()
         self.single_cluster = "" if self.route.fleet_call else self.target.cluster
-        self.question_prompt = format_question_prompt(self.question_text, self.alert, self.single_cluster)
+        self.question_prompt = format_question_prompt(
+            self.question_text, self.alert, self.given_cluster if models else self.single_cluster
+        )
         self.fleet_report: FleetReport | None = None
         if self.route.lookup:
             self._record_evidence(self.route.lookup)
@@ -190,26 +208,53 @@ class ActiveTurn:
         typed_values.save_values(values_by_marker)
 
     def build_cluster_contexts(self) -> ClusterContexts:
-        """Return the contexts for the answer's commands. If it read several clusters, none is assumed."""
+        """Return the contexts for the answer's commands. If it read or was asked about others, none is assumed."""
         cluster = self.single_cluster
         if has_read_other_clusters(self.target, self.evidence, self.route.lookup):
             cluster = ""
+        if self.mode != BUILT_IN_MODEL and set(self.mentioned_clusters) - {cluster}:
+            cluster = ""
         return ClusterContexts.from_directory(self.runtime.clusters.directory, cluster)
 
-    def _withhold_lookup_from_model(self, route: FleetRoute) -> FleetRoute:
-        """Drop the search for the workload if the policy keeps one of its clusters from the language model."""
-        if route.lookup is None or not self.models:
-            return route
-        origins = Origins(frozenset(route.lookup.parse_data(FleetReport).read))
-        if can_send_to_provider(
-            self.runtime.policy, self.question.principal, self.models[0].provider, "model", origins
-        ):
-            return route
-        return FleetRoute(replace(route.target, is_explicit=False))
+    def forbid_changes(self) -> None:
+        """Let the rest of the turn neither request, withdraw nor offer a change."""
+        self.can_offer = False
+        self.question = replace(self.question, can_request_changes=False)
+        if self.change_requester:
+            self.change_requester.can_request = False
+
+    def follow_route(self, route: FleetRoute) -> None:
+        """Continue the turn in the cluster of `route`."""
+        self.route = route
+        self.target = route.target
+        self.single_cluster = "" if route.fleet_call else route.target.cluster
+        self.question_text = self.runtime.redactor.clean_text(route.target.text)
+        self.tool_runner = self.tool_runner.copy_for_cluster(route.target.cluster)
+        if route.lookup:
+            self._record_evidence(route.lookup)
 
     def _record_evidence(self, evidence: Evidence) -> None:
         self.origin_tracker.add_evidence_origins(evidence)
         self.evidence.add(evidence)
+
+    def format_evidence_blocks(self, results: Iterable[Evidence]) -> list[str]:
+        """Add results to the turn, and return their text for the model."""
+        blocks = []
+        for evidence in results:
+            self._record_evidence(evidence)
+            blocks.append(format_evidence_for_model(self.evidence.get_display_id(evidence.id), evidence))
+        return blocks
+
+    @contextmanager
+    def limit_unasked_reads(self) -> Iterator[None]:
+        """Give the reads that code chooses for a model short deadlines."""
+        limits = self.runtime.limits
+        self.limit_cluster_reads(limits.initial_read_seconds)
+        try:
+            with limit_source_wait(limits.source_seconds, total_seconds=limits.initial_read_seconds):
+                yield
+        finally:
+            self.limit_cluster_reads(limits.max_seconds)
 
     def limit_cluster_reads(self, max_seconds: float | None = None) -> None:
         """Let cluster reads run for `max_seconds`, by default the limit of work without a model."""
@@ -217,20 +262,17 @@ class ActiveTurn:
         seconds = min(max_seconds, self.spend.get_remaining_seconds())
         self.tool_runner.time_limits.limit_question(seconds, f"{max_seconds:g} seconds were used up")
 
-    def create_context_reader(self, emit: Callable[[Event], None], spend: Spend) -> Reader:
-        tracked_call = self.origin_tracker.wrap_tool_call(self.tool_runner.call_tool)
+    def create_context_reader(self, emit: Callable[[Event], None], spend: Spend, cluster: str = "") -> Reader:
+        """Return a reader of `cluster`, by default the turn's."""
+        runner = self.tool_runner.copy_for_cluster(cluster) if cluster else self.tool_runner
+        tracked_call = self.origin_tracker.wrap_tool_call(runner.call_tool, cluster or self.target.cluster)
         return Reader(QuestionCalls(tracked_call, self.evidence, spend, emit, self.tool_runner.clock.now()))
 
-    def append_default_namespace(self, reader: Reader) -> str:
-        """Return the question text, with the default namespace appended if the text names no object or
-        namespace.
-        """
-        namespace = self.default_namespace
-        return (
-            f"{self.question_text} in {namespace}"
-            if namespace and not reader.names.find_object_mentions(self.question_text)
-            else self.question_text
-        )
+    def append_default_namespace(self, text: str, reader: Reader) -> str:
+        """Return the text, with the default namespace appended if it names no object or namespace."""
+        if self.default_namespace and not reader.names.find_object_mentions(text):
+            return f"{text} in {self.default_namespace}"
+        return text
 
     def call_fleet_tool(self, reader: Reader, fleet_call: ToolCall) -> CompletedCall:
         call = reader.calls.run_cached_call(fleet_call)

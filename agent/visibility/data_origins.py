@@ -20,6 +20,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.policy.egress import Origins
 from interlock.core.store.conversations import Turn
+from interlock.tools.summaries import load_tool_summaries
 
 if TYPE_CHECKING:
     from interlock.agent.visibility.audience import VisibilityServices
@@ -33,16 +34,18 @@ class OriginTracker:
     The set only grows, and tools may update it from several threads.
     """
 
-    def __init__(self, runtime: VisibilityServices, default_cluster: str) -> None:
-        """Start with `default_cluster`, the target of calls that name no cluster.
+    def __init__(
+        self, runtime: VisibilityServices, default_cluster: str, named_clusters: Sequence[str] = ()
+    ) -> None:
+        """Start with the clusters that the question names, because it may quote them, or else with the default.
 
-        It is '' if there is no default.
+        `default_cluster` is the target of calls that name no cluster, or '' if there is none.
         """
         self._sources = runtime.sources
         self._clusters = frozenset(runtime.clusters.names)
         self._default_cluster = default_cluster
         self._lock = threading.Lock()
-        self._origins = Origins(frozenset({default_cluster} if default_cluster else ()))
+        self._origins = Origins(frozenset(filter(None, named_clusters or [default_cluster])))
 
     def get_origins(self) -> Origins:
         """Return all origins recorded so far."""
@@ -54,7 +57,7 @@ class OriginTracker:
         for turn in previous_turns:
             self.add_origins(_parse_stored_origins(turn) or list_all_origins(self._sources))
 
-    def wrap_tool_call(self, call: Call) -> Call:
+    def wrap_tool_call(self, call: Call, default_cluster: str = "") -> Call:
         """Wrap `call` so that the clusters and sources that a tool may read are recorded before it runs.
 
         An error message may also contain their data. If the call raises an InterlockError, also record the
@@ -62,10 +65,12 @@ class OriginTracker:
         """
 
         def call_and_track_origins(name: str, args: Mapping[str, JsonValue]) -> Evidence:
-            self._add_predicted_origins(name, args)
+            self._add_predicted_origins(name, args, default_cluster)
             try:
                 return call(name, args)
             except InterlockError:
+                if not args.get("cluster") and _takes_cluster(name):
+                    self.add_origins(Origins(self._clusters & {default_cluster or self._default_cluster}))
                 for source in find_sources_owning_tool(self._sources, name):
                     self.add_origins(source.find_error_origins())
                 raise
@@ -89,11 +94,19 @@ class OriginTracker:
         origins = self.get_origins()
         return {"clusters": [*sorted(origins.clusters)], "sources": [*sorted(origins.sources)]}
 
-    def _add_predicted_origins(self, tool: str, args: Mapping[str, JsonValue]) -> None:
+    def _add_predicted_origins(
+        self, tool: str, args: Mapping[str, JsonValue], default_cluster: str = ""
+    ) -> None:
         if isinstance(cluster := args.get("cluster"), str):
             self.add_origins(Origins(self._clusters & {cluster}))
         for source in find_sources_owning_tool(self._sources, tool):
-            self.add_origins(source.predict_origins(tool, args, self._default_cluster))
+            self.add_origins(source.predict_origins(tool, args, default_cluster or self._default_cluster))
+
+
+def _takes_cluster(tool: str) -> bool:
+    """A tool outside the registry is assumed to."""
+    summary = load_tool_summaries().get(tool)
+    return summary is None or "cluster" in summary.schema["properties"]
 
 
 def _parse_stored_origins(turn: Turn) -> Origins | None:

@@ -72,9 +72,12 @@ class ThreadStore:
             return [Thread(row.channel, row.root) for row in connection.execute(query)]
 
     def list_answered_conversations(self, channel: str, roots: Iterable[str]) -> dict[str, str]:
-        """Return the conversation of each of these threads that has a stored turn, by the thread's root."""
+        """Return the conversation of each of these threads that has a turn or a change, by the thread's root."""
         has_turn = select(turn.c.id).where(turn.c.conversation == thread.c.conversation).exists()
-        query = select(thread).where(thread.c.channel == channel, thread.c.root.in_(list(roots)), has_turn)
+        has_change = select(change.c.id).where(change.c.conversation == thread.c.conversation).exists()
+        query = select(thread).where(
+            thread.c.channel == channel, thread.c.root.in_(list(roots)), has_turn | has_change
+        )
         with self._store.read() as connection:
             return {row.root: row.conversation for row in connection.execute(query)}
 

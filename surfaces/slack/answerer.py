@@ -11,13 +11,14 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.question.discussion import ChannelContent
 from interlock.agent.question.model import Question
 from interlock.agent.question.quotes import DEFAULT_QUESTION
 from interlock.agent.question.watches import Subscriber
@@ -324,17 +325,13 @@ class Answerer:
     def _answer_in_thread(self, delivery: Delivery, question: ThreadQuestion, person: SlackPerson) -> None:
         thread = self._get_or_start_thread(question)
         conversation = self._threads.get_or_create_conversation(thread)
-        if question.asks_for_summary and (question.is_reply or self._can_bystanders_approve()):
-            # In the thread's own conversation, everybody who wrote in the channel would become a requester and
-            # could approve nothing. An incident's page would also show the summary outside the channel.
-            conversation = generate_conversation_id()
         self._threads.record_speaker(conversation, person.ids)
         turn = self._runtime.conversations.find_turn_by_delivery_key(question.key)
         progress = ThreadProgress(self._poster, thread, question.key, is_direct=question.via == "direct")
         progress.post_status_message()
+        if question.via != "direct":
+            question = replace(question, read_discussion=cache(partial(self._read_discussion, question)))
         try:
-            if question.asks_for_summary:
-                question = replace(question, discussion=self._read_discussion(question))
             if turn is None:
                 is_aside = partial(self._is_aside, person)
                 with self._interruptions.stop_on_later_message(delivery, thread, is_aside):
@@ -351,7 +348,7 @@ class Answerer:
                 key=f"{question.key}:answer",
             )
         else:
-            self._post_answer(question, person, thread, turn)
+            self._post_answer(question, person, thread, turn, is_summary=turn.conversation != conversation)
         progress.delete_status_message()
 
     def _can_bystanders_approve(self) -> bool:
@@ -364,6 +361,21 @@ class Answerer:
         discussion = self._discussions.read_discussion(thread, asked_at)
         return IncidentThreads(self._runtime).focus_summary(discussion, thread)
 
+    def _read_channel(
+        self, read_discussion: Callable[[], Discussion], asker_ids: Iterable[str]
+    ) -> ChannelContent:
+        """Give the summary a conversation of its own.
+
+        In the thread's, everybody who wrote in the channel would become a requester and could approve nothing. An
+        incident's page would also show the summary outside the channel.
+        """
+        discussion = read_discussion()
+        answer_conversation = generate_conversation_id()
+        for speaker_ids in (asker_ids, *discussion.author_ids):
+            self._threads.record_speaker(answer_conversation, speaker_ids)
+        messages = tuple(message.to_quote() for message in discussion.messages)
+        return ChannelContent(messages, discussion.gaps, discussion.conversations, answer_conversation)
+
     def _run_question(
         self,
         thread_question: ThreadQuestion,
@@ -373,10 +385,7 @@ class Answerer:
         asker_ids: Iterable[str] = (),
     ) -> Turn:
         """Run the question through the agent, with the thread as context, and return the resulting turn."""
-        discussion = thread_question.discussion
         thread = thread_question.thread
-        if thread_question.asks_for_summary:
-            thread = Thread(thread.channel)  # the discussion has the thread's messages
         requester_ids = self._threads.list_speakers(conversation) if self._can_bystanders_approve() else None
         linked_pieces, linked_conversations = self._read_linked_threads(
             thread_question, requester, conversation
@@ -388,22 +397,23 @@ class Answerer:
             thread_question.text,
             only_replies_of=requester_ids,
         )
-        for author_ids in (*thread_context.author_ids, *discussion.author_ids):
+        for author_ids in thread_context.author_ids:
             self._threads.record_speaker(conversation, author_ids)
         for linked_conversation in linked_conversations:  # their words shaped the answers there
             for speaker_id in self._threads.list_speakers(linked_conversation):
                 self._threads.record_speaker(conversation, [speaker_id])
         channel_defaults = self._channels.get_channel_settings(thread_question.thread.channel)
+        read_channel = None
+        if thread_question.read_discussion:
+            read_channel = partial(self._read_channel, thread_question.read_discussion, asker_ids)
         question = Question(
             thread_question.text or DEFAULT_QUESTION,
             requester,
             conversation,
-            quotes=(*discussion.gaps, *thread_context.quotes),
-            discussion=tuple(message.to_quote() for message in discussion.messages),
-            summarized_conversations=discussion.conversations,
+            quotes=tuple(thread_context.quotes),
+            read_channel=read_channel,
             linked_conversations=linked_conversations,
             list_audience=lambda: self._list_audience(thread_question),
-            can_request_changes=not thread_question.asks_for_summary,
             cluster=channel_defaults.cluster,
             is_cluster_default=True,
             namespace=channel_defaults.namespace,
@@ -477,7 +487,7 @@ class Answerer:
         return self._channels.list_reader_principals(question.thread.channel) or []
 
     def _build_watch_subscriber(self, question: ThreadQuestion, conversation: str) -> Subscriber | None:
-        if not question.user or question.via == VIA_ALERT or question.asks_for_summary:
+        if not question.user or question.via == VIA_ALERT:
             return None
         return Subscriber(
             user=question.user,
@@ -489,20 +499,22 @@ class Answerer:
             most=self._runtime.settings.get_section(SlackSettings).watches_per_person,
         )
 
-    def _post_answer(self, question: ThreadQuestion, person: SlackPerson, thread: Thread, turn: Turn) -> None:
+    def _post_answer(
+        self, question: ThreadQuestion, person: SlackPerson, thread: Thread, turn: Turn, *, is_summary: bool
+    ) -> None:
         """Post the answer in the thread.
 
         If some readers of the channel may not see it, or the readers are unknown, send it only to the
         requester and say so in the thread.
         """
-        if question.asks_for_summary:
-            turn = replace(turn, answer={**turn.answer, "offers": []})
         content = build_answer_message(self._runtime, turn)
-        link_message_times(content, question.discussion.messages)
+        if is_summary and question.read_discussion:
+            link_message_times(content, question.read_discussion().messages)
         if question.via != "direct" and not self._can_all_readers_see(thread.channel, person, turn):
             direct_thread = Thread(self._poster.open_direct_channel(question.user))
             posted = self._poster.post_content_once(direct_thread, content, key=f"{question.key}:alone")
-            self._threads.get_or_create_conversation(posted.thread, turn.conversation)
+            if not is_summary:
+                self._threads.get_or_create_conversation(posted.thread, turn.conversation)
             content = build_text_message(
                 ANSWERED_PRIVATELY_MESSAGE.format(name=self._people.get_display_name(question.user)),
                 bold=False,

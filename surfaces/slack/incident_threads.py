@@ -7,12 +7,10 @@ from dataclasses import dataclass, replace
 
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.question.discussion import is_summary_request
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.surfaces.slack.content import parse_message_time
 from interlock.surfaces.slack.discussion import ChannelMessage, Discussion
 
 
@@ -38,8 +36,7 @@ class IncidentThreads:
         In a thread where Interlock has answered, that is the thread itself. Anywhere else, it is what goes on
         in the channel now.
         """
-        summary_roots = {message.root for message in discussion.messages if _opens_summary(message)}
-        roots = {*discussion.roots, thread.root} - summary_roots
+        roots = {*discussion.roots, thread.root}
         bot_threads = self._list_bot_threads(thread.channel, roots)
         own_threads = [bot_thread for bot_thread in bot_threads if bot_thread.root == thread.root]
         subject_threads = own_threads or _select_current_threads(bot_threads)
@@ -98,10 +95,6 @@ def _select_current_threads(bot_threads: list[_BotThread]) -> list[_BotThread]:
         elif incident or not has_passed_resolved:
             current_threads.append(bot_thread)
     return current_threads or bot_threads[:1]
-
-
-def _opens_summary(message: ChannelMessage) -> bool:
-    return message.at == parse_message_time(message.root) and is_summary_request(message.text)
 
 
 def _was_open_at(incident: Incident, message: ChannelMessage) -> bool:

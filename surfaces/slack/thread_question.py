@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from dataclasses import dataclass
 
-from interlock.agent.question.discussion import is_summary_request
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery
@@ -28,7 +28,7 @@ class ThreadQuestion:
     thread: Thread
     message: str
     attached: tuple[Piece, ...]
-    discussion: Discussion = field(default_factory=Discussion)
+    read_discussion: Callable[[], Discussion] | None = None
     typed_values: tuple[str, ...] = ()
     mentions_others: bool = False
 
@@ -65,11 +65,6 @@ class ThreadQuestion:
     def place(self) -> Thread:
         """The thread of a reply, or else the channel."""
         return self.thread if self.is_reply else Thread(self.thread.channel)
-
-    @property
-    def asks_for_summary(self) -> bool:
-        """Whether the answer needs the discussion of the whole channel."""
-        return self.via != "direct" and is_summary_request(self.text)
 
     @property
     def is_plain_reply(self) -> bool:

@@ -196,7 +196,7 @@ def test_what_is_told_before_the_question_is_left_out() -> None:
 
 def test_telling_what_is_asked_loads_no_model() -> None:
     code = (
-        "import sys; from interlock.agent.question.classify import classify_question as classify; classify('why is it failing?');"
+        "import sys; from interlock.agent.builtin.language.classify import classify_question as classify; classify('why is it failing?');"
         "print(sorted({'numpy', 'onnxruntime', 'langchain_core'} & set(sys.modules)))"
     )
     assert run([sys.executable, "-c", code]).out.strip() == b"[]"

@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
+from interlock.agent.builtin.language.classify import WEIGHTS_PATH, classify_question, load_example_questions
 from interlock.agent.builtin.parse import parse_lookback_minutes
 from interlock.agent.builtin.route import INTENT_BY_LABEL
 from interlock.agent.context.software import is_image_of_software
-from interlock.agent.question.classify import WEIGHTS_PATH, classify_question, load_example_questions
 from interlock.agent.question.words import COMMON_QUESTION_WORDS, KIND_WORDS, extract_content_words
 from tests.fakes.typed_facts import NOW, parsed, ref
 

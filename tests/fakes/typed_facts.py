@@ -9,6 +9,7 @@ from typing import Any
 from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.builtin.language.clauses import strip_courtesy_phrases
 from interlock.agent.builtin.model import ParsedQuestion, PreviousAnswer, Reply
 from interlock.agent.builtin.parse import parse_question
 from interlock.agent.builtin.render import render_brief
@@ -17,7 +18,6 @@ from interlock.agent.context.diagnosis import CitedChange, CitedProblem
 from interlock.agent.context.names import EXTRA_KINDS, PRIMARY_KINDS, NameDirectory
 from interlock.agent.context.objects import CitedObject
 from interlock.agent.context.search import FileExcerpt, FileLine
-from interlock.agent.question.clauses import strip_courtesy_phrases
 from interlock.agent.settings import AgentSettings
 from interlock.agent.spend import Spend
 from interlock.core.clusters.objects import KubeObject, ObjectRef

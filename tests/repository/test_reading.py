@@ -15,8 +15,8 @@ ROOMS = ("agent", "core", "index", "replay", "surfaces", "tools")
 READS = {"read_text", "read_bytes", "open", "fdopen"}
 # Files that read something else than text of users, and why.
 OTHER = {
-    "agent/question/classify.py": "the weights and examples that we ship",
-    "agent/question/follow_ups.py": "the examples that we ship",
+    "agent/builtin/language/classify.py": "the weights and examples that we ship",
+    "agent/builtin/language/follow_ups.py": "the examples that we ship",
     "agent/builtin/exact/semantic_match.py": "our own modules, for a digest",
     "agent/runtime.py": "bytes, which parse_alert decodes",
     "core/audit/": "our own record and keys",

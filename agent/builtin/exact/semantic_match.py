@@ -29,7 +29,7 @@ from interlock.agent.builtin.exact.problem_words import is_troubleshooting_quest
 from interlock.agent.builtin.exact.template import PLACEHOLDERS, QuestionTemplate
 from interlock.agent.builtin.exact.template_filling import fill_question_template
 from interlock.agent.builtin.exact.templates.unsupported_questions import WORDINGS as UNSERVED
-from interlock.agent.question.classify import load_example_questions
+from interlock.agent.builtin.language.classify import load_example_questions
 from interlock.core.clusters.objects import ObjectRef
 
 if TYPE_CHECKING:

@@ -12,6 +12,8 @@ from datetime import timedelta
 from interlock.agent.builtin import wording
 from interlock.agent.builtin.intents import provenance
 from interlock.agent.builtin.intents.knowledge import fetch_matching_code_section, fetch_runbook_section
+from interlock.agent.builtin.language.clauses import split_into_clauses
+from interlock.agent.builtin.language.vocabulary import OUTAGE_WORDS, RELEASE_WORDS
 from interlock.agent.builtin.model import (
     ParsedQuestion,
     Reply,
@@ -40,8 +42,6 @@ from interlock.agent.context.names import ROLLOUT_KINDS
 from interlock.agent.context.objects import CitedObject
 from interlock.agent.context.ranking import rank_problems_and_workloads
 from interlock.agent.context.reader import Reader
-from interlock.agent.question.clauses import split_into_clauses
-from interlock.agent.question.vocabulary import OUTAGE_WORDS, RELEASE_WORDS
 from interlock.agent.question.words import extract_content_words, select_topic_words
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_name_list, shorten_with_ellipsis

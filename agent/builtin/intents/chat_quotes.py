@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 
 from interlock.agent.builtin.intents import alert, cause
+from interlock.agent.builtin.language.clauses import strip_courtesy_phrases
 from interlock.agent.builtin.model import (
     ParsedQuestion,
     PreviousAnswer,
@@ -24,7 +25,6 @@ from interlock.agent.context.calls import Fact
 from interlock.agent.context.hosts import find_workload_by_url
 from interlock.agent.context.pasted_output import find_main_error_line, find_source_workloads
 from interlock.agent.context.quoted_alerts import extract_quoted_text, select_referenced_alert
-from interlock.agent.question.clauses import strip_courtesy_phrases
 from interlock.agent.question.quotes import DEFAULT_QUESTION, Origin
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.evidence.model import Evidence

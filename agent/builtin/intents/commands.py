@@ -9,10 +9,10 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.offers import Command
 from interlock.agent.builtin.intents.resources import find_workload_autoscaler
+from interlock.agent.builtin.language.vocabulary import NEGATIONS
 from interlock.agent.builtin.model import ParsedQuestion
 from interlock.agent.context.names import ROLLOUT_KINDS
 from interlock.agent.context.reader import Reader
-from interlock.agent.question.vocabulary import NEGATIONS
 from interlock.agent.question.words import parse_word_set
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear

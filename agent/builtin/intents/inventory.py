@@ -13,12 +13,17 @@ from interlock.agent.builtin import wording
 from interlock.agent.builtin.exact.answer import answer_exact_question
 from interlock.agent.builtin.exact.plans import Plan
 from interlock.agent.builtin.intents import value
+from interlock.agent.builtin.language.vocabulary import (
+    HEALTHY_WORDS,
+    OUTAGE_WORDS,
+    PROBLEM_WORDS,
+    SERVING_WORDS,
+)
 from interlock.agent.builtin.model import ParsedQuestion, Reply, Statement, build_cannot_tell_reply
 from interlock.agent.builtin.situation import Sources, find_target_object
 from interlock.agent.context.names import WORKLOAD_KINDS
 from interlock.agent.context.objects import CitedObject, Pod
 from interlock.agent.context.reader import Reader
-from interlock.agent.question.vocabulary import HEALTHY_WORDS, OUTAGE_WORDS, PROBLEM_WORDS, SERVING_WORDS
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.tool import ToolCall

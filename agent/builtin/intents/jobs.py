@@ -10,6 +10,7 @@ from datetime import date, datetime, timedelta
 
 from interlock.agent.builtin import wording
 from interlock.agent.builtin.intents.cause import build_diagnosis_reply
+from interlock.agent.builtin.language.vocabulary import PROBLEM_WORDS
 from interlock.agent.builtin.model import (
     ParsedQuestion,
     Reply,
@@ -25,7 +26,6 @@ from interlock.agent.context.objects import CitedObject, JobRun
 from interlock.agent.context.ranking import NAME_WEIGHT, rank_problems_and_workloads
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import contains_word_or_synonym
-from interlock.agent.question.vocabulary import PROBLEM_WORDS
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_name_list, format_time_of_day, format_time_with_age
 from interlock.tools.kubernetes.relevance import extract_word_stems

@@ -17,6 +17,7 @@ from interlock.agent.builtin.intents.cause import (
 )
 from interlock.agent.builtin.intents.commands import COMMAND_VERBS, parse_action_command
 from interlock.agent.builtin.intents.safety import find_mentioned_action
+from interlock.agent.builtin.language.vocabulary import PRONOUNS
 from interlock.agent.builtin.model import (
     ParsedQuestion,
     Reply,
@@ -33,7 +34,6 @@ from interlock.agent.builtin.situation import (
 )
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.objects import CitedObject
-from interlock.agent.question.vocabulary import PRONOUNS
 
 _CATALOGUE_NAME_BY_ACTION = {
     "roll back": "rollout-undo",

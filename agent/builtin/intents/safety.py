@@ -12,6 +12,7 @@ from interlock.agent.builtin.exact.plans import USES, Plan
 from interlock.agent.builtin.intents import jobs, knowledge, status
 from interlock.agent.builtin.intents.cause import describe_noise
 from interlock.agent.builtin.intents.resources import find_workload_autoscaler, read_gpu_allocation
+from interlock.agent.builtin.language.vocabulary import ACTIONS
 from interlock.agent.builtin.model import (
     ParsedQuestion,
     Reply,
@@ -24,7 +25,6 @@ from interlock.agent.context.diagnosis import CitedChange, CitedProblem, has_sam
 from interlock.agent.context.names import CONTROLLER_KINDS, ROLLOUT_KINDS
 from interlock.agent.context.objects import CitedObject, Pod, parse_pod_row
 from interlock.agent.context.reader import Reader
-from interlock.agent.question.vocabulary import ACTIONS
 from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.selectors import matches_label_selector

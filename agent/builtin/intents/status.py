@@ -14,18 +14,18 @@ from interlock.agent.builtin.intents.cause import (
     describe_healthy_subject,
     describe_healthy_workload_log_errors,
 )
-from interlock.agent.builtin.model import ParsedQuestion, Reply, Statement, Verdict, drop_none_statements
-from interlock.agent.builtin.observations import add_observed_differences
-from interlock.agent.builtin.situation import Situation, Sources, diagnose_question_subject
-from interlock.agent.context.calls import Fact
-from interlock.agent.context.objects import CitedObject
-from interlock.agent.question.vocabulary import (
+from interlock.agent.builtin.language.vocabulary import (
     HEALTHY_WORDS,
     OUTAGE_WORDS,
     PROBLEM_WORDS,
     SERVING_WORDS,
     SYMPTOMS_BY_WORD,
 )
+from interlock.agent.builtin.model import ParsedQuestion, Reply, Statement, Verdict, drop_none_statements
+from interlock.agent.builtin.observations import add_observed_differences
+from interlock.agent.builtin.situation import Situation, Sources, diagnose_question_subject
+from interlock.agent.context.calls import Fact
+from interlock.agent.context.objects import CitedObject
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_count, format_time_with_age
 

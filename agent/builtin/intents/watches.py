@@ -5,11 +5,11 @@ from __future__ import annotations
 from pydantic import JsonValue
 
 from interlock.agent.answers.parts import Sentences
+from interlock.agent.builtin.language.watch_request import WatchRequest
 from interlock.agent.builtin.model import PreviousAnswer, Reply, Statement, build_cannot_tell_reply
 from interlock.agent.builtin.parse import parse_question
 from interlock.agent.builtin.situation import Sources
 from interlock.agent.context.reader import Reader
-from interlock.agent.question.watch_request import WatchRequest
 from interlock.agent.question.watches import MAX_QUESTIONS, WATCH_TOOL_NAME, Condition
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import capitalize_sentence, format_name_list

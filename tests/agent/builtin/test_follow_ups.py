@@ -2,7 +2,7 @@
 
 import pytest
 
-from interlock.agent.question.follow_ups import classify_follow_up
+from interlock.agent.builtin.language.follow_ups import classify_follow_up
 from interlock.agent.question.words import tokenize_text
 from tests.repository.manual.suggestion_setups import Setup, open_recording_runtime
 

@@ -18,7 +18,7 @@ from functools import cache
 from itertools import pairwise
 from pathlib import Path
 
-from interlock.agent.question.vocabulary import AUXILIARIES, QUESTION_WORDS
+from interlock.agent.builtin.language.vocabulary import AUXILIARIES, QUESTION_WORDS
 from interlock.agent.question.words import (
     COMMON_QUESTION_WORDS,
     FUNCTION_WORDS,

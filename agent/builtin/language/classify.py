@@ -14,7 +14,7 @@ from functools import cache
 from itertools import pairwise
 from pathlib import Path
 
-from interlock.agent.question.clauses import split_into_clauses
+from interlock.agent.builtin.language.clauses import split_into_clauses
 from interlock.agent.question.words import correct_spelling, tokenize_text
 from interlock.tools.kubernetes.relevance import stem_word
 

@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from typing import Literal
 
-from interlock.agent.question.vocabulary import AUXILIARIES, QUESTION_WORDS
+from interlock.agent.builtin.language.vocabulary import AUXILIARIES, QUESTION_WORDS
 from interlock.agent.question.watches import Condition
 
 _MAX_REQUEST_LENGTH = 2_000

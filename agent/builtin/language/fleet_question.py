@@ -1,21 +1,21 @@
-"""Recognizes the questions that are about several clusters, and the words that may name a workload.
-
-Both models use the result to decide what is read first. A language model can still call any fleet tool.
-"""
+"""Recognizes the questions that are about several clusters, and the words that may name a workload."""
 
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
-from typing import Literal
 
+from interlock.agent.builtin.language.vocabulary import (
+    GENERIC_WORDS,
+    HEALTHY_WORDS,
+    OUTAGE_WORDS,
+    PROBLEM_WORDS,
+)
 from interlock.agent.context.names import list_possible_names
-from interlock.agent.question.vocabulary import GENERIC_WORDS, HEALTHY_WORDS, OUTAGE_WORDS, PROBLEM_WORDS
 from interlock.agent.question.words import FUNCTION_WORDS, parse_word_set, tokenize_text
+from interlock.agent.routing.target_cluster import FleetQuestion, FleetTopic
 from interlock.core.clusters.directory import ClusterDirectory
 from interlock.tools.fleet.find import MAX_NAMES
 
-FleetTopic = Literal["differences", "locations", "health", "other"]
 _ALL_CLUSTERS_PATTERN = re.compile(
     r"\b(?:(?:in|on|across|of|for) )?(?:"
     r"(?:any|all|every|each|which|what)(?: of)?(?: the| our| my)?(?: other)? (?:clusters?|environments?|envs?|regions?)"
@@ -37,22 +37,6 @@ _NON_NAME_WORDS = (
     | _HEALTH_WORDS
     | parse_word_set("overnight clusters")
 )
-
-
-@dataclass(frozen=True)
-class FleetQuestion:
-    """What a question asks of the clusters.
-
-    `selectors` are the sides of a comparison. `possible_names` are the words that may name a workload or a
-    namespace. `asks_all_clusters` is true for words such as `anywhere`, and `is_general` for a question about
-    health that has no subject.
-    """
-
-    topic: FleetTopic
-    possible_names: tuple[str, ...] = ()
-    selectors: tuple[str, ...] = ()
-    asks_all_clusters: bool = False
-    is_general: bool = False
 
 
 def parse_fleet_comparison(text: str, directory: ClusterDirectory) -> FleetQuestion | None:

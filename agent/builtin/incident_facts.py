@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import dropwhile, takewhile
 
+from interlock.agent.builtin.language.follow_ups import is_commit_hash, is_definition_question
 from interlock.agent.citations.sentences import quote_evidence_line
 from interlock.agent.context.calls import Fact
 from interlock.agent.context.comparison import EarlierComparison, SubjectComparison
@@ -14,7 +15,6 @@ from interlock.agent.context.names import CONTROLLER_KINDS, parse_object_ref
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import FileLine, parse_file_excerpts
 from interlock.agent.context.suspect_change import read_suspect_sources
-from interlock.agent.question.follow_ups import is_commit_hash, is_definition_question
 from interlock.agent.question.words import tokenize_text
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear, contains_whole_name

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from interlock.agent.question.vocabulary import (
+from interlock.agent.builtin.language.vocabulary import (
     AUXILIARIES,
     COMPLAINT_WORDS,
     COURTESY_WORDS,

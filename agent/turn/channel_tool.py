@@ -1,0 +1,71 @@
+"""The tool `channel_read`: what was said in the asker's channel.
+
+Threat: somebody's message in the channel becomes a change that they can then approve.
+Mechanism: after this tool the turn can neither request nor offer, and its answer is stored outside the thread's
+conversation. Guarantee: no later turn of the thread gets the messages or their summary.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from interlock.agent.answers.markers import wrap_in_evidence_markers
+from interlock.agent.llm.tools import CompositeTool
+from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
+from interlock.agent.question.discussion import (
+    DISCUSSION_PROMPT,
+    ChannelContent,
+    convert_discussion_to_evidence,
+)
+from interlock.agent.question.quotes import Quote, format_unread_notices
+from interlock.agent.question.watches import WATCH_TOOL_NAME
+from interlock.agent.turn.change_request import CHANGE_TOOL_NAME, WithdrawChange
+from interlock.agent.turn.own_records import OWN_RECORDS_PROMPT, OWN_RECORDS_SUBJECT, collect_own_records
+from interlock.agent.turn.state import ActiveTurn
+from interlock.core.errors import PolicyDenied
+from interlock.core.messaging.events import Event
+from interlock.tools.tool import Args
+
+CHANNEL_TOOL = "channel_read"
+_DESCRIPTION = (
+    "What people and apps wrote in this channel, with your own answers and changes there: for a recap, a status "
+    "update, a handover or a postmortem. After it you can neither request nor offer a change, so do that first."
+)
+_ACTING_TOOLS = frozenset({CHANGE_TOOL_NAME, WithdrawChange.name, FIX_TOOL_NAME, WATCH_TOOL_NAME})
+
+
+def build_channel_tool(turn: ActiveTurn, read_channel: Callable[[], ChannelContent]) -> CompositeTool:
+    def read_channel_for_model(_args: Args, _emit: Callable[[Event], None]) -> str:
+        content = read_channel()
+        turn.forbid_changes()
+        turn.summary_conversation = content.answer_conversation
+        turn.unread_notices += map(turn.runtime.redactor.clean_text, format_unread_notices(content.gaps))
+        return "\n\n".join(format_discussion_blocks(turn, content.messages, content.conversations))
+
+    return CompositeTool(CHANNEL_TOOL, _DESCRIPTION, Args, read_channel_for_model)
+
+
+def refuse_action_after_channel(turn: ActiveTurn, tool: str) -> None:
+    """Raise PolicyDenied for a tool that acts in the asker's name, once the channel was read."""
+    if turn.summary_conversation and tool in _ACTING_TOOLS:
+        raise PolicyDenied(
+            f"{tool} cannot follow {CHANNEL_TOOL}",
+            rule="no-wish",
+            hint="the asker can ask for it in a new message",
+        )
+
+
+def format_discussion_blocks(
+    turn: ActiveTurn, messages: Sequence[Quote], conversations: Sequence[str]
+) -> list[str]:
+    """Return the messages and Interlock's own records of these conversations, as evidence for the model."""
+    discussion = convert_discussion_to_evidence(messages, turn.tool_runner)
+    blocks = turn.format_evidence_blocks(discussion) or ["No message of the channel was read."]
+    blocks.append(DISCUSSION_PROMPT)
+    if own_records := collect_own_records(turn, conversations):
+        record_evidence = convert_discussion_to_evidence(own_records, turn.tool_runner, OWN_RECORDS_SUBJECT)
+        blocks += [*turn.format_evidence_blocks(record_evidence), OWN_RECORDS_PROMPT]
+    if turn.unread_notices:
+        notices = "\n".join(turn.unread_notices)
+        blocks.append(wrap_in_evidence_markers("Readers see this below the answer", notices))
+    return blocks

@@ -1,0 +1,131 @@
+"""The tool `investigate`: everything that code can prepare about a fault, for one round of the model."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from pydantic import Field, JsonValue
+
+from interlock.agent.backends.metrics import has_monitors
+from interlock.agent.context.reader import Reader
+from interlock.agent.llm.offered_tools import list_unavailable_tools
+from interlock.agent.llm.tools import CompositeTool
+from interlock.agent.spend import Spend
+from interlock.agent.turn.clusters import locate_subject
+from interlock.agent.turn.notes import recall_notes_for_model
+from interlock.agent.turn.state import ActiveTurn
+from interlock.core.errors import PolicyDenied
+from interlock.core.messaging.events import Event
+from interlock.core.policy.egress import Origins
+from interlock.tools.tool import Args
+
+INVESTIGATION_TOOL = "investigate"
+MAX_INVESTIGATIONS = 6
+"""Each one has its own budget of tool calls, so their number needs a limit."""
+_DESCRIPTION = (
+    "Begin here for a fault, or to learn whether something is healthy. Runs fixed checks, and returns recent changes, "
+    "what differs from before and between replicas, log lines, dependencies and settings. These are leads: some are "
+    "old noise or victims."
+)
+
+
+class InvestigationArgs(Args):
+    """What to investigate."""
+
+    subject: str = Field(
+        "",
+        max_length=2_000,
+        description="the workloads or the namespace, as far as known, such as `checkout in shop`; empty: all",
+    )
+    symptom: str = Field(
+        "",
+        max_length=2_000,
+        description="a few English words, with its start and trace ids if they are known",
+    )
+    cluster: str = Field("", description="empty: where the subject runs")
+
+
+def build_investigation_tool(turn: ActiveTurn) -> CompositeTool:
+    return CompositeTool(INVESTIGATION_TOOL, _DESCRIPTION, InvestigationArgs, partial(_investigate, turn))
+
+
+def describe_alert(turn: ActiveTurn, emit: Callable[[Event], None]) -> list[str]:
+    """Return the facts about an alert, or about another app's post of one."""
+    cluster = next(iter(turn.named_clusters), turn.target.cluster)
+    reader = _open_reader(turn, cluster, emit)
+    return _describe_fault(turn, reader, turn.question_text, symptom="", alert=turn.alert)
+
+
+def _investigate(turn: ActiveTurn, args: InvestigationArgs, emit: Callable[[Event], None]) -> str:
+    if len(turn.investigated_clusters) >= MAX_INVESTIGATIONS:
+        raise PolicyDenied(
+            f"a question has {MAX_INVESTIGATIONS} investigations at most",
+            rule="investigations-per-question",
+            hint="use the other tools",
+        )
+    redact = turn.runtime.redactor.clean_text
+    subject = redact(args.subject)
+    blocks = []
+    with turn.limit_unasked_reads():
+        if not args.cluster:
+            turn.route = locate_subject(turn, subject)
+            blocks += turn.format_evidence_blocks(filter(None, [turn.route.lookup]))
+        cluster = turn.tool_runner.resolve_cluster_name(args.cluster or turn.route.target.cluster)
+        reader = _open_reader(turn, cluster, emit)
+        symptom = redact(args.symptom) or turn.question_text
+        blocks += _describe_fault(turn, reader, subject, symptom=symptom, alert=None)
+    text = "\n\n".join([*blocks, *recall_notes_for_model(turn, subject)])
+    if turn.briefing is None:
+        return text
+    namespaces = {
+        str(call.call.args.get("namespace", "")) for call in reader.calls if call.call.tool == "diagnose"
+    }
+    return text + turn.briefing.load_instructions(cluster, namespaces, text)
+
+
+def _open_reader(turn: ActiveTurn, cluster: str, emit: Callable[[Event], None]) -> Reader:
+    turn.investigated_clusters.append(cluster)
+    turn.origin_tracker.add_origins(Origins(frozenset({cluster} - {""})))
+    reader = turn.create_context_reader(emit, Spend(turn.runtime.limits), cluster)
+    reader.calls.call_id_prefix = f"investigation_{len(turn.investigated_clusters)}"
+    runner = turn.tool_runner.copy_for_cluster(cluster)
+    reader.calls.unavailable_tools = list_unavailable_tools(turn.runtime.sources, runner)
+    return reader
+
+
+def _describe_fault(
+    turn: ActiveTurn, reader: Reader, subject: str, *, symptom: str, alert: dict[str, JsonValue] | None
+) -> list[str]:
+    from interlock.agent.context.initial_context import build_initial_context
+    from interlock.agent.context.telemetry import TELEMETRY_TOOLS
+
+    earlier_ids = turn.evidence.get_display_id_map().keys()
+    blocks = (
+        [f"These facts are from cluster {turn.investigated_clusters[-1]}."] if turn.target.cluster else []
+    )
+    facts = build_initial_context(
+        reader,
+        turn.append_default_namespace(subject, reader),
+        turn.runtime.redactor.clean_text,
+        symptom=symptom,
+        alert=alert or _find_quoted_alert(turn, reader, subject),
+        has_monitoring=has_monitors(turn.tool_runner),
+        telemetry_tools=TELEMETRY_TOOLS - reader.calls.unavailable_tools,
+    )
+    blocks.append(facts)
+    if failed_call := reader.names.find_missing_namespace(subject):
+        blocks.append(f"There is {failed_call.error}")
+    turn.survey_ids |= turn.evidence.get_display_id_map().keys() - earlier_ids
+    return blocks
+
+
+def _find_quoted_alert(turn: ActiveTurn, reader: Reader, subject: str) -> dict[str, JsonValue] | None:
+    from interlock.agent.context.quoted_alerts import select_referenced_alert
+
+    if not turn.quoted_evidence or turn.is_follow_up:
+        return None
+    if any(mention.is_exact for mention in reader.names.find_object_mentions(subject)):
+        return None
+    quoted_alert = select_referenced_alert(turn.quoted_evidence, reader)
+    return quoted_alert[1] if quoted_alert and quoted_alert[1]["labels"] else None
