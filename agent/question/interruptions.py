@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
+from interlock.agent.question.chat_marks import strip_chat_marks
 from interlock.agent.question.note_request import parse_note_request
 
 _STOP_PATTERN = re.compile(r"\W*(?:(?:no|wait|please)\W+)*stop(?:\W+please)?\W*", re.IGNORECASE)
@@ -12,7 +13,7 @@ _STOP_PATTERN = re.compile(r"\W*(?:(?:no|wait|please)\W+)*stop(?:\W+please)?\W*"
 
 
 def is_stop_request(text: str) -> bool:
-    return _STOP_PATTERN.fullmatch(text) is not None
+    return _STOP_PATTERN.fullmatch(strip_chat_marks(text)) is not None
 
 
 def can_join_message(text: str) -> bool:

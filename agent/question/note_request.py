@@ -6,6 +6,8 @@ import re
 from dataclasses import dataclass
 from typing import Literal
 
+from interlock.agent.question.chat_marks import strip_chat_marks
+
 NoteVerb = Literal["save", "replace", "delete", "list"]
 _NOTE_ID = r"(?:note )?`?(?P<id>note_[0-9a-f]{1,24})`?"
 _DAYS = r"(?: for (?P<days>\d{1,9}) days?)?"
@@ -31,7 +33,7 @@ class NoteRequest:
 
 def parse_note_request(question: str) -> NoteRequest | None:
     """Return the request, or None. "Remember that outage? Why ..." is a question and no request."""
-    line = " ".join(question.split())
+    line = " ".join(strip_chat_marks(question).split())
     for verb, pattern in _PATTERN_BY_VERB.items():
         match = re.fullmatch(f"(?:please,? )?{pattern}", line, re.IGNORECASE)
         if match is None or (verb == "save" and not match["subject"] and "? " in f"{line} "):

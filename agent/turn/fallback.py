@@ -21,7 +21,9 @@ from interlock.agent.builtin.situation import Sources
 from interlock.agent.context.comparison import find_earlier_comparison
 from interlock.agent.context.names import parse_object_ref
 from interlock.agent.llm.offered_tools import list_unavailable_tools
+from interlock.agent.question.chat_marks import strip_chat_marks
 from interlock.agent.question.model import Question
+from interlock.agent.question.quotes import DEFAULT_QUESTION
 from interlock.agent.routing.target_cluster import TargetCluster
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.capabilities import (
@@ -47,6 +49,8 @@ def guess_target_cluster(
     runtime: TurnServices, question: Question, previous_turns: Sequence[Turn], *, has_models: bool
 ) -> TargetCluster:
     """Choose the clusters from the question's words. Raises UnknownName if they seem to name an unknown one."""
+    if question.channel and question.text:
+        question = replace(question, text=strip_chat_marks(question.text).strip() or DEFAULT_QUESTION)
     question = drop_overridden_default(runtime.clusters, question, previous_turns)
     return resolve_target_cluster(runtime.clusters, question, previous_turns, supports_multiple=has_models)
 
@@ -77,7 +81,7 @@ def _route_by_words(turn: ActiveTurn) -> None:
 def _is_help_request(turn: ActiveTurn) -> bool:
     """Return whether the user asks what Interlock can do, and not for help with an alert or attachment."""
     has_subject = turn.alert is not None or any(quote.origin != "thread" for quote in turn.question.quotes)
-    return not has_subject and is_help_request(turn.question.text)
+    return not has_subject and is_help_request(strip_chat_marks(turn.question.text))
 
 
 def _build_help_reply(turn: ActiveTurn) -> CheckedReply:

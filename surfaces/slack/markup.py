@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from interlock.agent.question.chat_marks import PASTE_MARK
 from interlock.core.text.linear_regex import LinearRegex, Match
 
 _ANY_MENTION_REGEX = r"(?:<@[UW][A-Z0-9]+(?:\|[^>]*)?>|<!(?:subteam\^|here|channel|everyone)[^>]*>)"
@@ -15,11 +16,6 @@ _CHANNEL_PATTERN = LinearRegex(r"<#[CG][A-Z0-9]+\|?([^>]*)>")
 _LINK_PATTERN = LinearRegex(r"<((?:https?|mailto):[^|>]+)(?:\|([^>]*))?>")
 _SPECIAL_MENTION_PATTERN = LinearRegex(r"<!([^>|]*)(?:\|([^>]*))?>")
 _ANY_MENTION_PATTERN = LinearRegex(_ANY_MENTION_REGEX)
-_CC_MENTIONS_PATTERN = LinearRegex(
-    rf"(?i:\(?/?\b(?:cc|fyi|ping)\b)[:. ]*(?:{_ANY_MENTION_REGEX}(?:[ ,]|and )*)+\)?"
-)
-_LEADING_MENTIONS_PATTERN = LinearRegex(rf"^(?:\s*{_ANY_MENTION_REGEX}[,:]?)+")
-_TRAILING_MENTIONS_PATTERN = LinearRegex(rf"([.?!\n])(?:\s*{_ANY_MENTION_REGEX},?)+\s*$")
 _CODE_BLOCK_PATTERN = LinearRegex(r"(?s)```(.*?)```")
 _COMMAND_PATTERN = LinearRegex(r"(?:\S+|(?:kubectl|helm|terraform|tofu) .*)")
 _PROGRAM_OUTPUT_PATTERN = LinearRegex(
@@ -28,6 +24,7 @@ _PROGRAM_OUTPUT_PATTERN = LinearRegex(
 """Matches a line of program output: a leading timestamp or log level, a shell prompt, JSON, a stack frame, or
 columns.
 """
+_REPEATED_MARK_PATTERN = LinearRegex(r"\[pasted text\](?:\s*\[pasted text\])+")
 _QUOTE_PREFIX = "&gt;"
 
 
@@ -47,7 +44,7 @@ class UserMessage:
 def parse_user_message(text: str, bot_user_id: str) -> UserMessage:
     """Split a user's Slack message into typed text, pasted text and links.
 
-    Mentions of the bot are removed, and so are mentions that only notify other people.
+    Pasted text is data and never the user's wish. Between typed words, a mark keeps its place.
     """
     pasted_texts: list[str] = []
     links: list[str] = []
@@ -56,7 +53,7 @@ def parse_user_message(text: str, bot_user_id: str) -> UserMessage:
         if _COMMAND_PATTERN.fullmatch(match[1].strip()):
             return f" {match[1].strip()} "
         pasted_texts.append(convert_markup_to_plain_text(match[1]))
-        return " "
+        return PASTE_MARK
 
     def extract_link_target(match: Match) -> str:
         label = match[2] or match[1]
@@ -80,14 +77,12 @@ def parse_user_message(text: str, bot_user_id: str) -> UserMessage:
         if is_pasted
     )
     pasted_texts.append(convert_markup_to_plain_text("\n".join(pasted_lines)))
-    typed_markup = "\n".join(
-        line for line, is_pasted in zip(lines, pasted_flags, strict=True) if not is_pasted
-    )
-    typed_text = _TRAILING_MENTIONS_PATTERN.sub(
-        lambda mention: mention[1],
-        _LEADING_MENTIONS_PATTERN.sub("", _CC_MENTIONS_PATTERN.sub(" ", typed_markup)),
-    )
-    typed_text = convert_markup_to_plain_text(_LINK_PATTERN.sub(extract_link_target, typed_text))
+    typed_lines = [
+        PASTE_MARK if is_pasted else line for line, is_pasted in zip(lines, pasted_flags, strict=True)
+    ]
+    typed_markup = _REPEATED_MARK_PATTERN.sub(PASTE_MARK, "\n".join(typed_lines))
+    typed_markup = typed_markup.strip().removeprefix(PASTE_MARK).removesuffix(PASTE_MARK)
+    typed_text = convert_markup_to_plain_text(_LINK_PATTERN.sub(extract_link_target, typed_markup))
     return UserMessage(
         typed_text,
         tuple(filter(None, pasted_texts)),
