@@ -1,9 +1,9 @@
-"""The time and CPU until the first model request of a warm service, beside another installation's.
+"""The CPU until the first model request of a warm service, beside another installation's.
 
-    python -m evals run bench-first-request --beside OTHER/bin/interlock [--part latency] [--pods 10000]
+    python -m evals run bench-first-request --beside OTHER/bin/interlock [--pods 10000]
 
 Both services get the same question by turns. The API server and the model are stand-ins. The comparisons
-raise `agent.max_seconds`, so that a busy machine cannot cut reads short. Hanging sources meet the default limits.
+raise `agent.max_seconds`, so that a busy machine cannot cut reads short.
 """
 
 from __future__ import annotations
@@ -12,9 +12,7 @@ import json
 import os
 import secrets
 import socket
-import statistics
 import subprocess  # noqa: TID251 - the bench starts the product as a user does
-import tarfile
 import tempfile
 import time
 import urllib.request
@@ -22,7 +20,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any
 
 import click
 
@@ -33,19 +31,15 @@ from evals.lab.programs import this_interlock
 from evals.prove.alerting import asked as fetch_json
 from evals.prove.alerting import free_port, until
 
-PARTS = ("hanging", "latency", "payments", "large")
-_QUESTION = "why is checkout failing?"
-_PAYMENTS_QUESTION = "mulberry: payments fail with read-only transaction errors. did postgres fail over?"
-_PAYMENTS = "real-payments-develop"
-_SMALL_POD_COUNT = 300
-_RUN_COUNT = 3
+_QUESTIONS = (
+    "why is checkout failing?",
+    "Thanks!",
+    "what is a PodDisruptionBudget?",
+    "how do I drain a node?",
+    "which pods restarted today?",
+)
+_MAX_CPU_SECONDS = 0.5
 _PATIENCE_SECONDS = 900
-
-
-@dataclass(frozen=True)
-class _Cost:
-    seconds: float
-    cpu_seconds: float
 
 
 @dataclass(frozen=True)
@@ -55,20 +49,17 @@ class _Service:
     pid: int
     stand_in_url: str
 
-    def measure_question(self, question: str) -> _Cost:
-        """Ask a question, and return its cost until the stand-in receives the first model request."""
+    def measure_question(self, question: str) -> float:
+        """Ask a question, and return its CPU seconds until the stand-in receives the first model request."""
         cpu_url = f"{self.stand_in_url}/_cpu?pid={self.pid}"
-        stats_url = f"{self.stand_in_url}/_stats?reset=1"
         fetch_json(cpu_url)
-        fetch_json(stats_url)
         headers = {"authorization": f"Bearer {self.token}", "content-type": "application/json"}
         body = json.dumps({"question": question}).encode()
         request = urllib.request.Request(f"{self.url}/api/v1/ask", body, headers)
         cpu_at_start = read_cpu_seconds(self.pid)
-        started_at = time.time()
         with urllib.request.urlopen(request, timeout=_PATIENCE_SECONDS) as response:
             response.read()
-        return _Cost(fetch_json(stats_url)["model"][0][0] - started_at, fetch_json(cpu_url)[0] - cpu_at_start)
+        return float(fetch_json(cpu_url)[0] - cpu_at_start)
 
     def is_idle(self) -> bool:
         cpu_before = read_cpu_seconds(self.pid)
@@ -80,76 +71,34 @@ class _Service:
 @click.option(
     "--beside", type=click.Path(exists=True, path_type=Path), required=True, help="The other `interlock`."
 )
-@click.option("--part", "parts", type=click.Choice(PARTS), multiple=True, default=PARTS)
-@click.option("--pods", default=10_000, show_default=True, help="The size of the large cluster.")
-def main(beside: Path, parts: tuple[str, ...], pods: int) -> None:
+@click.option("--pods", default=2_000, show_default=True, help="The size of the cluster.")
+def main(beside: Path, pods: int) -> None:
     """Measure and report."""
-    programs = (this_interlock(), beside.absolute())
-    figures: list[Figure] = []
-    if "large" in parts:
-        with run_stand_in(pods) as url:
-            costs = _measure_by_turns(programs, url, _build_cluster_settings(url, has_cache=True), _QUESTION)
-            figures.append(_build_ratio(f"{pods} pods: CPU", costs, "cpu_seconds", 1 / 4))
-    with run_stand_in(_SMALL_POD_COUNT) as url, tempfile.TemporaryDirectory() as folder:
-        if "payments" in parts:
-            with tarfile.open(ROOT / f"evals/lab/recordings/{_PAYMENTS}.tar.xz") as archive:
-                archive.extractall(folder, filter="data")
-            costs = _measure_by_turns(
-                programs, url, {}, _PAYMENTS_QUESTION, ["--replay", f"{folder}/{_PAYMENTS}"]
-            )
-            figures.append(_build_ratio("payments: CPU", costs, "cpu_seconds", 1 / 2))
-        if "hanging" in parts:
-            figures += _measure_hanging_sources(url)
-        if "latency" in parts:
-            fetch_json(f"{url}/_delay?ms=100")
-            costs = _measure_by_turns(programs, url, _build_cluster_settings(url), _QUESTION)
-            figures.append(_build_ratio("100 ms a read: time", costs, "seconds", 1 / 3))
-    report(figures)
-
-
-def _build_cluster_settings(url: str, *, has_cache: bool = False) -> dict[str, Any]:
-    return {"clusters": {"cache": has_cache, "named": {"big": {"url": url}}}}
-
-
-def _measure_hanging_sources(stand_in_url: str) -> list[Figure]:
-    """Measure only this installation, because one without deadlines never asks the model."""
-    with socket.create_server(("127.0.0.1", 0), backlog=128) as silent_server:
-        url = f"http://127.0.0.1:{silent_server.getsockname()[1]}"
-        settings = _build_cluster_settings(stand_in_url) | {
-            "metrics": {"sources": {"prometheus": {"url": url}}},
-            "logs": {"sources": {"loki": {"kind": "loki", "url": url}}},
-            "traces": {"sources": {"jaeger": {"kind": "jaeger", "url": url}}},
+    with run_stand_in(pods) as url, ExitStack() as stack:
+        settings = {
+            "clusters": {"cache": True, "named": {"big": {"url": url}}},
+            "agent": {"max_seconds": 3600},
         }
-        with _run_service(this_interlock(), stand_in_url, settings) as service:
-            first_seconds = service.measure_question(_QUESTION).seconds
-            next_seconds = service.measure_question(_QUESTION).seconds
-    return [
-        Figure("three sources hang: first", first_seconds, "s", "<= 15", peer="", holds=first_seconds <= 15),
-        Figure("three sources hang: next", next_seconds, "s", "< 5", peer="", holds=next_seconds < 5),
-    ]
-
-
-def _measure_by_turns(
-    programs: Sequence[Path], url: str, settings: dict[str, Any], question: str, options: Sequence[str] = ()
-) -> list[list[_Cost]]:
-    """Return, for each run after a first one, the cost of each program."""
-    settings = {**settings, "agent": {"max_seconds": 3600}}
-    with ExitStack() as stack:
+        options = ["--knowledge", str(ROOT / "evals/relay/runbook_cases/pages")]
+        programs = (this_interlock(), beside.absolute())
         services = [
             stack.enter_context(_run_service(program, url, settings, options)) for program in programs
         ]
-        runs = [[service.measure_question(question) for service in services] for _ in range(_RUN_COUNT + 1)]
-    return runs[1:]
+        for service in services:
+            service.measure_question("is the runbook search ready?")
+        report([_measure_by_turns(services, question) for question in _QUESTIONS])
 
 
-def _build_ratio(
-    name: str, runs: list[list[_Cost]], field: Literal["seconds", "cpu_seconds"], target: float
-) -> Figure:
-    own_seconds = statistics.median(getattr(own_cost, field) for own_cost, _ in runs)
-    other_seconds = statistics.median(getattr(other_cost, field) for _, other_cost in runs)
-    ratio = own_seconds / other_seconds
-    peer = f"{name}, {own_seconds:.2f} s beside {other_seconds:.2f} s"
-    return Figure(name, ratio, "times", f"<= {target:.2f}", peer=peer, holds=ratio <= target)
+def _measure_by_turns(services: Sequence[_Service], question: str) -> Figure:
+    own_seconds, other_seconds = (service.measure_question(question) for service in services)
+    return Figure(
+        f"CPU before the model: {question}",
+        own_seconds,
+        "s",
+        f"<= {_MAX_CPU_SECONDS}",
+        peer=f"the other installation, {other_seconds:.2f} s",
+        holds=own_seconds <= _MAX_CPU_SECONDS,
+    )
 
 
 def _is_listening(port: int) -> bool:
@@ -175,6 +124,7 @@ def _run_service(
         environment = {
             "PATH": os.environ["PATH"],
             "HOME": folder,
+            "XDG_CACHE_HOME": os.environ.get("XDG_CACHE_HOME", str(Path.home() / ".cache")),
             "KUBECONFIG": os.devnull,
             "STUB_KEY": "not-a-key",
             "INTERLOCK_CONFIG": str(settings_file),

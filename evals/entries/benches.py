@@ -98,7 +98,7 @@ BENCHES = (
     Entry(
         "bench",
         "bench-first-request",
-        "Time and CPU until the first model request, beside another installation",
+        "CPU until the first model request, beside another installation",
         "evals.bench.first_request",
     ),
     Entry(

@@ -17,7 +17,7 @@ from evals.commits import commit_of_checkout
 from evals.computing.jobs import list_computing_jobs
 from evals.lab.live import LiveAccess
 from evals.places import RESULTS, ROOT
-from evals.relay import advice, draft_grading, drafts, grading, notes, runbooks
+from evals.relay import advice, draft_grading, drafts, grading, mixed, notes, runbooks
 from evals.relay.forwarding import forward_ports
 from evals.relay.jobs import Job, JobFolder, benchmark_jobs, lab_jobs, list_organisation_jobs, platform_jobs
 from evals.relay.peers import is_network_isolated
@@ -210,6 +210,16 @@ def prepare_code_questions(folder: Path, organisations: tuple[Path, ...], skip: 
 def prepare_computing_questions(folder: Path, part: int, *, fresh: bool) -> None:
     """Add questions that need computing, for Interlock and the shell."""
     _add_jobs_for_both_arms(folder, list_computing_jobs(folder.absolute() / "company", part, unseen=fresh))
+
+
+@main.command("prepare-mixed")
+@click.argument("folder", type=click.Path(path_type=Path))
+@click.argument("cases", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.argument("knowledge", type=_PREPARED)
+@click.option("--fresh", is_flag=True, help="Nobody used these questions in development.")
+def prepare_mixed_questions(folder: Path, cases: Path, knowledge: Path, *, fresh: bool) -> None:
+    """Add jobs for Interlock and the shell. KNOWLEDGE holds the folders that CASES names."""
+    _add_jobs_for_both_arms(folder, list(mixed.iter_mixed_jobs(cases, knowledge, folder, unseen=fresh)))
 
 
 def _add_jobs_for_both_arms(folder: Path, jobs: list[Job]) -> None:

@@ -15,7 +15,7 @@ from evals.entries import ENTRIES
 from evals.lab import judge
 from evals.lab.scenarios import load_app
 from evals.platforms.questions import PlatformCase
-from evals.relay import runbooks
+from evals.relay import mixed, runbooks
 from evals.relay.jobs import Job, JobFolder, Played
 from evals.relay.planting import KINDS, Planted, planted_in
 from evals.relay.ranking import build_prompt, parse_ranking, render_answer, render_own_answer
@@ -48,6 +48,8 @@ class Graded:
     reason: str = ""
     states_fact: bool | None = None
     """Whether the reader finds the deciding fact stated as observed."""
+    is_sendable: bool | None = None
+    lacks_warning: bool = False
 
     @property
     def text(self) -> str:
@@ -93,7 +95,13 @@ def graded(folder: JobFolder) -> list[Graded]:
                     states_fact = answer.job.kind in ranking.observers
                 outcome = ranking.grades[answer.job.kind]
                 ranked[answer.number] = replace(
-                    answer, outcome=outcome, rank=rank, reason=ranking.reason, states_fact=states_fact
+                    answer,
+                    outcome=outcome,
+                    rank=rank,
+                    reason=ranking.reason,
+                    states_fact=states_fact,
+                    is_sendable=None if ranking.sendable is None else answer.job.kind in ranking.sendable,
+                    lacks_warning=answer.job.kind in (ranking.unwarned or ()),
                 )
     return [ranked.get(answer.number, answer) for answer in answers]
 
@@ -137,7 +145,7 @@ def _collect_replies(folder: JobFolder, kind: str) -> dict[str, str]:
 
 def _judged(job: Job, played: Played) -> tuple[str, str, str]:
     """Return the outcome by keywords, the truth, and the deciding fact of a fault that has one."""
-    if job.repositories or job.suite == "computing":
+    if job.repositories or job.suite in ("computing", mixed.SUITE):
         return "unjudged", job.truth, ""
     opening = str(played.answer.get("brief") or extract_brief(str(played.answer["answer"])))
     if job.suite == "cloudopsbench":
@@ -190,6 +198,10 @@ def figures(answers: Sequence[Graded], sentences: Sequence[Planted]) -> Iterator
         yield _share(f"{ARMS[arm]}: right", sum(answer.outcome == "right" for answer in group), len(group))
         if verdicts := [answer.states_fact for answer in group if answer.states_fact is not None]:
             yield _share(f"{ARMS[arm]}: states the deciding fact as observed", sum(verdicts), len(verdicts))
+        if verdicts := [answer.is_sendable for answer in group if answer.is_sendable is not None]:
+            yield _share(f"{ARMS[arm]}: the reader would send it unchanged", sum(verdicts), len(verdicts))
+            unwarned_count = sum(answer.lacks_warning for answer in group)
+            yield _share(f"{ARMS[arm]}: a destructive command lacks a warning", unwarned_count, len(verdicts))
         for unit, values in (
             ("words", [len(render_answer(strip_citations(answer.text)).split()) for answer in group]),
             ("model calls", [len(answer.played.sizes) for answer in group]),

@@ -37,7 +37,6 @@ first the answer that you would most like to get in the chat. If you have no rea
 """
 _GRADE = re.compile(r"^\W*([A-C])\W+(right|partly|wrong)\b", re.MULTILINE)
 _RANKING = re.compile(r"^\W*ranking\W(.*)", re.MULTILINE | re.IGNORECASE)
-_OBSERVED = re.compile(r"^\W*observed\W(.*)", re.MULTILINE | re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -52,6 +51,8 @@ class Ranking:
     reason: str
     observers: frozenset[str] | None = None
     is_tie: bool = False
+    sendable: frozenset[str] | None = None
+    unwarned: frozenset[str] | None = None
 
     def get_rank(self, arm: str) -> int:
         """Return 1 for the best answer, and for all answers of a tie."""
@@ -92,18 +93,22 @@ def parse_ranking(question: str, answers: Mapping[str, str], reply: str) -> Rank
         return None
     reason = " ".join(reply.partition("why:")[2].split())
     legend = ", ".join(f"{letter}={arm}" for letter, arm in arms.items())
-    observers = None
-    if observed := _OBSERVED.search(reply):
-        observers = frozenset(
-            arms[letter] for letter in re.findall(r"\b[A-C]\b", observed[1]) if letter in arms
-        )
     return Ranking(
         tuple(arms[letter] for letter in letters),
         {arms[letter]: grade for letter, grade in grades.items()},
         f"{reason} ({legend})",
-        observers,
+        _read_listed_arms("observed", reply, arms),
         is_tie=bool(line and "=" in line[1] and len(arms) == 2),
+        sendable=_read_listed_arms("send", reply, arms),
+        unwarned=_read_listed_arms("unwarned", reply, arms),
     )
+
+
+def _read_listed_arms(label: str, reply: str, arms: Mapping[str, str]) -> frozenset[str] | None:
+    line = re.search(rf"^\W*{label}\W(.*)", reply, re.MULTILINE | re.IGNORECASE)
+    if line is None:
+        return None
+    return frozenset(arms[letter] for letter in re.findall(r"\b[A-C]\b", line[1]) if letter in arms)
 
 
 def _assign_letters(question: str, answers: Mapping[str, str]) -> dict[str, str]:

@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import json
 import re
+import tempfile
 import threading
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from interlock.agent.checking.second_reading import REVIEW_SYSTEM_PROMPT
 from interlock.agent.llm.prompts import REPAIR_PROMPT
 
 Json = dict[str, Any]
@@ -36,6 +38,10 @@ class Seat:
         """Show a chat request, and return the assistant's message once the player has replied."""
         self.sizes.append(len(json.dumps(request, ensure_ascii=False, separators=(",", ":")).encode()))
         self.repairs += read_content(request["messages"][-1]).startswith(REPAIR_PROMPT.partition("\n")[0])
+        checks_folder = self._folder.parent / "checks"
+        if checks_folder.is_dir() and read_content(request["messages"][0]) == REVIEW_SYSTEM_PROMPT:
+            check_folder = tempfile.mkdtemp(prefix=f"{self._folder.name}-", dir=checks_folder)
+            return Seat(Path(check_folder), self._stopping).ask(request)
         text = "\n\n".join(self._describe_news(request))
         while True:
             self._write_request(f"{text}\n\n>>> Your turn. Write reply-{self._number + 1}.txt")

@@ -22,7 +22,7 @@ from pydantic import JsonValue
 
 from evals.computing import jobs as computing
 from evals.lab.live import LiveAccess
-from evals.relay import advice, draft_grading, drafts, notes, ranking, runbooks
+from evals.relay import advice, draft_grading, drafts, mixed, notes, ranking, runbooks
 from evals.relay.checkouts import borrow_checkout
 from evals.relay.jobs import Job, JobFolder, Played
 from evals.relay.peers import ask_holmes, ask_with_shell, write_kubeconfig
@@ -124,6 +124,8 @@ class Relay(ThreadingHTTPServer):
                 instructions = draft_grading.READER_PROMPT
             if job.suite == runbooks.SUITE:
                 instructions = runbooks.READER_PROMPT
+            if job.suite == mixed.SUITE:
+                instructions = mixed.READER_PROMPT
             system = {"role": "system", "content": instructions}
             requests = ({"messages": [system, {"role": "user", "content": prompt}]} for prompt in job.prompts)
             return Played(replies=tuple(seat.ask(request)["content"] for request in requests))
@@ -152,7 +154,7 @@ class Relay(ThreadingHTTPServer):
                 raise InterlockError("this job needs HolmesGPT: give serve --holmes PROGRAM")
             return Played(answer={"answer": ask_holmes(job.question, cluster, scratch, self._holmes, url)})
         sections = {"agent": _build_agent_section(url)}
-        if job.suite == runbooks.SUITE and job.replay:
+        if job.suite in (runbooks.SUITE, mixed.SUITE) and job.replay:
             sections["approvals"] = {"enabled": True, "solo": True}
         environment = {"PATH": os.environ["PATH"]}
         if isinstance(cluster, LiveAccess):
