@@ -217,14 +217,14 @@ class AgentSettings(LazyModel):
         default=30,
         gt=0,
         le=1800,
-        description="The time limit, in seconds, of the reads before the first model call. If you set "
+        description="The time limit, in seconds, of the first runbook search and of each investigation. If you set "
         "`max_seconds` and not this, it is half of `max_seconds`, which is also its upper limit.",
     )
     source_seconds: float = Field(
         default=5,
         gt=0,
         le=900,
-        description="The number of seconds for which the first reads of a question wait for each reply from "
+        description="The number of seconds for which an investigation waits for each reply from "
         "a log store, metric store or other source.",
     )
     questions_waiting: int = Field(
@@ -266,7 +266,7 @@ class AgentSettings(LazyModel):
 
     @property
     def initial_read_seconds(self) -> float:
-        """The time limit of the reads before the first model request."""
+        """The time limit of the reads that code chooses for a model."""
         if "max_seconds" in self.model_fields_set and "context_seconds" not in self.model_fields_set:
             return self.max_seconds / 2
         return min(self.context_seconds, self.max_seconds / 2)

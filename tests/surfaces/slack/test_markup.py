@@ -15,8 +15,13 @@ from interlock.surfaces.slack.markup import parse_user_message
 @pytest.mark.parametrize(
     ("text", "words", "quoted"),
     [
-        ("<!here> <@U0BOT> why? <@UBO>", "why?", []),
-        ("is web up (cc <@UBO>, <@UCY>)", "is web up", []),
+        ("<!here> <@U0BOT> why? <@UBO>", "@here  why? @UBO", []),
+        ("is web up (cc <@UBO>, <@UCY>)", "is web up (cc @UBO, @UCY)", []),
+        (
+            "ok with ```a: 1``` but not ```a: 2```?",
+            "ok with [pasted text] but not [pasted text]?",
+            ["a: 1", "a: 2"],
+        ),
         ("did <@UBO|bo> do it?", "did @bo do it?", []),
         ("is ```web``` up?", "is  web  up?", []),
         ("is <http://shop.example|shop.example> up?", "is shop.example up?", []),

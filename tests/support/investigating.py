@@ -1,0 +1,85 @@
+"""Makes a scripted model begin a conversation as a real one does for a fault: with the tool `investigate`.
+
+The script then finds the tool's result at the end of the question's message, and never sees that round.
+"""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from dataclasses import replace
+
+from langchain_core.messages import HumanMessage
+
+from evals.scripted import Says
+from tests.fakes.openai_server import Reply, ToolCall, serving
+
+TOOL = "investigate"
+_FACTS_TITLE = "Problems that automatic checks found"
+
+
+def read_subject(prompt):
+    """Return the question's first paragraph, or '' if the prompt needs no investigation."""
+    if (
+        _FACTS_TITLE in prompt
+        or "This is a follow-up." in prompt
+        or "clusters that the asker may" not in prompt
+    ):
+        return ""
+    return prompt.partition("\n\n")[0][:2_000]
+
+
+def investigate_first(script):
+    """Wrap a script of `ScriptedModel`."""
+
+    def reply(messages, tools):
+        if TOOL in tools and messages[-1].type == "human" and (subject := read_subject(messages[-1].text)):
+            return Says(calls=((TOOL, {"subject": subject}),))
+        folded_messages = []
+        for message in messages:
+            if message.type == "tool" and message.name == TOOL:
+                folded_messages[-2:] = [HumanMessage(f"{folded_messages[-2].text}\n\n{message.text}")]
+            else:
+                folded_messages.append(message)
+        return script(folded_messages, tools)
+
+    return reply
+
+
+def investigate_first_over_http(script):
+    """Wrap a script of the OpenAI stand-in."""
+
+    def reply(request):
+        message = request["messages"][-1]
+        is_offered = any(tool["function"]["name"] == TOOL for tool in request.get("tools", ()))
+        if is_offered and message["role"] == "user" and (subject := read_subject(str(message["content"]))):
+            return Reply(calls=(ToolCall.of(TOOL, subject=subject),))
+        return script(fold_investigation(request))
+
+    return reply
+
+
+def fold_investigation(request):
+    """Return the request with the result of `investigate` at the end of the question."""
+    messages = []
+    for message in request["messages"]:
+        calls = messages[-1].get("tool_calls") if messages else None
+        if calls and calls[0]["function"]["name"] == TOOL:
+            messages[-2:] = [
+                {"role": "user", "content": f"{messages[-2]['content']}\n\n{message['content']}"}
+            ]
+        else:
+            messages.append(message)
+    return {**request, "messages": messages}
+
+
+@contextmanager
+def serve_investigating_model(script):
+    """Serve the script. `requests` holds only what the script saw."""
+    requests = []
+
+    def record_request(request):
+        requests.append(request)
+        return script(request)
+
+    with serving(investigate_first_over_http(record_request)) as server:
+        yield replace(server, requests=requests)
