@@ -303,7 +303,7 @@ def rows(answers: Sequence[Graded], measurements: Sequence[Measurement]) -> Iter
     )
     groups: dict[tuple[str, str, str], list[Graded]] = {}
     for answer in answers:
-        suite = "repositories" if answer.job.suite == runbooks.SUITE else answer.job.suite
+        suite = "repositories" if answer.job.suite in (runbooks.SUITE, mixed.SUITE) else answer.job.suite
         groups.setdefault((suite, answer.job.kind, answer.job.part), []).append(answer)
     for (suite, kind, _), group in groups.items():
         counts, job = Counts(**Counter(one.outcome for one in group)), group[0].job
@@ -337,7 +337,7 @@ def rows(answers: Sequence[Graded], measurements: Sequence[Measurement]) -> Iter
 
 
 def _describe_cases(job: Job) -> str:
-    if job.suite == runbooks.SUITE:
+    if job.suite in (runbooks.SUITE, mixed.SUITE):
         return job.part
     if job.repositories:
         return "everyday questions of organisations"
