@@ -7,11 +7,9 @@ from contextlib import suppress
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.charts.curves import METRIC_TOOLS
-from interlock.agent.charts.plot_request import find_plotted_metric
-from interlock.agent.context.names import CONTROLLER_KINDS, parse_object_ref
+from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.tools.diagnose.problem import Symptom
@@ -43,15 +41,6 @@ def measure_symptom(diagnosis: Evidence, call_tool: CallTool) -> Evidence | None
     for problem in diagnosis.parse_data(DiagnosisReport).problems[:1]:
         metric = _METRIC_BY_SYMPTOM.get(problem.symptom)
         subject = problem.subject
-        if metric and subject.kind in CONTROLLER_KINDS:
-            return _measure_workload(metric, subject.namespace, subject.name, call_tool)
-    return None
-
-
-def measure_plotted_metric(question: str, reply: CheckedReply, call_tool: CallTool) -> Evidence | None:
-    """Read the metric that a request for a plot names, for the first workload that the reply is about."""
-    metric = find_plotted_metric(question)
-    for subject in filter(None, map(parse_object_ref, reply.subjects)):
         if metric and subject.kind in CONTROLLER_KINDS:
             return _measure_workload(metric, subject.namespace, subject.name, call_tool)
     return None

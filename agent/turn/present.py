@@ -24,7 +24,6 @@ from interlock.agent.answers.written_citations import restrict_citations
 from interlock.agent.backends.metrics import list_available_metric_tools
 from interlock.agent.charts.curves import METRIC_TOOLS
 from interlock.agent.charts.evidence import (
-    measure_plotted_metric,
     measure_symptom,
     select_chart_evidence,
 )
@@ -66,8 +65,8 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     if turn.mode != BUILT_IN_MODEL:
         model_evidence = (
             evidence
-            for index, (_, evidence) in enumerate(turn.evidence.list_with_display_ids())
-            if index >= turn.initial_evidence_count
+            for _, evidence in turn.evidence.list_with_display_ids()
+            if evidence.id not in turn.survey_ids
             or (evidence.args.get("namespace") and evidence.tool != DIAGNOSIS_TOOL)
         )
         turn.uncited_calls += list_uncited_calls(reply, model_evidence, turn.previous_turns)
@@ -186,7 +185,7 @@ def _present_draft(turn: ActiveTurn) -> tuple[AnswerDraft | None, list[Offer]]:
 
 
 def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Offer]) -> list[Offer]:
-    if "stopped" in turn.step_marks:
+    if "stopped" in turn.step_marks or not turn.can_offer:
         return []
     if turn.step_marks:
         return (
@@ -287,7 +286,9 @@ def build_change_offers(turn: ActiveTurn, reply: CheckedReply) -> list[Offer]:
     There are none if changes are disabled, the model has already requested a change, or the question is
     about several clusters.
     """
-    if turn.change_requester is None or turn.change_requester.requested_changes or turn.route.fleet_call:
+    if turn.change_requester is None or turn.change_requester.requested_changes:
+        return []
+    if turn.route.fleet_call or turn.fleet_report or len(set(turn.investigated_clusters)) > 1:
         return []
 
     cluster = turn.target.cluster or turn.runtime.clusters.default
@@ -322,8 +323,8 @@ def _build_charts(
 ) -> list[Chart]:
     """Return the charts of a reply. They are drawn from redacted evidence, never from the reply's text."""
     is_built_in = turn.mode == BUILT_IN_MODEL
-    wants_plot = is_plot_request(turn.question_text)
-    if not (is_built_in or wants_plot or turn.named_series):
+    wants_plot = is_built_in and is_plot_request(turn.question_text)
+    if not (is_built_in or turn.named_series):
         return []
     evidence = select_chart_evidence(
         turn.evidence, {*cited_ids, *turn.named_series}, is_plot_request=wants_plot
@@ -337,9 +338,7 @@ def _build_charts(
         entry.tool in METRIC_TOOLS for entry in evidence.values()
     ):
         measurement = None
-        if wants_plot and not is_built_in and not turn.named_series:
-            measurement = measure_plotted_metric(turn.question_text, reply, turn.tool_runner.call_tool)
-        elif diagnosis and is_built_in and not turn.spend.stop_reason:
+        if diagnosis and is_built_in and not turn.spend.stop_reason:
             with limit_source_wait(turn.runtime.limits.source_seconds):
                 measurement = measure_symptom(diagnosis, turn.tool_runner.call_tool)
         if measurement:

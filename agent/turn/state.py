@@ -98,21 +98,7 @@ class ActiveTurn:
         self.previous_turns = previous_turns
         self.conversation = conversation
         self.models = models
-        self.limit_messages: list[str] = []
-        self.notices: list[str] = []
-        self.survey_ids: set[str] = set()
-        """The ids of the evidence of which the model got only a selection of facts."""
-        self.recalled_note_ids: set[str] = set()
-        self.summary_conversation = ""
-        """Once the model has read the channel, the conversation that stores the answer."""
-        self.can_offer = True
-        self.investigated_clusters: list[str] = []
-        self.step_marks: set[str] = set()
-        self.finding = Finding()
-        self.revises_finding = False
-        self.wanted_offers: list[int] = []
-        self.unrelated_turns: dict[str, list[int]] = {}
-        self.named_series: dict[str, str] = {}
+        self._clear_progress()
         self.uncited_calls: list[CallRecord] = []
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend
@@ -179,6 +165,23 @@ class ActiveTurn:
         self.fleet_report: FleetReport | None = None
         if self.route.lookup:
             self._record_evidence(self.route.lookup)
+
+    def _clear_progress(self) -> None:
+        self.limit_messages: list[str] = []
+        self.notices: list[str] = []
+        self.survey_ids: set[str] = set()
+        """The ids of the evidence of which the model got only a selection of facts."""
+        self.recalled_note_ids: set[str] = set()
+        self.summary_conversation = ""
+        """Once the model has read the channel, the conversation that stores the answer."""
+        self.can_offer = True
+        self.investigated_clusters: list[str] = []
+        self.step_marks: set[str] = set()
+        self.finding = Finding()
+        self.revises_finding = False
+        self.wanted_offers: list[int] = []
+        self.unrelated_turns: dict[str, list[int]] = {}
+        self.named_series: dict[str, str] = {}
 
     def _add_backends(self) -> None:
         attachments = list_attachments(self.question.quotes)
