@@ -32,6 +32,7 @@ from interlock.core.context_variables import set_for_block
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.redaction import markers, own_credentials, structure
 from interlock.core.redaction.control import strip_control_characters
+from interlock.core.redaction.decoded_parts import DecodedParts
 from interlock.core.redaction.literals import build_literals_pattern
 from interlock.core.redaction.marker_numbers import PERSONAL_KINDS, CountedMarkers, KeyedMarkers, TextOrigin
 from interlock.core.redaction.markers import (
@@ -67,6 +68,7 @@ from interlock.core.text.untrusted import CleanText, Untrusted
 
 Pii = Literal["email", "iban"]
 _MAX_PASSES = 6
+_MAX_DECODING_DEPTH = 2  # CSV in a JSON log, or a JSON log in CSV
 _MAX_COPY_VALUES = 500
 _PERSONAL_DATA_KINDS = ("card", "iban", "email")
 _MAX_SEEN_SPELLINGS = 4_000
@@ -74,6 +76,7 @@ _PROCESS_KEY = os.urandom(32)
 _MATCH_BYTES = 200
 MAX_COUNTED_TEXT_BYTES = 50_000
 _TEXT_SEPARATOR = "\n\x00\n"
+_BREAKS_TO_SPACES = str.maketrans("\t\n", "  ")
 _JSON_TEXT_PATTERN = re.compile(rb'"(?:[^"\\]++|\\.)*+"')
 _SCAN_CACHE: ContentCache[tuple[SecretMatch, ...]] = ContentCache(max_bytes=8 << 20)
 """The positions and kinds of the secrets in recent texts, without their values."""
@@ -131,6 +134,12 @@ class Redactor:
         redactor = copy(self)
         redactor._typed_bytes = typed_text.encode(errors="replace").lower()
         redactor._earlier_spellings = tuple(self._seen_spellings or ())
+        return redactor
+
+    def copy_with_known_secrets(self, spellings: Iterable[str]) -> Redactor:
+        """Return a redactor that also hides these texts."""
+        redactor = copy(self)
+        redactor._earlier_spellings = (*self._earlier_spellings, *(text.encode() for text in spellings))
         return redactor
 
     def take_copy_hider(self) -> Callable[[bytes], bytes] | None:
@@ -231,6 +240,28 @@ class Redactor:
             texts = [strip_control_characters(text).text for text in texts]
         redacted_text, _ = self._redact_until_stable(_TEXT_SEPARATOR.join(texts), frozenset())
         return redacted_text.split(_TEXT_SEPARATOR)
+
+    def clean_rows(self, rows: Sequence[Sequence[str]]) -> list[list[str]]:
+        """Redact the decoded cells of a table, each alone and with its row and column. The table keeps its shape."""
+        rows = [[strip_control_characters(cell).text for cell in row] for row in rows if row]
+        cells_text = _TEXT_SEPARATOR.join(cell for row in rows for cell in row)
+        # The separators have the same length in both texts, so that the offsets agree.
+        table_text = "  \n".join(
+            " \t ".join(cell.translate(_BREAKS_TO_SPACES) for cell in row) for row in rows
+        )
+        matches = [
+            match for text in (cells_text, table_text) for match in self._redact_until_stable(text, ())[1]
+        ]
+        raw = cells_text.encode()
+        matches = _convert_to_byte_matches(cells_text, matches)
+        matches = merge_overlapping_matches(
+            exclude_markers_from_matches(matches, [*_iter_separator_spans(raw)], raw)
+        )
+        marker_texts = self._build_markers_for_matches(raw, matches, [self._own_secrets_pattern])
+        cells = iter(
+            replace_matches_with_markers(raw, matches, marker_texts).raw.decode().split(_TEXT_SEPARATOR)
+        )
+        return [[next(cells) for _ in row] for row in rows]
 
     def clean_value(self, value: JsonValue) -> tuple[JsonValue, Mapping[str, int]]:
         """Return a parsed JSON document with its secrets redacted, and the number of redactions per kind.
@@ -333,22 +364,31 @@ class Redactor:
         cached_matches = _SCAN_CACHE.get_value(cache_key)
         if cached_matches is not None:
             return list(cached_matches), set()
+        matches, copy_values = self._apply_rules(raw, _MAX_DECODING_DEPTH)
+        if not copy_values:  # these are secrets, which the cache must not hold
+            _SCAN_CACHE.store_value(cache_key, tuple(matches), _MATCH_BYTES * len(matches))
+        return matches, copy_values
+
+    def _apply_rules(self, raw: bytes, depth: int) -> tuple[list[SecretMatch], set[str]]:
         matches = [
             *own_credentials.find_pattern_matches(self._own_secrets_pattern, raw, "own", RANK_OWN_SECRET),
             *scan_for_secrets(raw, skipped_rule_ids=self._skipped_rule_ids),
         ]
         text = raw.decode()
         structural_secrets = structure.find_structural_secrets_in_text(text)
-        offset_map = map_char_to_byte_offsets(
-            text, (offset for match in structural_secrets.matches for offset in (match.start, match.end))
-        )
-        matches += [
-            match._replace(start=offset_map[match.start], end=offset_map[match.end])
-            for match in structural_secrets.matches
-        ]
-        if not structural_secrets.copy_values:  # these are secrets, which the cache must not hold
-            _SCAN_CACHE.store_value(cache_key, tuple(matches), _MATCH_BYTES * len(matches))
-        return matches, structural_secrets.copy_values
+        matches += _convert_to_byte_matches(text, structural_secrets.matches)
+        parts = DecodedParts(raw) if depth else None
+        if parts is None or not parts.raw:
+            return matches, structural_secrets.copy_values
+        decoded_matches, decoded_values = self._apply_rules(bytes(parts.raw), depth - 1)
+        return parts.merge_matches(matches, decoded_matches), structural_secrets.copy_values | decoded_values
+
+
+def _convert_to_byte_matches(text: str, matches: Sequence[SecretMatch]) -> list[SecretMatch]:
+    offsets = map_char_to_byte_offsets(
+        text, (offset for match in matches for offset in (match.start, match.end))
+    )
+    return [match._replace(start=offsets[match.start], end=offsets[match.end]) for match in matches]
 
 
 def _iter_separator_spans(raw: bytes) -> Iterator[tuple[int, int]]:

@@ -21,6 +21,7 @@ from interlock.core.redaction.rules import load_all_redaction_rules
 _BASE64_BLOB_PATTERN = rb"[A-Za-z0-9+/_-]{24,}={0,2}"
 _MAX_BASE64_DEPTH = 2  # a Secret's data may hold base64 of base64
 _ESCAPED_PUNCTUATION_PATTERN = re.compile(rb"\\{1,4}u00(2[267bB]|3[cdeCDE])")
+_LINE_NUMBER_PATTERN = re.compile(rb"(?:[^\s:]{1,300}:)?(\d{1,7}):?(?=\s|\Z)")
 PERSONAL_RULE_IDS = frozenset(("email",))
 
 
@@ -37,11 +38,23 @@ def scan_for_secrets(
         if rule.id not in skipped_rule_ids
         for match in rule.find(raw)
     ]
-    matches = list(exclude_references(raw, matches))
+    matches = [match for match in exclude_references(raw, matches) if not _is_line_number(raw, match)]
     if depth:
         matches += _find_base64_encoded_secrets(raw, depth)
         matches += _find_secrets_behind_escapes(raw, skipped_rule_ids)
     return matches
+
+
+def _is_line_number(raw: bytes, match: SecretMatch) -> bool:
+    """Return whether a match is only the `13` or `path:13` that starts the line after line 12 of a listing."""
+    number = _LINE_NUMBER_PATTERN.fullmatch(raw, match.start, match.end)
+    if number is None:
+        return False
+    *earlier_lines, indentation = raw[max(match.start - 2_000, 0) : match.start].rsplit(b"\n", 2)
+    if not earlier_lines or indentation.strip():
+        return False
+    previous_number = _LINE_NUMBER_PATTERN.match(earlier_lines[-1].lstrip())
+    return previous_number is not None and int(previous_number[1]) + 1 == int(number[1])
 
 
 def _find_secrets_behind_escapes(raw: bytes, skipped_rule_ids: frozenset[str]) -> Iterator[SecretMatch]:

@@ -31,7 +31,7 @@ _MAX_COMMAND_BYTES = 4_096
 _CommandStep = tuple[bool, int, argv.CommandState]
 """Whether a command is written as a list, the offset of one of its words, and the state before that word."""
 _NETRC_PATTERN = rb"\b(?:login|machine|account)\s+\S+\s+(?:account\s+\S+\s+)?password\s+([^\s\"'\x00]{3,})"
-_PGPASS_PATTERN = rb"(?m)^(?:[\w.-]*[A-Za-z][\w.-]*|\*|\d+\.\d+\.\d+\.\d+):(?:\d{2,5}|\*):[\w.*-]{1,64}:[\w.*@-]{1,64}:([^\s:]{3,})\r?$"
+_PGPASS_PATTERN = rb"(?m)(?:^|\": ?\")(?:[\w.-]*[A-Za-z][\w.-]*|\*|\d+\.\d+\.\d+\.\d+):(?:\d{2,5}|\*):[\w.*-]{1,64}:[\w.*@-]{1,64}:([^\s:]{3,}?)(?:\r?$|\"[,}])"
 _REDIS_AUTH_PATTERN = (
     rb"(?:\b(?:AUTH|requirepass|masterauth)[\"']? +[\"']?(?:default )?|\buser \S+ on >)([^\s\"']{6,})"
 )

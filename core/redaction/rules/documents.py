@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from interlock.core.redaction.engine import compile_re2_pattern
 from interlock.core.redaction.guards import is_random_looking
@@ -17,6 +17,7 @@ from interlock.core.redaction.names import (
 )
 from interlock.core.redaction.rule import FakeSecret, Rule
 from interlock.core.redaction.secret_values import should_redact_value
+from interlock.core.redaction.sheets import iter_sheets
 
 _MAX_HEADER_BYTES = 2_000
 _MAX_NAME_CHARS = 60
@@ -57,7 +58,11 @@ def find_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 
 def find_csv_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
-    """Find the values under or beside a secret's name in a text that begins with a CSV header."""
+    """Find the values under or beside a secret's name in CSV. At the start of a text, its rows may be uneven."""
+    for sheet in iter_sheets(raw):
+        rows = ([(start, raw[start:end]) for start, end in row] for row in sheet.rows)
+        if _NAME_STEM_PATTERN.search(raw[sheet.rows[0][0][0] : sheet.rows[-1][-1][1]].lower()):
+            yield from _iter_cell_secrets(rows)
     header_end = raw.find(b"\n", 0, _MAX_HEADER_BYTES)
     if header_end < 0:
         return
@@ -78,24 +83,34 @@ def find_labelled_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 
 def _iter_table_secrets(table: bytes, delimiter: bytes, offset: int) -> Iterator[SecretMatch]:
+    def iter_rows(row_start: int) -> Iterator[Iterable[tuple[int, bytes]]]:
+        has_name = False
+        for row in table.split(b"\n"):
+            has_name = has_name or bool(_NAME_STEM_PATTERN.search(row.lower()))
+            cells = _CELL_PATTERN_BY_DELIMITER[delimiter].finditer(row) if has_name else ()
+            yield [(row_start + cell.start(1), cell[1]) for cell in cells]
+            row_start += len(row) + 1
+
+    return _iter_cell_secrets(iter_rows(offset))
+
+
+def _iter_cell_secrets(rows: Iterable[Iterable[tuple[int, bytes]]]) -> Iterator[SecretMatch]:
     """A sheet has no fixed header, so any cell may name the rest of its row and of its column.
 
     Such a cell may also be a step, as `Rotate password` is. It hides only cells that look like nothing but a secret.
     """
     header_names: dict[int, str] = {}
     possible_names: dict[int, str] = {}
-    for row_number, row in enumerate(table.split(b"\n")):
-        if possible_names or _NAME_STEM_PATTERN.search(row.lower()):
-            row_name = ""
-            for column, cell in enumerate(_CELL_PATTERN_BY_DELIMITER[delimiter].finditer(row)):
-                name = header_names.get(column) or possible_names.get(column) or row_name
-                if name and (column in header_names or _looks_like_bare_secret(cell[1])):
-                    yield from _iter_secret_words(name, cell[1], offset + cell.start(1))
-                if cell_name := _read_secret_name(cell[1]):
-                    row_name = possible_names[column] = cell_name
+    for row_number, row in enumerate(rows):
+        row_name = ""
+        for column, (offset, cell) in enumerate(row):
+            name = header_names.get(column) or possible_names.get(column) or row_name
+            if name and (column in header_names or _looks_like_bare_secret(cell)):
+                yield from _iter_secret_words(name, cell, offset)
+            if cell_name := _read_secret_name(cell):
+                row_name = possible_names[column] = cell_name
         if row_number == 0:
             header_names = dict(possible_names)
-        offset += len(row) + 1
 
 
 def _looks_like_bare_secret(text: bytes) -> bool:

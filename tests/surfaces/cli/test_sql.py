@@ -41,3 +41,9 @@ def test_ask_reads_every_input_and_saves_the_whole_table(interlock, tmp_path, mo
     assert "Only the first 5000 of 5001 rows" in lines[0]
     assert lines[-1] == '"search",4999,"ana",""'
     assert "no table E99" in interlock("ask", "--csv", "E99").err
+
+
+def test_a_sheet_is_decoded_before_it_is_redacted(interlock, tmp_path):
+    (tmp_path / "a.csv").write_text('url,ms\n/v1?token=abc123def456,15\n"{""password"":""plum42x""}",90\n')
+    query = "SELECT sum(ms) FROM file('a.csv') WHERE url NOT LIKE '%plum%' AND url NOT LIKE '%abc1%'"
+    assert interlock("sql", query, "--input", "a.csv").out.split()[-1] == "105"

@@ -11,13 +11,14 @@ import zlib
 import pytest
 
 from interlock.core.errors import BadInput
+from interlock.core.redaction import Redactor
 from interlock.tools.sql.batches import ReadBudget, RowWriter
 from interlock.tools.sql.messages import Scan
 from interlock.tools.sql.tables.sheets import parse_sheet
 
 
 def read_sheet(text):
-    table = parse_sheet("the sheet", text)
+    table = parse_sheet("the sheet", text, Redactor())
     writer = RowWriter(ReadBudget())
     table.read_rows(Scan(tuple(table.schema.types)), writer)
     writer.pack_rows()
@@ -68,6 +69,6 @@ def test_a_row_of_another_width_is_named():
     ],
 )
 def test_a_doubtful_column_has_a_note_whenever_it_is_used(cells, note):
-    table = parse_sheet("the sheet", "\n".join(f"team;{cell}" for cell in ["cost", *cells]))
+    table = parse_sheet("the sheet", "\n".join(f"team;{cell}" for cell in ["cost", *cells]), Redactor())
     assert note in table.read_rows(Scan(("cost",)), RowWriter(ReadBudget())).notes[0]
     assert table.read_rows(Scan(("team",)), RowWriter(ReadBudget())).notes == []

@@ -48,11 +48,11 @@ def open_file(context: Context, name: str = "", key: str = "") -> Table:
     document = parse_json_or_none(text)
     if isinstance(document, dict | list):
         return open_document(title, redactor.clean_value(document)[0], key)
-    text = redactor.clean_text(text)
     first_line = text.lstrip().partition("\n")[0]
     is_log = first_line.startswith(("{", "[")) or parse_log_line(first_line).at or not find_separator(text)
     if title.lower().endswith((".csv", ".tsv")) or not is_log:
-        return parse_sheet(title, text)
+        return parse_sheet(title, text, redactor)
+    text = redactor.clean_text(text)
 
     def read_lines(scan: Scan, writer: RowWriter) -> Coverage:
         lines = (parse_log_line(line.rstrip("\r")) for line in text.split("\n") if line.strip())

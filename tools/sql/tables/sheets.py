@@ -9,6 +9,7 @@ import re
 from collections.abc import Mapping, Sequence
 
 from interlock.core.errors import BadInput
+from interlock.core.redaction import Redactor
 from interlock.core.text.wording import parse_time_or_none
 from interlock.tools.sql.messages import REAL, TEXT, TIME, WHOLE, TableSchema
 from interlock.tools.sql.tables.table import (
@@ -51,7 +52,7 @@ def find_separator(text: str) -> str:
     return max(widths, key=widths.__getitem__, default="")
 
 
-def parse_sheet(title: str, text: str) -> Table:
+def parse_sheet(title: str, text: str, redactor: Redactor) -> Table:
     separator = find_separator(text) or max(";,\t", key=text.partition("\n")[0].count)
     if declaration := _SEPARATOR_LINE_PATTERN.match(text):
         text = text[declaration.end() :]
@@ -68,6 +69,7 @@ def parse_sheet(title: str, text: str) -> Table:
     for number, row in enumerate(rows, 2):
         if len(row) != len(header):
             raise BadInput(f"row {number} of {title} has {len(row)} cells, and its header has {len(header)}")
+    header, *rows = redactor.clean_rows([header, *rows]) or [[]]
     names = number_repeated_names(map(str.strip, header))
     cells_by_name = {name: [row[index].strip() for row in rows] for index, name in enumerate(names)}
     usual_sign = _find_usual_decimal_sign(cells_by_name) or ("." if separator == "," else "")

@@ -1,0 +1,140 @@
+"""A secret that is hidden in a line stays hidden in every format that Interlock decodes."""
+
+from __future__ import annotations
+
+import csv
+import io
+import json
+from functools import cache, partial
+
+import pytest
+
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.rule import FakeSecret
+from interlock.core.redaction.rules import load_all_redaction_rules
+from interlock.core.redaction.shapes import load_all_document_shapes
+from interlock.core.text.untrusted import Untrusted
+from tests.support.growth import assert_linear_cost
+from tests.support.redaction_examples import fill_in_fake_secrets
+
+TIME = "2026-12-01T10:00:00Z"
+QUOTED_EXAMPLES = (
+    ('{"msg":"dial","password":"', FakeSecret(14), '"}'),
+    ('login client_secret="$!', FakeSecret(14), '" done'),
+    ('password="two, words; ', FakeSecret(6), '"'),
+    ('{"cvv": "7', FakeSecret(2, "3456789"), '"}'),
+    (r'{"body":"{\"api_key\":\"', FakeSecret(20), r'\"}"}'),
+    ('["run", "--token", "', FakeSecret(20), '"]'),
+    ("kind: Secret\nstringData:\n  a: ", FakeSecret(12)),
+)
+
+
+@cache
+def list_hidden_values(seed):
+    """Return each example of a rule or a shape, with the ends of what is hidden in it."""
+    examples = [*QUOTED_EXAMPLES, *(rule.example for rule in load_all_redaction_rules())]
+    lines = [fill_in_fake_secrets(example, f"{seed} {number}") for number, example in enumerate(examples)]
+    lines += [json.dumps(shape.example) for shape in load_all_document_shapes()]
+    cases = []
+    for line in lines:
+        cleaned = Redactor().clean(Untrusted(line))
+        public_text = f"{cleaned.text} {TIME} SSWS"  # a plain header hides the name of Okta's scheme too
+        values = [line[span.start : span.end] for span in cleaned.spans]
+        cases.append(
+            (
+                line,
+                [
+                    end
+                    for value in values
+                    for end in (value.split()[-1][:8], value[-8:])
+                    if end not in public_text
+                ],
+            )
+        )
+    return cases
+
+
+def build_rows(line):
+    return [["Time", "Message", "ms"], [TIME, line, "15"]]
+
+
+def write_csv(line, **dialect):
+    output = io.StringIO()
+    csv.writer(output, **dialect).writerows(build_rows(line))
+    return output.getvalue()
+
+
+def write_row(line):
+    return write_csv(line).partition("\n")[2].strip()
+
+
+FORMATS = {
+    "commas": write_csv,
+    "semicolons": partial(write_csv, delimiter=";", quoting=csv.QUOTE_ALL),
+    "tabs": partial(write_csv, delimiter="\t"),
+    "pipes": partial(write_csv, delimiter="|", lineterminator="\n"),
+    "pasted": lambda line: f"what is this?\n```\n{write_csv(line)}```",
+    "attached": lambda line: [{"source": "file a.csv", "text": write_csv(line)}],
+    "row alone": write_row,
+    "logged row": lambda line: f"{TIME} WARN bad row: {write_row(line)}",
+    "row in a JSON log": lambda line: json.dumps({"msg": write_row(line)}),
+    "JSON records": lambda line: [{"time": TIME, "message": line}],
+    "JSON lines": lambda line: json.dumps({"time": TIME, "message": line}),
+}
+
+
+@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("name", FORMATS)
+def test_a_hidden_secret_stays_hidden_in_each_format(name, seed):
+    leaks = []
+    for line, hidden_values in list_hidden_values(seed):
+        redacted, _ = Redactor().clean_value(FORMATS[name](line))
+        if any(value in str(redacted) for value in hidden_values):
+            leaks.append(redacted)
+    assert not leaks, "\n".join(map(repr, leaks))
+
+
+def test_decoded_rows_lose_their_secrets_and_keep_their_other_cells():
+    for line, hidden_values in list_hidden_values(0):
+        rows = Redactor().clean_rows(build_rows(line))
+        assert rows == build_rows(rows[1][1])
+        assert not any(value in rows[1][1] for value in hidden_values)
+
+
+@pytest.mark.parametrize("prefix", ["", "  ", f"{TIME} INFO "])
+def test_a_header_names_its_column_anywhere_in_a_text(prefix):
+    text = Redactor().clean_text(f"see:\n{prefix}user,password,cvv,ms\n{prefix}ana,plum42x,737,15\n")
+    assert text.endswith("ana,<secret:password#1>,<secret:cvv#1>,15\n")
+
+
+def test_a_header_names_its_column_in_decoded_rows():
+    rows = Redactor().clean_rows([["note", "password"], ['a\n"b', "plum42x"], ["", ""]])
+    assert rows[1:] == [['a\n"b', "<secret:password#1>"], ["", ""]]
+
+
+def test_a_mask_ends_with_its_cell():
+    text = Redactor().clean_text("url,status,ms\n/v1/score?token=abc123def456,200,15\n")
+    assert text.endswith(">,200,15\n") and Redactor().clean_text(text) == text
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        '{"password":"","user":"ana","token":""}',
+        'password = "".join(letters) or ""',
+        "1041 - --password\n1042 - $(DB_PASSWORD)",
+        "12 mysql --password \\\n13   $DB_PASSWORD",
+        "12 - --password\napps/db.yaml:13 - $(DB_PASSWORD)",
+    ],
+)
+def test_empty_strings_and_line_numbers_are_no_secrets(text):
+    assert Redactor().clean_text(text) == text
+
+
+def test_a_number_below_a_flag_is_still_a_password():
+    assert "48151" not in Redactor().clean_text("12 run --password\n48151")
+
+
+@pytest.mark.parametrize("piece", ['a,b\n"', "a,b\nc,d,e\n", '""a', ",a", '1:00:00,"a\n'])
+def test_broken_csv_takes_linear_time(piece):
+    assert_linear_cost(lambda size: Redactor().clean_text(piece * size + "\n"), 8_000)
