@@ -52,7 +52,7 @@ from interlock.core.evidence.provenance import (
     capture_reads,
     select_text_arguments,
 )
-from interlock.core.formats.json_view import iter_json_strings, parse_json_or_none
+from interlock.core.formats.json_view import JsonView, iter_json_strings, parse_json_or_none
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize, check, refusal
 from interlock.core.text.truncation import truncate_middle_lines
@@ -677,18 +677,24 @@ class _ToolCallContext:
         self.access_denials = AccessDenials()
         self.reads = ReadLog()
         self._runner = runner
+        self._pod_specs: dict[tuple[str, str, str], JsonView] = {}
 
     def get_cluster_reader(self, name: str = "") -> ClusterReads:
         from interlock.core.clusters.redacting_reader import RedactingReader
 
-        reader = self._runner.get_cluster_reader(name)
+        reader = self._open_cluster_reader(name)
         if not self.redaction.serves_fixed_checks:
             # It goes below the other wrappers, so that they record nothing of an object that a selector dropped.
             reader = RedactingReader(reader, self.redaction.redactor)
         return self._track_reads(reader, name)
 
     def get_unredacted_log_reader(self, cluster: str) -> Callable[..., str]:
-        return self._track_reads(self._runner.get_cluster_reader(cluster), cluster).logs
+        return self._track_reads(self._open_cluster_reader(cluster), cluster).logs
+
+    def _open_cluster_reader(self, name: str) -> ClusterReads:
+        from interlock.core.clusters.pod_secrets import PodSecretHider
+
+        return PodSecretHider(self._runner.get_cluster_reader(name), self.redaction.redactor, self._pod_specs)
 
     def _track_reads(self, reader: ClusterReads, name: str) -> ClusterReads:
         reader = wrap_reader_to_record_denials(reader, self.access_denials)

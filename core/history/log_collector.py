@@ -23,12 +23,14 @@ from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.clock import Clock
 from interlock.core.clusters.history_records import build_record_id
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.pod_secrets import hide_pod_secrets
 from interlock.core.clusters.transport import encode_path_segment
 from interlock.core.clusters.watch import ResourceWatcher, StreamingTransport, WatchedObject
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.history.retained_logs import RetainedLog
 from interlock.core.history.settings import HistorySettings
+from interlock.core.redaction import Redactor
 from interlock.core.text.wording import parse_time_or_none
 
 MAX_LOG_BYTES = 100_000
@@ -52,6 +54,7 @@ class _Run:
     """One run of a container. `log` describes it and has no text yet."""
 
     log: RetainedLog
+    pod_spec: JsonView
     is_previous: bool = False
     ended_at: datetime | None = None
     started_at: datetime | None = None
@@ -69,7 +72,7 @@ class _Sample:
 
 
 class LogCollector:
-    """A listener of pod watches that passes each log to `save_log`, not yet redacted."""
+    """A listener of pod watches that passes each log to `save_log`. It hides only the pod's own secrets."""
 
     def __init__(
         self,
@@ -226,7 +229,7 @@ class LogCollector:
     def _save_text(self, run: _Run, text: str, read_at: datetime, *, has_last_line: bool) -> None:
         has_first_line = text.count("\n") < self._settings.log_lines
         update = {
-            "text": text,
+            "text": hide_pod_secrets(text, run.pod_spec, Redactor()),
             "at": read_at,
             "has_last_line": has_last_line,
             "has_first_line": has_first_line,
@@ -302,7 +305,12 @@ class LogCollector:
             reason=state.get_text("reason"),
             exit_code=state.get_int("exitCode"),
         )
-        return _Run(log, started_at=state.get_time("startedAt"), ended_at=state.get_time("finishedAt"))
+        return _Run(
+            log,
+            pod.get_child("spec"),
+            started_at=state.get_time("startedAt"),
+            ended_at=state.get_time("finishedAt"),
+        )
 
     def _start_thread(self, target: Callable[[], None]) -> threading.Thread:
         def run_until_stopped() -> None:

@@ -18,6 +18,7 @@ from pydantic import JsonValue
 
 from interlock.core.clock import Clock, format_time
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.pod_secrets import hide_pod_secrets
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.transport import Expired, Transport, encode_path_segment
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, UnknownName, Unreachable
@@ -211,8 +212,9 @@ class _ClusterRecorder:
         definitions = record_openapi_definitions(
             self.transport, self.folder, recorded_kinds, self.redactor, self._note_not_recorded
         )
+        pod_specs = {(pod.namespace, pod.name): pod.get_child("spec") for pod in self.pods}
         for log in select_logs_to_record(self.pods, self.scope.logs):
-            self._record_container_log(log)
+            self._record_container_log(log, pod_specs[log.namespace, log.pod])
         manifest: Document = {
             "formatVersion": FORMAT_VERSION,
             "version": discovery.version,
@@ -340,12 +342,14 @@ class _ClusterRecorder:
         # Replace the values last, so that they stay valid base64 that a client can decode.
         return redact_secret_values(redacted) if isinstance(redacted, dict) else redacted
 
-    def _record_container_log(self, log: LogTarget) -> None:
+    def _record_container_log(self, log: LogTarget, pod_spec: JsonView) -> None:
         if log.path in self.journal.log_paths:
             self.logs += 1
             return
         self.progress(f"log of {log.namespace}/{log.pod} {log.container}")
         try:
+            if "<secret:" in str(pod_spec.raw):  # a resumed recording has only the redacted pod
+                pod_spec = self.reader.get("pods", log.pod, log.namespace).get_child("spec")
             text = self.reader.logs(
                 log.namespace,
                 log.pod,
@@ -368,6 +372,7 @@ class _ClusterRecorder:
         if is_truncated:
             reason = f"{log.path}: only the last {MAX_LOG_LINES} lines, and of these {MAX_LOG_BYTES} bytes, were read"
             self._note_not_recorded("pods/log", log.namespace, reason)
+        text = hide_pod_secrets(text, pod_spec, self.redactor)
         self.folder.write_text(f"cluster/{log.path}", redact_timestamped_log(text, self.redactor))
         if not is_truncated:  # a resumed run must note the truncation again
             self.journal.mark_log_written(log.path)

@@ -1,0 +1,107 @@
+"""Hides the secrets of a pod's own environment and arguments in its logs.
+
+Threat: a program prints its password without a name, so no rule knows it, and a search can spell it out.
+Mechanism: the pod's specification names the value, and its copies are hidden before a caller gets the log.
+No Secret is read, so a value from `secretKeyRef` or `envFrom` stays unknown.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any, Unpack
+from urllib.parse import unquote
+
+from interlock.core.clusters.log_redaction import redact_log
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions, RedactedLog, count_log_bytes
+from interlock.core.errors import Forbidden, NotFound, PolicyDenied
+from interlock.core.formats.json_view import JsonView
+from interlock.core.redaction import Redactor, argv
+from interlock.core.redaction.secret_values import should_redact_value
+from interlock.core.redaction.structure import list_copy_encodings, should_redact_copies
+from interlock.core.text.untrusted import Untrusted
+
+PodSpecs = dict[tuple[str, str, str], JsonView]
+"""The specifications of pods by cluster, namespace and name."""
+_CONTAINER_FIELDS = ("initContainers", "containers", "ephemeralContainers")
+_MAX_PLAIN_WORD_LENGTH = 13
+"""A password such as `postgres` is also a word of the log. Hiding that word would tell the password."""
+
+
+def hide_pod_secrets(log_text: str, pod_spec: JsonView, redactor: Redactor) -> str:
+    """Return the log without the pod's secrets. The caller must still redact it as usual."""
+    redactor = redactor.copy_for_matching()
+    containers = [container for field in _CONTAINER_FIELDS for container in pod_spec.get_children(field)]
+    secrets = {secret.strip() for container in containers for secret in _iter_secrets(container, redactor)}
+    spellings = [
+        spelling
+        for secret in filter(_is_distinctive, secrets)
+        for spelling in list_copy_encodings(secret)
+        if spelling in log_text
+    ]
+    if not spellings:
+        return log_text
+    # All rules run at once, because a marker inside a longer secret would keep its rule from finding it.
+    redacted_log = RedactedLog(redact_log(log_text, redactor.copy_with_known_secrets(spellings)))
+    redacted_log.source_bytes = count_log_bytes(log_text)
+    return redacted_log
+
+
+def _is_distinctive(secret: str) -> bool:
+    is_plain_word = secret.isalpha() and secret.islower() and len(secret) <= _MAX_PLAIN_WORD_LENGTH
+    return not is_plain_word and should_redact_copies(secret, strict=False)
+
+
+def _iter_secrets(container: JsonView, redactor: Redactor) -> Iterator[str]:
+    texts = [*container.get_string_list("command"), *container.get_string_list("args")]
+    for credential in (*argv.find_client_credential_spans(texts), *argv.find_secret_option_values(texts)):
+        yield texts[credential.argument_index][credential.start : credential.end]
+    for variable in container.get_children("env"):
+        value = variable.get_text("value")
+        texts.append(value)
+        if should_redact_value(variable.get_text("name"), value):
+            yield value
+    text = "\n;\n".join(texts)
+    for span in redactor.clean(Untrusted(text)).spans:
+        yield text[span.start : span.end]
+        yield unquote(text[span.start : span.end])  # a URL holds its password encoded
+
+
+class PodSecretHider:
+    """Stands in for a cluster's reader during one tool call. It fetches only the pods that the call has not read."""
+
+    def __init__(self, reader: ClusterReads, redactor: Redactor, pod_specs: PodSpecs) -> None:
+        self._reader = reader
+        self._redactor = redactor
+        self._pod_specs = pod_specs
+
+    def __getattr__(self, name: str) -> Any:  # noqa: ANN401 - every other read
+        return getattr(self._reader, name)
+
+    def get(self, resource: str, name: str, namespace: str | None = None) -> KubeObject:
+        kube_object = self._reader.get(resource, name, namespace)
+        self._remember_pod(kube_object)
+        return kube_object
+
+    def list_objects(
+        self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
+    ) -> Listing:
+        listing = self._reader.list_objects(resource, namespace, **options)
+        for kube_object in listing.objects:
+            self._remember_pod(kube_object)
+        return listing
+
+    def logs(self, namespace: str, pod: str, container: str = "", **options: Any) -> str:  # noqa: ANN401
+        log_text = self._reader.logs(namespace, pod, container, **options)
+        key = (self._reader.name, namespace, pod)
+        if key not in self._pod_specs:
+            with suppress(Forbidden, NotFound, PolicyDenied):  # the right to read logs is a separate one
+                self.get("pods", pod, namespace)
+        return hide_pod_secrets(log_text, self._pod_specs.get(key, JsonView({})), self._redactor)
+
+    def _remember_pod(self, kube_object: KubeObject) -> None:
+        if kube_object.resource == "pods":
+            self._pod_specs[self._reader.name, kube_object.namespace, kube_object.name] = (
+                kube_object.get_child("spec")
+            )

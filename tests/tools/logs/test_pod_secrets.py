@@ -1,0 +1,73 @@
+"""The secrets of a pod's own specification are hidden in its logs, before any filter."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+import pytest
+
+from interlock.agent.runtime import open_runtime
+from interlock.core.identity import Principal
+from interlock.core.settings import Settings
+from tests.fakes.replays import NOW, Tree
+from tests.support.database.migrated import migrated
+
+SECRETS = ("Zk3vTq9xWm2r", "Hq8wLx2vNp5t", "plum@Orbit9", "Vb7nRc4kYs1d")
+CONTAINER = {
+    "name": "app",
+    "args": ["--api-token", SECRETS[1], f"--password={SECRETS[3]}"],
+    "env": [
+        {"name": "DB_PASSWORD", "value": SECRETS[0]},
+        {"name": "DB_URL", "value": "postgres://app:plum%40Orbit9@orders-db:5432/shop"},
+        {"name": "PGPASSWORD", "value": "postgres"},
+    ],
+}
+
+
+@pytest.fixture(scope="module")
+def runtime(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("pod-secrets")
+    time = f"{NOW - timedelta(minutes=5):%Y-%m-%dT%H:%M:%SZ}"
+    status = {"name": "app", "ready": False, "state": {"running": {"startedAt": time}}}
+    pod = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": "api", "namespace": "shop", "creationTimestamp": time},
+        "spec": {"containers": [CONTAINER]},
+        "status": {"phase": "Running", "containerStatuses": [status]},
+    }
+    tree = Tree(folder / "recording")
+    tree.objects("shop", "pods", pod)
+    log = "".join(f"{time} ERROR postgres on orders-db rejected app/{secret}\n" for secret in SECRETS)
+    tree.log("shop", "api", "app.log", log.encode()).replay()
+    with open_runtime(
+        Settings({"knowledge": {"embedder": {"provider": "none"}}}),
+        principal=Principal("local:ana"),
+        replay=tree.folder,
+        state_dir=migrated(folder / "state"),
+        cache_dir=folder / "cache",
+        environment={},
+    ) as runtime:
+        yield runtime
+
+
+@pytest.mark.parametrize(
+    ("tool", "arguments"),
+    [
+        ("pod_logs", {"namespace": "shop", "pod": "api"}),
+        ("log_search", {"namespace": "shop"}),
+        ("diagnose", {"namespace": "shop"}),
+        pytest.param(
+            "sql_query", {"query": "SELECT message FROM logs WHERE pod = 'api'"}, marks=pytest.mark.system
+        ),
+    ],
+)
+def test_a_tool_shows_the_line_without_the_secret(runtime, tool, arguments):
+    evidence = runtime.call_tool(tool, arguments)
+    assert "postgres on orders-db rejected" in evidence.text
+    assert not [secret for secret in SECRETS if secret in f"{evidence.text} {evidence.data}"]
+
+
+@pytest.mark.parametrize("secret", SECRETS)
+def test_a_right_guess_finds_nothing(runtime, secret):
+    assert runtime.call_tool("log_search", {"namespace": "shop", "text": secret[:4]}).data["total"] == 0
