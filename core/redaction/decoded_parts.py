@@ -95,9 +95,11 @@ class DecodedParts:
         return self._cells[index][1] if index >= 0 and offset < self._cells[index][1] else 0
 
     def _end_match_with_cell(self, match: SecretMatch) -> SecretMatch:
-        """A value that is known by its name ends with its cell. A key of several lines does not."""
+        """A value that is known by its name ends with its cell. One in quotes or of several lines does not."""
         cell_end = self._find_cell_end(match.start)
         if not cell_end or match.rank != RANK_CONTEXT or b"\n" in self._source[cell_end : match.end]:
+            return match
+        if self._source[match.start - 1 : match.start] in (b'"', b"'", b"`"):
             return match
         return match._replace(end=min(match.end, cell_end))
 

@@ -29,6 +29,8 @@ class Sheet:
 
 
 def iter_sheets(raw: bytes) -> Iterator[Sheet]:
+    if b"\n" not in raw:
+        return
     position = 0
     while header_end := compile_re2_pattern(_HEADER_END_PATTERN).search(raw, position):
         start = raw.rfind(b"\n", 0, header_end.start()) + 1

@@ -131,6 +131,10 @@ def test_empty_strings_and_line_numbers_are_no_secrets(text):
     assert Redactor().clean_text(text) == text
 
 
+def test_a_quoted_value_stays_whole_below_a_line_that_looks_like_a_header():
+    assert "Orbit9" not in Redactor().clean_text('start,retry\npassword="plum42,Orbit9"\n')
+
+
 def test_a_number_below_a_flag_is_still_a_password():
     assert "48151" not in Redactor().clean_text("12 run --password\n48151")
 
