@@ -16,6 +16,7 @@ from pydantic import JsonValue
 
 from interlock.agent.alerts.azure_monitor import convert_azure_monitor_alert, is_azure_monitor_alert
 from interlock.agent.alerts.pagerduty import convert_pagerduty_event_to_alerts, is_pagerduty_event
+from interlock.agent.alerts.payload import extract_payload
 from interlock.core.clock import parse_epoch_time, parse_time
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import format_unread
@@ -56,6 +57,8 @@ class Alert:
 
     The sender truncated them, there were too many, or they were malformed.
     """
+    payload: Mapping[str, JsonValue] = field(default_factory=dict)
+    """What else the sender says. Only a language model reads it."""
 
     def copy_as_resolved(self, ends_at: datetime) -> Alert:
         members = tuple(member.copy_as_resolved(ends_at) for member in self.members)
@@ -264,6 +267,7 @@ def _parse_alert_fields(raw_alert: Mapping[str, JsonValue], location: str) -> Al
         labels=labels,
         annotations=annotations,
         fingerprint=JsonView(raw_alert).get_string("fingerprint"),
+        payload=extract_payload(raw_alert),
     )
 
 

@@ -1,7 +1,6 @@
 """Converts Azure Monitor's common alert schema to an alert in Alertmanager's format.
 
-Source: Microsoft's "Common alert schema" and "Sample alert payloads". Search results, claims and links are
-left out, because they hold log rows and personal data.
+Source: Microsoft's "Common alert schema" and "Sample alert payloads".
 """
 
 from __future__ import annotations
@@ -71,6 +70,8 @@ def convert_azure_monitor_alert(document: JsonView) -> JsonValue:
         "startsAt": essentials.get_text("firedDateTime"),
         "endsAt": essentials.get_text("resolvedDateTime"),
         "fingerprint": health_fingerprint or essentials.get_text("alertId").lower(),
+        "essentials": dict(essentials.raw),
+        "alertContext": dict(context.raw),
     }
 
 

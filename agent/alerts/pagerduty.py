@@ -78,6 +78,7 @@ def convert_pagerduty_event_to_alerts(
             "labels": {key: value for key, value in {**event_labels, **(labels or {})}.items() if value},
             "annotations": {"summary": title, "link": incident.get_text("html_url")},
             "fingerprint": incident.get_text("id"),
+            "incident": dict(incident.raw),
             **time_fields,
         }
     ]

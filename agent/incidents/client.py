@@ -188,7 +188,7 @@ class IncidentClient:
         return find_alert_cluster(alert, clusters) or clusters.default
 
     def _redact_alerts(self, alerts: Sequence[Alert]) -> Sequence[Alert]:
-        """Remove secrets from the labels and annotations of the alerts.
+        """Remove secrets from the labels, annotations and payloads of the alerts.
 
         People and templates write those fields.
 
@@ -196,19 +196,26 @@ class IncidentClient:
         separately.
         """
         alert_documents: list[JsonValue] = [
-            {"labels": {**alert.labels}, "annotations": {**alert.annotations}} for alert in alerts
+            {"labels": {**alert.labels}, "annotations": {**alert.annotations}, "payload": {**alert.payload}}
+            for alert in alerts
         ]
         redacted, _ = self._runtime.redactor.clean_value({"alerts": alert_documents})
         redacted_alerts = view_json(redacted).get_children("alerts")
         return [
-            _replace_labels_and_annotations(alert, redacted_alert)
+            _apply_redacted_fields(alert, redacted_alert)
             for alert, redacted_alert in zip(alerts, redacted_alerts, strict=True)
         ]
 
 
-def _replace_labels_and_annotations(alert: Alert, redacted: JsonView) -> Alert:
+def _apply_redacted_fields(alert: Alert, redacted: JsonView) -> Alert:
     labels, annotations = redacted.get_string_map("labels"), redacted.get_string_map("annotations")
-    return replace(alert, name=labels.get("alertname", alert.name), labels=labels, annotations=annotations)
+    return replace(
+        alert,
+        name=labels.get("alertname", alert.name),
+        labels=labels,
+        annotations=annotations,
+        payload=redacted.get_child("payload").raw,
+    )
 
 
 def _build_read_authz_requests(incident: Incident) -> list[AuthzRequest]:

@@ -12,6 +12,8 @@ from pydantic import JsonValue
 from interlock.agent.alerts.alert import Alert, AlertStatus
 from interlock.agent.incidents.settings import Care
 
+STORED_PAYLOAD_KEY = "__payload__"
+"""The key of an alert's payload, as JSON text, in the column of its annotations."""
 EventKind = Literal[
     "opened", "joined", "triaged", "revised", "not_triaged", "recalled", "resolved", "again", "fixed", "note"
 ]
@@ -43,6 +45,7 @@ class IncidentAlert:
     labels: Mapping[str, str]
     annotations: Mapping[str, str]
     cause: AlertCause | None = None
+    payload: Mapping[str, JsonValue] = field(default_factory=dict)
 
     @property
     def namespace(self) -> str:
@@ -59,6 +62,7 @@ class IncidentAlert:
             labels=dict(self.labels),
             annotations=dict(self.annotations),
             fingerprint=self.fingerprint,
+            payload=self.payload,
         )
 
     def to_json(self) -> dict[str, JsonValue]:

@@ -8,6 +8,7 @@ processed one at a time across all processes. Each changed incident gets a backg
 
 from __future__ import annotations
 
+import json
 import secrets
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
@@ -29,6 +30,7 @@ from interlock.agent.incidents.grouping import (
     extract_storm_labels,
     find_incident_for_alert,
 )
+from interlock.agent.incidents.incident import STORED_PAYLOAD_KEY
 from interlock.agent.incidents.rules import (
     NAMESPACE_LABEL,
     SEVERITY_LABEL,
@@ -314,6 +316,7 @@ class _Delivery:
     def _build_alert_row(
         self, alert: Alert, starts_at: str, incident_id: str, group_key: str, ends_at: str | None
     ) -> dict[str, JsonValue]:
+        payload_entry = {STORED_PAYLOAD_KEY: json.dumps(alert.payload)} if alert.payload else {}
         return {
             "fingerprint": compute_alert_fingerprint(alert),
             "starts_at": starts_at,
@@ -324,7 +327,7 @@ class _Delivery:
             "joined_at": format_stored_time(self._now),
             "ends_at": ends_at,
             "labels": dict(alert.labels),
-            "annotations": dict(alert.annotations),
+            "annotations": {**alert.annotations, **payload_entry},
         }
 
     def _open_new_incident(self, alert: Alert, cluster: str) -> OpenIncident:

@@ -14,10 +14,17 @@ from sqlalchemy import ColumnElement, Connection, Row, func, insert, select, upd
 from sqlalchemy import text as sql_text
 
 from interlock.agent.alerts.alert import AlertStatus
-from interlock.agent.incidents.incident import AlertCause, EventKind, Incident, IncidentAlert, IncidentEvent
+from interlock.agent.incidents.incident import (
+    STORED_PAYLOAD_KEY,
+    AlertCause,
+    EventKind,
+    Incident,
+    IncidentAlert,
+    IncidentEvent,
+)
 from interlock.core.clock import Clock, format_stored_time
 from interlock.core.errors import NotFound
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none, view_json
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX
 from interlock.core.store import Store
 from interlock.core.store.tables import incident, incident_alert, incident_event, posted
@@ -211,6 +218,8 @@ def _load_incident_events(connection: Connection, incident_id: str) -> tuple[Inc
 
 
 def _parse_alert_row(row: Row[Any]) -> IncidentAlert:
+    annotations = dict(_coerce_to_string_map(row.annotations))
+    payload = parse_json_or_none(annotations.pop(STORED_PAYLOAD_KEY, "{}"))
     return IncidentAlert(
         fingerprint=row.fingerprint,
         name=row.labels.get("alertname", ""),
@@ -220,7 +229,8 @@ def _parse_alert_row(row: Row[Any]) -> IncidentAlert:
         joined_at=parse_stored_time(row.joined_at),
         ends_at=parse_stored_time(row.ends_at) if row.ends_at else None,
         labels=_coerce_to_string_map(row.labels),
-        annotations=_coerce_to_string_map(row.annotations),
+        annotations=annotations,
+        payload=view_json(payload).raw,
         cause=_parse_alert_cause(row.cause),
     )
 

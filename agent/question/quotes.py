@@ -8,6 +8,7 @@ and marked as data for the model. Guarantee: any content that was not read is re
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal, get_args
@@ -20,6 +21,7 @@ from interlock.tools.sql.inputs import Attachment
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
+    from interlock.agent.alerts.alert import Alert
     from interlock.tools.registry import ToolRunner
 
 CHAT_TOOL = "chat_read"
@@ -101,6 +103,20 @@ def convert_quotes_to_evidence(quotes: Sequence[Quote], tool_runner: ToolRunner)
             tool = ChatRead(origin, origin_quotes)
             evidence_by_origin[origin] = tool_runner.store_user_input_as_evidence(tool, tool.result)
     return evidence_by_origin
+
+
+def convert_alert_payload_to_evidence(alert: Alert | None, tool_runner: ToolRunner) -> list[Evidence]:
+    """Return what the sender says beyond labels and annotations as one piece of evidence, if there is anything."""
+    if alert is None:
+        return []
+    redactor = tool_runner.hidden_values.redactor
+    quotes = []
+    for number, member in enumerate(alert.members or (alert,), start=1):
+        if member.payload:
+            payload, _ = redactor.clean_value({"labels": {**member.labels}, **member.payload})
+            quotes.append(Quote("app", f"alert {number}", json.dumps(payload, indent=1, ensure_ascii=False)))
+    tool = ChatRead("app", quotes, "the alert's payload")
+    return [tool_runner.store_user_input_as_evidence(tool, tool.result)] if quotes else []
 
 
 def list_attachments(quotes: Sequence[Quote]) -> list[Attachment]:
