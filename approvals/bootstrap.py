@@ -31,6 +31,7 @@ from interlock.core.clock import Clock
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError
+from interlock.core.evidence.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.identity import Principal
 from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
 from interlock.core.identity.people import IdentityMap
@@ -131,6 +132,7 @@ def open_approval_services(
     map_restricted_repositories: Callable[[], SourcesByRepository] = dict,
     read_target: TargetReader = lambda *_: None,
     find_current_rule: RuleFinder = lambda rule: rule,
+    can_all_read: ReaderCheck | None = None,
 ) -> Approvals:
     """Create the approval components for this process.
 
@@ -149,6 +151,7 @@ def open_approval_services(
     `find_sources` gives the sources that guard a draft's repository.
     `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
     `read_target` reads the target of a declared request, and `find_current_rule` gives its source's rule.
+    `can_all_read` decides who sees a reason that comes from a turn. It needs the sources.
 
     Raises BadInput if a key or a setting cannot be used.
     """
@@ -164,6 +167,11 @@ def open_approval_services(
         find_current_rule=find_current_rule,
     )
     change_store = ChangeStore(store, audit, clock, has_outdated_settings=settings.has_edited_source)
+
+    def is_for_all_readers(_readers: Sequence[Principal], text: RestrictedText) -> bool:
+        return text.is_for_all_askers and not settings.get_section(PolicySettings).bundle
+
+    can_all_read = can_all_read or is_for_all_readers
     if not can_decide:
         return Approvals(
             ChangeClient(
@@ -175,6 +183,7 @@ def open_approval_services(
                 find_sources=find_sources,
                 map_restricted_repositories=map_restricted_repositories,
                 read_target=read_target,
+                can_all_read=can_all_read,
             ),
             change_store,
         )
@@ -223,7 +232,7 @@ def open_approval_services(
     stop_event, wake_event = threading.Event(), threading.Event()
     workflow = ApprovalWorkflow(
         change_store,
-        ChangeReader(change_store, redactor),
+        ChangeReader(change_store, redactor, can_all_read),
         policy_reloader,
         connector,
         signer,
@@ -240,6 +249,7 @@ def open_approval_services(
         find_sources=find_sources,
         map_restricted_repositories=map_restricted_repositories,
         read_target=read_target,
+        can_all_read=can_all_read,
     )
     executor = Executor(
         change_store,

@@ -45,7 +45,7 @@ from interlock.approvals.policy.source_readers import (
 )
 from interlock.approvals.reader import ChangeReader, build_displayable_change
 from interlock.approvals.registry import find_action
-from interlock.approvals.state.changes import Change, list_shown_namespaces
+from interlock.approvals.state.changes import HIDDEN_REASON_NOTICE, Change, list_shown_namespaces
 from interlock.approvals.state.holds import read_holding_messages
 from interlock.approvals.state.prediction import Prediction
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
@@ -56,6 +56,7 @@ from interlock.approvals.state.withdrawals import record_release, record_withdra
 from interlock.approvals.viewer import ChangeViewer, is_private_view
 from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
+from interlock.core.evidence.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import over_cap, owned_allowed
@@ -95,6 +96,7 @@ class ChangeClient(ChangeViewer):
         find_sources: SourceFinder = lambda _: (),
         map_restricted_repositories: Callable[[], SourcesByRepository] = dict,
         read_target: TargetReader = lambda *_: None,
+        can_all_read: ReaderCheck = lambda *_: False,
     ) -> None:
         """Create the client without reading anything.
 
@@ -106,8 +108,9 @@ class ChangeClient(ChangeViewer):
         `find_sources` gives the sources that guard a draft's repository.
         `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
         `read_target` reads the target of a declared request, with a login that the approvals service lacks.
+        `can_all_read` decides who sees a reason that comes from a turn.
         """
-        super().__init__(change_store, get_policy, redactor)
+        super().__init__(change_store, get_policy, redactor, can_all_read)
         self._preview = preview or self.get_redacted_change
         self._can_close_changes = preview is not None
         self._open_history = open_history
@@ -122,7 +125,7 @@ class ChangeClient(ChangeViewer):
         action: str,
         args: Mapping[str, JsonValue],
         *,
-        reason: str,
+        reason: str | RestrictedText,
         conversation: str = "",
         co_requester_ids: Sequence[str] = (),
         automated: bool = False,
@@ -148,9 +151,11 @@ class ChangeClient(ChangeViewer):
         """
         known_action = find_action(action)
         typed_args = known_action.parse_args(args)
-        redacted_reason = self._redactor.clean_text(reason.strip()[:MAX_REASON_LENGTH]).strip()
-        if not redacted_reason:
-            raise BadInput("a change needs a reason", hint="say why: --reason '...'")
+        restricted_reason = None
+        if isinstance(reason, RestrictedText):
+            restricted_reason = reason.transform(self._redact_reason)
+            reason = HIDDEN_REASON_NOTICE
+        redacted_reason = self._redact_reason(reason)
         effective_policy = self._get_policy()
         target = known_action.resolve_target(typed_args)
         scope = ActionScope(action, known_action.assess_risk(typed_args), target.cluster, target.namespace)
@@ -187,6 +192,7 @@ class ChangeClient(ChangeViewer):
             args=explicit_args,
             requesters=tuple(requester_ids),
             reason=redacted_reason,
+            restricted_reason=restricted_reason,
             surface=principal.surface,
             automated=automated or principal.kind != "person",
             break_glass=break_glass,
@@ -215,7 +221,14 @@ class ChangeClient(ChangeViewer):
         except TransitionNotAllowed:
             change = self.get_redacted_change(change_id)  # The worker previewed the request first.
         change = self.add_waiting_details(change, shows_names=is_private_view(principal))
+        change = self.reveal_reason(change, [principal])
         return select_change_view(effective_policy.policy, principal, change)
+
+    def _redact_reason(self, reason: str) -> str:
+        redacted_reason = self._redactor.clean_text(reason.strip()[:MAX_REASON_LENGTH]).strip()
+        if not redacted_reason:
+            raise BadInput("a change needs a reason", hint="say why: --reason '...'")
+        return redacted_reason
 
     def _add_seen_target(
         self, principal: Principal, args: ActionArgs

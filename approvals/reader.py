@@ -1,4 +1,4 @@
-"""Turns stored changes into their redacted form for display. It checks no permissions and writes nothing."""
+"""Turns stored changes into their redacted form for display. It checks only who may see a reason."""
 
 from __future__ import annotations
 
@@ -14,13 +14,15 @@ from interlock.approvals.framework.action import Action
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.card import parse_stored_card
 from interlock.approvals.state.card_restriction import parse_card_restriction
-from interlock.approvals.state.changes import Change, Outcome
+from interlock.approvals.state.changes import HIDDEN_REASON_NOTICE, Change, Outcome
 from interlock.approvals.state.decisions import SignedDecision, parse_unverified_decision
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.state.night_approvals import NightApproval, find_night_approval
 from interlock.approvals.state.proposal import ChangeRequest, parse_stored_request
 from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.errors import BadInput
+from interlock.core.evidence.restricted_text import ReaderCheck
+from interlock.core.identity import Principal
 from interlock.core.policy.source_access import SourceAccess
 from interlock.core.redaction import Redactor
 
@@ -28,13 +30,23 @@ from interlock.core.redaction import Redactor
 class ChangeReader:
     """Reads changes for display, without checking the reader's permissions."""
 
-    def __init__(self, change_store: ChangeStore, redactor: Redactor) -> None:
+    def __init__(
+        self, change_store: ChangeStore, redactor: Redactor, can_all_read: ReaderCheck = lambda *_: False
+    ) -> None:
+        self._can_all_read = can_all_read
         self._change_store = change_store
         self._redactor = redactor
 
     def get_redacted_change(self, change_id: str) -> Change:
         """Return a change, redacted for display."""
         return self._build_redacted_change(*self._change_store.follow_join(change_id))
+
+    def reveal_reason(self, change: Change, readers: Sequence[Principal]) -> Change:
+        """Return the change with its reason as all these readers may see it."""
+        if change.restricted_reason is None:
+            return change
+        reason = change.restricted_reason.reveal(readers, self._can_all_read)
+        return replace(change, reason=reason or HIDDEN_REASON_NOTICE, is_reason_hidden=reason is None)
 
     def _build_redacted_change(
         self,
@@ -94,6 +106,8 @@ def build_displayable_change(row: ChangeRow, decisions: Sequence[SignedDecision]
         # An infinite number or a lone surrogate parses without error, but would later break the whole
         # response that contains it.
         json.dumps(change.to_json(), ensure_ascii=False, allow_nan=False).encode()
+        if change.restricted_reason:
+            change.restricted_reason.transform(lambda text: text.encode().decode())
     except (ValueError, OverflowError, RecursionError):
         raise BadInput(f"{row.id} holds no change that can be shown") from None
     return change
@@ -117,6 +131,8 @@ def _parse_change_row(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Ch
         surface=request.surface,
         conversation=row.conversation,
         reason=request.reason,
+        restricted_reason=request.restricted_reason,
+        is_reason_hidden=request.restricted_reason is not None,
         break_glass=request.break_glass,
         requested_at=row.requested_at,
         digest=row.digest,

@@ -33,6 +33,7 @@ from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.authorization import authorize
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
+from interlock.core.evidence.restricted_text import ReaderCheck
 from interlock.core.identity import Principal
 from interlock.core.policy import enforce
 from interlock.core.policy.source_access import SourceAccess
@@ -50,8 +51,9 @@ class ChangeViewer(ChangeReader):
         change_store: ChangeStore,
         get_policy: PolicyLoader,
         redactor: Redactor,
+        can_all_read: ReaderCheck,
     ) -> None:
-        super().__init__(change_store, redactor)
+        super().__init__(change_store, redactor, can_all_read)
         self._get_policy = get_policy
 
     def get(self, principal: Principal, change_id: str) -> Change:
@@ -62,16 +64,20 @@ class ChangeViewer(ChangeReader):
         """
         row, decisions = self._change_store.follow_join(change_id)
         effective_policy = self._get_policy()
-        for authz_request in list_read_requests(row.cluster, _list_row_namespaces(row)):
-            enforce(effective_policy.policy, principal, authz_request)
-        effective_policy.require_readable_sources(principal, parse_stored_request(row.request).sources)
+        _require_row_reader(effective_policy, principal, row)
         change = self._build_redacted_change(
             row,
             decisions,
             partial(_can_read_card_source, effective_policy, principal),
             shows_addresses=is_private_view(principal),
         )
+        change = self.reveal_reason(change, [principal])
         return self.add_waiting_details(change, shows_names=is_private_view(principal))
+
+    def require_reader(self, principal: Principal, change_id: str) -> None:
+        """Raise as `get` does. It leaves out the reason, whose check can lead to further changes."""
+        row, _ = self._change_store.follow_join(change_id)
+        _require_row_reader(self._get_policy(), principal, row)
 
     def list_visible_changes(
         self, principal: Principal, *, states: Collection[State] = (), limit: int = 50, conversation: str = ""
@@ -111,7 +117,7 @@ class ChangeViewer(ChangeReader):
                         partial(_can_read_card_source, effective_policy, principal),
                         shows_addresses=is_private_view(principal),
                     )
-        return list(changes.values())
+        return [self.reveal_reason(change, [principal]) for change in changes.values()]
 
     def list_unreviewed_changes(self, principal: Principal) -> Sequence[Change]:
         """Return the visible changes that were approved under the night rule and await a review, oldest first."""
@@ -136,8 +142,9 @@ class ChangeViewer(ChangeReader):
         row, _ = self._change_store.get(change.id)
         return all(_can_read_sources(self._get_policy(), reader, row) for reader in readers)
 
-    def add_request_target(self, change: Change, readers: Sequence[Principal]) -> Change:
-        """Return a declared request with its target on the card, if all may read the target's source."""
+    def select_shared_view(self, change: Change, readers: Sequence[Principal]) -> Change:
+        """Return the change with the reasons, and a declared request's target, as far as all may read them."""
+        change = self.reveal_reason(change, readers)
         if change.action != "run-task":
             return change
         effective_policy = self._get_policy()
@@ -145,6 +152,8 @@ class ChangeViewer(ChangeReader):
             *self._change_store.get(change.id),
             lambda source: all(_can_read_card_source(effective_policy, reader, source) for reader in readers),
         )
+        if not self.can_all_read_sources(readers, change):
+            change = change.hide_decision_reasons()
         return replace(change, card=shared_view.card)
 
     def is_eligible_approver(self, principal: Principal, change: Change) -> bool:
@@ -231,6 +240,12 @@ class ChangeViewer(ChangeReader):
         if not shows_names:
             approvers = approvers.model_copy(update={"known_ids": ()})
         return replace(change, note=note, approvers=approvers, owner_notice=notice)
+
+
+def _require_row_reader(effective_policy: EffectivePolicy, principal: Principal, row: ChangeRow) -> None:
+    for authz_request in list_read_requests(row.cluster, _list_row_namespaces(row)):
+        enforce(effective_policy.policy, principal, authz_request)
+    effective_policy.require_readable_sources(principal, parse_stored_request(row.request).sources)
 
 
 def _list_row_namespaces(row: ChangeRow) -> list[str]:

@@ -38,10 +38,13 @@ class Branch:
         finally:
             self.merge()
 
-    def merge(self) -> None:
-        """Wait for the previous branch, then pass the effects to the caller's branch, or apply them."""
+    def wait_for_previous(self) -> None:
         if self._previous:
             self._previous._merged.wait()
+
+    def merge(self) -> None:
+        """Wait for the previous branch, then pass the effects to the caller's branch, or apply them."""
+        self.wait_for_previous()
         caller = get_current_branch()
         target = self._parent if caller is self else caller
         try:

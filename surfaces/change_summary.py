@@ -207,7 +207,9 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
     closing_lines = _list_first_lines(
         [format_team_note(note, names) for note in notes], limit=_MAX_NOTES, noun="team note"
     )
-    if summary.reason:
+    if change.is_reason_hidden:
+        closing_lines.append(summary.reason)
+    elif summary.reason:
         reason = shorten_with_ellipsis(" ".join(summary.reason.split()), _MAX_LINE_LENGTH)
         closing_lines.append(f"Reason given, which nobody checked: “{reason}”")
     if card is None:

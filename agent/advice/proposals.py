@@ -15,6 +15,7 @@ from interlock.agent.advice.surroundings import read_surroundings
 from interlock.agent.source_contract.registry import find_sources_owning_tool
 from interlock.agent.turn.state import TurnServices
 from interlock.agent.visibility.call_records import add_call_records
+from interlock.agent.visibility.changes import read_change_reason
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.evidence.provenance import CallRecord
@@ -46,20 +47,24 @@ def advise_on_proposal(
     """Ask the model, and store its advice if it answers. `card` must be the view that every reader gets."""
     cluster = change.cluster if change.cluster in runtime.clusters.names else ""
     session = AdviceSession(runtime, requester, cluster)
-    _add_card(runtime, session, change, card)
+    claim, claim_calls = read_change_reason(runtime, requester, change)
+    _add_card(runtime, session, change, card, claim)
     if cluster or card.preview:
         _add_surroundings(runtime, session, change)
     else:
         session.unread.append(f"cluster {change.cluster}, which is not connected for reads")
     advice = session.ask_model(_QUESTION, ToolScope(load_tool_summaries().keys() - _UNUSED_TOOLS))
-    record = _build_record(runtime, {"advice": advice.model_dump(mode="json")}, session.list_call_records())
+    calls = [*claim_calls, *session.list_call_records()]
+    record = _build_record(runtime, {"advice": advice.model_dump(mode="json")}, calls)
     if stores_failure or not session.has_model_failed:
         store_advice(runtime, change, session.conversation, record)
     session.audit_advice(advice, change=change.id, digest=change.digest)
     return advice
 
 
-def _add_card(runtime: AdviceServices, session: AdviceSession, change: Change, card: Card) -> None:
+def _add_card(
+    runtime: AdviceServices, session: AdviceSession, change: Change, card: Card, claim: str
+) -> None:
     preview = card.preview or ChangePreview()
     session.origins.add_origins(Origins(frozenset({change.cluster})))
     if card.preview:
@@ -70,7 +75,7 @@ def _add_card(runtime: AdviceServices, session: AdviceSession, change: Change, c
     if preview.gaps:
         session.unread.append(f"{format_count(len(preview.gaps), 'part')} without a preview")
     short_card = replace(card, requesters=(), preview=preview.model_copy(update={"files": ()}))
-    session.add_change(files=preview.files, findings=short_card.render_text(), claim=change.reason)
+    session.add_change(files=preview.files, findings=short_card.render_text(), claim=claim)
 
 
 def _add_surroundings(runtime: AdviceServices, session: AdviceSession, change: Change) -> None:

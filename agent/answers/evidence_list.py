@@ -61,6 +61,12 @@ class EvidenceList:
         number = int(display_id[1:]) if display_id[:1] == "E" and display_id[1:].isdecimal() else 0
         return self._evidence[number - 1] if 0 < number <= len(self._evidence) else None
 
+    def list_after_earlier_calls(self) -> list[Evidence]:
+        """Return all evidence, once the parallel calls before the running one have added theirs."""
+        if branch := get_current_branch():
+            branch.wait_for_previous()
+        return [evidence for _, evidence in self.list_with_display_ids()]
+
     def list_with_display_ids(self) -> tuple[tuple[str, Evidence], ...]:
         """Return all evidence read so far as (display id, evidence) pairs."""
         with self._lock:

@@ -270,6 +270,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
     if not approvals_settings.enabled:
         return None
     from interlock.agent.backends.recorded_versions import find_recorded_version
+    from interlock.agent.visibility.restricted_text import can_all_read_text
     from interlock.approvals.bootstrap import open_approval_services
     from interlock.tools.drafts.source_editor import PreviewingEditor
     from interlock.tools.relations import ClusterRelations
@@ -321,6 +322,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
         map_restricted_repositories=map_repositories,
         read_target=read_target,
         find_current_rule=find_rule,
+        can_all_read=partial(can_all_read_text, services),
         can_decide=not approvals_settings.split,
         is_demo=services.demo is not None,
         editor=PreviewingEditor(

@@ -15,6 +15,7 @@ from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, MAX_TEXT_LENGTH
 from interlock.agent.team.notes.proposal import build_note_proposal
 from interlock.agent.visibility.call_records import add_call_records, build_namespace_call, read_call_records
+from interlock.agent.visibility.changes import read_change_reason
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import SystemClock
@@ -54,7 +55,8 @@ def propose_note_about_fix(
         return
     fix_changes = sorted([change, *partners], key=lambda part: part.requested_at)
     fix = ", then ".join(describe_change_request(part.action, part.args) for part in fix_changes)
-    text = f"This fix held ({change.id}): {fix}. Afterwards, {recovery_text}. Reason: {change.reason}"
+    reason, calls = read_change_reason(runtime, requester, change)
+    text = f"This fix held ({change.id}): {fix}. Afterwards, {recovery_text}. Reason: {reason}"
     request = NoteRequest(
         "save",
         text=shorten_with_ellipsis(text, MAX_TEXT_LENGTH),
@@ -66,7 +68,7 @@ def propose_note_about_fix(
         )
         origins = OriginTracker(runtime, change.cluster)
         origins.add_turn_origins(earlier_turns)
-        calls = [build_namespace_call(part.cluster, part.namespace) for part in fix_changes]
+        calls += [build_namespace_call(part.cluster, part.namespace) for part in fix_changes]
         calls += [call for turn in earlier_turns for call in read_call_records(turn.answer)]
         for check_result in evidence:
             origins.add_evidence_origins(check_result)

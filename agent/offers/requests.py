@@ -32,11 +32,14 @@ from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.offers.authors import is_service_id, list_offer_authors, list_wishing_ids
 from interlock.agent.offers.corrections import is_correction, link_corrected_drafts
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
+from interlock.agent.visibility.call_records import read_call_records
+from interlock.agent.visibility.restricted_text import restrict_text
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, NotFound, NotServed, PolicyDenied
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.messaging.thread_store import ThreadStore
 
 if TYPE_CHECKING:
@@ -106,6 +109,7 @@ def request_offered_change(
         runtime,
         record,
         offer,
+        read_calls=read_call_records(turn.answer),
         symptom=symptom,
         co_requester_ids=participant_ids,
         co_author_ids=sorted(wishing_ids),
@@ -137,6 +141,7 @@ def submit_request(
     record: IncidentRecord,
     request: Offer,
     *,
+    read_calls: Sequence[CallRecord],
     symptom: SymptomToEnd | None,
     co_requester_ids: Sequence[str],
     co_author_ids: Sequence[str] = (),
@@ -144,6 +149,7 @@ def submit_request(
 ) -> Submission:
     """Request a change as the record's reader, and withdraw their open requests that it corrects.
 
+    Only those who may see the results of `read_calls` get its reason.
     Without `symptom`, the follow-up diagnoses the target. Raises the errors of `ChangeClient.request_change`.
     """
     client = _require_change_client(runtime)
@@ -164,7 +170,7 @@ def submit_request(
             record.reader,
             request.action,
             args,
-            reason=request.reason,
+            reason=restrict_text(runtime, request.reason, record.reader, read_calls),
             conversation=record.conversation,
             co_requester_ids=co_requester_ids,
             co_author_ids=co_author_ids,

@@ -17,6 +17,7 @@ from interlock.agent.alerts.alert import Alert
 from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.question.quotes import Quote
 from interlock.core.errors import BadInput
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import Turn
 from interlock.core.strict_model import StrictModel
@@ -84,6 +85,8 @@ class Question:
     """Whether it was asked under an incident, in a channel that the whole workspace can read."""
     read_channel: Callable[[], ChannelContent] | None = None
     """Reads the chat channel, if a language model asks for it."""
+    source_calls: tuple[CallRecord, ...] = ()
+    """What a model had read when it worded `text`. The answer inherits their readers."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:

@@ -8,6 +8,7 @@ from typing import Literal
 from pydantic import Field
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.strict_model import StrictModel
 
 WATCH_TOOL_NAME = "watch"
@@ -88,6 +89,8 @@ class Watch(StrictModel):
     until: Until | None = None
     schedule: Schedule | None = None
     questions: tuple[str, ...] = ()
+    source_calls: tuple[CallRecord, ...] = Field(default=(), exclude_if=lambda calls: not calls)
+    """What a model had read when it worded the `questions`. An answer that shows them inherits these."""
     merge: FollowedMerge | None = Field(default=None, exclude_if=lambda merge: merge is None)
 
     @property

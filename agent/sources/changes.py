@@ -52,7 +52,7 @@ class ChangeSource(Source):
     def can_see_call_results(self, reader: Principal, calls: Sequence[CallRecord]) -> bool:
         """Return whether the reader may read the changes of each namespace and open each requested change.
 
-        If the reader cannot open a change, the error of `ChangeClient.get` is raised.
+        If the reader cannot open a change, the error of `ChangeClient.require_reader` is raised.
         """
         runtime = self.runtime
         for call in calls:
@@ -68,7 +68,7 @@ class ChangeSource(Source):
             for change_id in call.find_queries(self.name):
                 if runtime.approvals is None:
                     return False
-                runtime.approvals.change_client.get(reader, change_id)
+                runtime.approvals.change_client.require_reader(reader, change_id)
         return True
 
     def _read_signed_changes(self, cluster: str, since: datetime) -> Iterable[SignedChange]:

@@ -30,6 +30,7 @@ from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.core.clock import SystemClock
 from interlock.core.errors import NotFound, PolicyDenied, StoreFailed
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import view_json
 from interlock.core.messaging.events import AnswerEvent, ProposalEvent
 from interlock.core.messaging.outbox import Outbox
@@ -74,6 +75,7 @@ class ChangeRequester:
     conversation: str
     author: str
     threads: ThreadStore
+    list_read_calls: Callable[[], Sequence[CallRecord]]
     contributors: Sequence[str] = ()
     requested_changes: list[Change] = field(default_factory=list)
     reported_count: int = 0
@@ -110,6 +112,8 @@ class ChangeRequester:
                 f"a question asks for {MAX_CHANGES_PER_QUESTION} changes at most",
                 rule="requests-per-question",
             )
+        if action == "pull-request":  # Every reader of the repository would see these texts.
+            args = {name: value for name, value in args.items() if name not in ("cause", "evidence")}
         reason = f"[written by {self.author}]{f' [named by {runbook}]' if runbook else ''} {reason}"
         request = Offer(label="", action=action, args=args, reason=reason)
         if self.list_requester_ids:
@@ -126,6 +130,7 @@ class ChangeRequester:
             self.runtime,
             record,
             request,
+            read_calls=self.list_read_calls(),
             symptom=symptom,
             co_requester_ids=(*self.contributors, *speakers),
             co_author_ids=self.contributors,
@@ -168,7 +173,13 @@ class ChangeRequester:
 
 
 def create_change_requester(
-    runtime: RequestServices, question: Question, conversation: str, author: str, evidence: EvidenceList
+    runtime: RequestServices,
+    question: Question,
+    conversation: str,
+    author: str,
+    evidence: EvidenceList,
+    *,
+    list_read_calls: Callable[[], Sequence[CallRecord]],
 ) -> ChangeRequester | None:
     """Create the change requester for a question, or return None if changes are disabled."""
     if runtime.approvals is None:
@@ -184,6 +195,7 @@ def create_change_requester(
         conversation=conversation,
         author=author,
         threads=threads,
+        list_read_calls=list_read_calls,
         contributors=contributors,
         can_request=question.can_request_changes,
     )

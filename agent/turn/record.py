@@ -8,7 +8,9 @@ from hashlib import sha256
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
+from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.question.model import ALERT_QUESTION, Question, StoredQuestion, format_question_prompt
+from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.agent.visibility.call_records import add_call_records
 from interlock.core.errors import StoreFailed
@@ -43,6 +45,8 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
     """Build the turn to store, including its call records and data origins."""
     evidence = (evidence_entry for _, evidence_entry in turn.evidence.list_with_display_ids())
     uncited_calls = [*turn.uncited_calls, *turn.tool_runner.failed_calls]
+    if _holds_unchecked_text(turn, answer):
+        uncited_calls = turn.list_read_calls()
     answer_json = answer.model_dump(mode="json")
     if finding_json := turn.finding.model_dump(mode="json", exclude_defaults=True):
         answer_json[FINDING_FIELD] = finding_json
@@ -63,6 +67,15 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
         key=turn.question.key,
         question_fields=question.model_dump(mode="json"),
     )
+
+
+def _holds_unchecked_text(turn: ActiveTurn, answer: Answer) -> bool:
+    """Return whether the answer has a model's reason or title, which no check compares with its citations."""
+    has_offered_fix = any(
+        evidence.tool == FIX_TOOL_NAME for _, evidence in turn.evidence.list_with_display_ids()
+    )
+    cites_reason = any(evidence.tool == CHANGE_TOOL_NAME for evidence in answer.evidence)
+    return has_offered_fix or cites_reason or answer.draft is not None
 
 
 def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:

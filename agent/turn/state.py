@@ -42,6 +42,7 @@ from interlock.agent.turn.change_request import (
 )
 from interlock.agent.turn.cluster_coverage import has_read_other_clusters
 from interlock.agent.turn.drafts import TurnDrafts
+from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.watches.tool import WatchTool
 from interlock.approvals.settings import ApprovalsSettings
@@ -99,19 +100,19 @@ class ActiveTurn:
         self.conversation = conversation
         self.models = models
         self._clear_progress()
-        self.uncited_calls: list[CallRecord] = []
+        self.uncited_calls: list[CallRecord] = [*question.source_calls]
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend
         self.evidence = EvidenceList()
         self.route = route
         self.target = self.route.target
         self.change_requester = create_change_requester(
-            runtime, question, conversation, self.mode, self.evidence
+            runtime, question, conversation, self.mode, self.evidence, list_read_calls=self.list_read_calls
         )
         clusters = runtime.clusters
         self.extra_tools = {**self._build_change_tools(), **build_model_tools(self)}
         if question.subscriber:
-            self.extra_tools[WatchTool.name] = WatchTool(runtime, question, question.subscriber)
+            self.extra_tools[WatchTool.name] = WatchTool(runtime, question, question.subscriber, self)
         self.mentioned_clusters = list_mentioned_clusters(question, clusters.directory) if models else ()
         """The clusters in the question's words. They choose nothing; they only keep code from assuming the default."""
         is_cluster_given = bool(question.alert or (question.cluster and not question.is_cluster_default))
@@ -202,6 +203,18 @@ class ActiveTurn:
             FIX_TOOL_NAME: build_fix_tool(ownership, self.question.principal),
             ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
         }
+
+    def list_read_calls(self) -> list[CallRecord]:
+        """Return the calls behind all that the model has read so far, also in earlier answers."""
+        calls = [*self.uncited_calls, *self.tool_runner.failed_calls]
+        for evidence in self.evidence.list_after_earlier_calls():
+            # Only code reads the first lists of names, to find what a question means.
+            is_model_call = bool(self.models) and evidence.id not in self.survey_ids
+            if is_model_call or not evidence.args.get("names_only"):
+                calls += evidence.list_call_records()
+        for previous_turn in self.previous_turns:
+            calls += read_call_records(previous_turn.answer)
+        return calls
 
     def keep_typed_values(self) -> None:
         """Let this and the asker's later questions use the addresses and IBANs that they typed."""

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Protocol
 
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, parse_answer_offers
 from interlock.agent.interfaces import HasApprovals, HasConversations
 from interlock.agent.visibility.audience import VisibilityServices, can_all_read_namespace, can_all_see_answer
+from interlock.agent.visibility.restricted_text import can_all_read_text, list_text_calls
 from interlock.core.errors import Forbidden
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
@@ -49,3 +52,13 @@ def can_all_see_change(
         if any(offer.action == change.action for offer in parse_answer_offers(turn.answer))
     ]
     return bool(answers) and all(can_all_see_answer(runtime, readers, answer) for answer in answers)
+
+
+def read_change_reason(
+    runtime: VisibilityServices, reader: Principal, change: Change
+) -> tuple[str, list[CallRecord]]:
+    """Return the reason, or '' if it is hidden, and the calls that a text which repeats it must inherit."""
+    if change.restricted_reason is None:
+        return change.reason, []
+    reason = change.restricted_reason.reveal([reader], partial(can_all_read_text, runtime))
+    return (reason, list_text_calls(change.restricted_reason)) if reason else ("", [])

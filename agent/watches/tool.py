@@ -27,10 +27,12 @@ from interlock.agent.question.watches import (
     Until,
     Watch,
 )
+from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.evidence.model import Evidence
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.text.wording import format_duration
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -43,6 +45,16 @@ Kind = Literal["Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob", "Serv
 
 class WatchServices(HasStore, HasPolicy, Protocol):
     """What starting and stopping a watch needs."""
+
+
+class TurnReads(Protocol):
+    """What the turn has read, and what its answer rests on without citing it."""
+
+    uncited_calls: list[CallRecord]
+
+    @property
+    def runtime(self) -> VisibilityServices: ...
+    def list_read_calls(self) -> list[CallRecord]: ...
 
 
 class WatchArgs(Args):
@@ -79,7 +91,10 @@ class WatchTool(Tool[WatchArgs]):
     systems = ("watches",)
     args = WatchArgs
 
-    def __init__(self, runtime: WatchServices, question: Question, subscriber: Subscriber) -> None:
+    def __init__(
+        self, runtime: WatchServices, question: Question, subscriber: Subscriber, turn: TurnReads
+    ) -> None:
+        self._turn = turn
         self._runtime, self._question, self._subscriber = runtime, question, subscriber
         self._owner = question.principal.id
         self._collected_evidence: list[Evidence] = []
@@ -134,11 +149,24 @@ class WatchTool(Tool[WatchArgs]):
         schedule = parse_cron_schedule(args.cron, args.zone or self._subscriber.zone, SystemClock().now())
         cluster = context.resolve_cluster_name(args.cluster) if args.cluster else ""
         questions = [*map(self._runtime.redactor.clean_text, args.questions)]
-        stored_watch = self._store_new_watch(cluster, schedule=schedule, questions=questions)
+        source_calls = self._list_question_sources(args.questions)
+        self._turn.uncited_calls += source_calls
+        stored_watch = self._store_new_watch(cluster, source_calls, schedule=schedule, questions=questions)
         first_run_time = stored_watch.due_at.astimezone(ZoneInfo(schedule.zone))
         return [
             f"Watch {stored_watch.watch.id} asks {describe_watch(stored_watch.watch)}",
             f"It runs first on {first_run_time:%A %Y-%m-%d at %H:%M}, and after that speaks only when something is new.",
+        ]
+
+    def _list_question_sources(self, questions: Sequence[str]) -> list[CallRecord]:
+        """The asker's own words repeat nothing. A call that was refused to the asker would hide every answer from them."""
+        if all(text.casefold() in self._question.text.casefold() for text in questions):
+            return []
+        return [
+            call
+            for call in self._turn.list_read_calls()
+            if not call.has_failed
+            or can_all_see_call_results(self._turn.runtime, [self._question.principal], [call])
         ]
 
     def _create_merge_watch(self, args: WatchArgs, context: Context) -> Sequence[str]:
@@ -167,7 +195,9 @@ class WatchTool(Tool[WatchArgs]):
             f"Now: it is {pull.state}. Nothing has been judged yet.",
         ]
 
-    def _store_new_watch(self, cluster: str, **trigger_fields: object) -> StoredWatch:
+    def _store_new_watch(
+        self, cluster: str, source_calls: Sequence[CallRecord] = (), **trigger_fields: object
+    ) -> StoredWatch:
         """Store a new watch and write it to the audit log.
 
         The id is derived from the question's delivery, so a question that is retried does not add a second
@@ -176,7 +206,13 @@ class WatchTool(Tool[WatchArgs]):
         now = SystemClock().now()
         identity = (self._question.key or now, self._owner, cluster, trigger_fields)
         watch_id = "w" + sha256(repr(identity).encode()).hexdigest()[:7]
-        fields = {"id": watch_id, "owner": self._owner, "subscriber": self._subscriber, "created": now}
+        fields = {
+            "id": watch_id,
+            "owner": self._owner,
+            "subscriber": self._subscriber,
+            "created": now,
+            "source_calls": source_calls,
+        }
         stored_watch = self._store.add(Watch.model_validate({**fields, "cluster": cluster, **trigger_fields}))
         self._runtime.audit.note("watch.created", {"principal": self._owner, "watch": watch_id})
         return stored_watch
@@ -202,6 +238,8 @@ class WatchTool(Tool[WatchArgs]):
             self._list_watches_visible_in_channel(),
             "" if self._subscriber.is_direct else " in this channel",
         )
+        for stored_watch in visible_watches:
+            self._turn.uncited_calls += stored_watch.watch.source_calls
         if not visible_watches:
             count_text = "no watches"
         elif len(visible_watches) == 1:

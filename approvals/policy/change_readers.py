@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from interlock.approvals.state.changes import Change
+from interlock.approvals.state.changes import HIDDEN_REASON_NOTICE, Change
 from interlock.core.authorization import authorize
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy
@@ -46,8 +46,10 @@ def select_change_view(policy: Policy, principal: Principal, change: Change) -> 
         owner_groups=(),
     )
     outcome = change.outcome and replace(change.outcome, evidence="", inverse=None)
+    if change.requesters[0] != principal.id:
+        change = replace(change, reason=HIDDEN_REASON_NOTICE, is_reason_hidden=True)
     return replace(
-        change,
+        change.hide_decision_reasons(),
         card=card,
         note=UNREADABLE_NOTE,
         outcome=outcome,

@@ -204,7 +204,7 @@ class ApprovalWorkflow:
         change = self._reader.get_redacted_change(id)
         if change.state == "APPROVED":
             self._on_approved()
-        return select_change_view(effective_policy.policy, approver.principal.principal, change)
+        return self._select_view(effective_policy, approver.principal.principal, change)
 
     def find_approval_blocker(self, approver: Approver, id: str) -> InterlockError | None:
         """Return the error that would reject this person's approval of the change now, or None.
@@ -257,7 +257,7 @@ class ApprovalWorkflow:
                     cancelled_by=revoker.principal.id,
                 )
         change = self._reader.get_redacted_change(id)
-        return select_change_view(effective_policy.policy, revoker.principal, change)
+        return self._select_view(effective_policy, revoker.principal, change)
 
     def resolve_outcome_manually(self, approver: Approver, id: str, *, applied: bool, reason: str) -> Change:
         """Record a person's statement of whether a change with an unknown outcome was applied.
@@ -290,7 +290,7 @@ class ApprovalWorkflow:
                 outcome=outcome,
             )
         change = self._reader.get_redacted_change(id)
-        return select_change_view(effective_policy.policy, approver.principal.principal, change)
+        return self._select_view(effective_policy, approver.principal.principal, change)
 
     def review_night_approval(
         self, reviewer: Approver, id: str, verdict: ReviewVerdict, reason: str
@@ -310,7 +310,7 @@ class ApprovalWorkflow:
         )
         with self._change_store.open_transaction(self._follow_join(id)) as transaction:
             record_night_review(transaction, reviewer, review, effective_policy)
-        return select_change_view(effective_policy.policy, principal, self._reader.get_redacted_change(id))
+        return self._select_view(effective_policy, principal, self._reader.get_redacted_change(id))
 
     def report_overdue_reviews(self) -> None:
         """Tell the team of each review that has become overdue."""
@@ -353,6 +353,10 @@ class ApprovalWorkflow:
     def list_pending_request_ids(self) -> list[str]:
         """Return the ids of the requests that have no proposal yet, oldest first."""
         return [row.id for row in reversed(self._change_store.list_changes_in_states({"REQUESTED"}))]
+
+    def _select_view(self, effective_policy: EffectivePolicy, principal: Principal, change: Change) -> Change:
+        change = self._reader.reveal_reason(change, [principal])
+        return select_change_view(effective_policy.policy, principal, change)
 
     def _follow_join(self, change_id: str) -> str:
         row, _ = self._change_store.follow_join(change_id)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 
 from pydantic import JsonValue
@@ -18,10 +18,12 @@ from interlock.approvals.state.remaining_approvers import RemainingApprovers
 from interlock.approvals.state.request_command import format_request_command
 from interlock.approvals.state.states import OPEN_STATES, State
 from interlock.core.clock import format_stored_time
+from interlock.core.evidence.restricted_text import RestrictedText
 from interlock.core.formats.json_view import JsonView
 
 NOT_WORKING_NOTE = "made and not working"
 """The note on a change that was applied but whose pods do not run."""
+HIDDEN_REASON_NOTICE = "The reason is hidden here, because it may repeat data that not every reader may see."
 
 
 @dataclass(frozen=True)
@@ -93,6 +95,9 @@ class Change:
     """Says that no owner can approve, if that is so and somebody looked."""
     cap_delay: CapDelay | None = None
     """Set if the change is open, a cap keeps it from starting now, and somebody looked."""
+    restricted_reason: RestrictedText | None = None
+    is_reason_hidden: bool = False
+    """If true, `reason` only says so. `ChangeReader.reveal_reason` checks the readers of `restricted_reason`."""
     is_held: bool = False
     """True if it waits until an author's message is read, and somebody looked."""
 
@@ -132,6 +137,17 @@ class Change:
         added_names = ("replaces",) if "bound_to" in args else ("replaces", "bound_to")
         requested_args = {name: value for name, value in self.args.items() if name not in added_names}
         return (self.action, requested_args) == (action, args)
+
+    def hide_decision_reasons(self) -> Change:
+        """Return the change without what its deciders and its reviewer wrote."""
+        decisions = tuple(replace(decision, reason="") for decision in self.decisions)
+        approval = self.night_approval
+        if approval and approval.review:
+            approval = replace(approval, review=replace(approval.review, reason=""))
+        is_denied = any(decision.verdict == "deny" for decision in decisions)
+        return replace(
+            self, decisions=decisions, night_approval=approval, note="" if is_denied else self.note
+        )
 
     def format_outcome_lines(self) -> list[str]:
         """Return what a short message must show: a failure, a task's output, or the result of each step."""
@@ -214,6 +230,7 @@ class Change:
             "surface": self.surface,
             "conversation": self.conversation,
             "reason": self.reason,
+            **({"reason_hidden": True} if self.is_reason_hidden else {}),
             "break_glass": self.break_glass,
             "requested_at": format_stored_time(self.requested_at),
             "digest": self.digest,

@@ -24,6 +24,7 @@ from interlock.approvals.framework.model import Preconditions, PreviewSource, Ri
 from interlock.core.assessment.bounds import BoundChange
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.evidence.restricted_text import RestrictedText
 from interlock.core.formats.canonical_json import Digest, compute_json_digest, encode_canonical_json
 from interlock.core.policy.change_rules import ImpliedAction
 from interlock.core.policy.night_rule import NightEffect
@@ -71,6 +72,8 @@ class ChangeRequest:
     """The equal change that this request joined."""
     joined_conversations: Mapping[str, str] = field(default_factory=dict)
     """The other conversations from which a request joined this one, each with the id of that request."""
+    restricted_reason: RestrictedText | None = None
+    """The reason, if it comes from a turn. `reason` then only says that it is hidden."""
 
     @property
     def requester(self) -> str:
@@ -173,6 +176,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "undo_diff": "",
     "undo_quorum": 0,
     "joined_change": "",
+    "restricted_reason": None,
     "joined_conversations": {},
 }
 _REQUEST_ADAPTER: TypeAdapter[ChangeRequest] = defer_type_adapter(ChangeRequest)

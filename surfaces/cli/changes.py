@@ -147,10 +147,7 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
         yield ""
         yield escape_invisible_chars(heading, multiline=False)
         yield escape_invisible_chars(f"  > {note['text']}", multiline=False)
-    if change["reason"]:
-        yield ""
-        yield "Reason given with the request (not checked by anybody):"
-        yield from (f"  > {line}" for line in escape_invisible_chars(str(change["reason"])).split("\n"))
+    yield from _iter_reason_lines(change)
     for decision in change["decisions"]:
         person = _format_person(change, decision["principal"])
         decision_line = f"{decision['verdict']} by {person} over {decision['channel']}: {decision['reason']}"
@@ -305,3 +302,13 @@ def _format_change_outcome(outcome: Mapping[str, Any] | None, *, is_demo: bool) 
     )
     if outcome.get("inverse") and (command := format_request_command(outcome["inverse"], is_demo=is_demo)):
         yield escape_invisible_chars(f"to undo: {command}", multiline=False)
+
+
+def _iter_reason_lines(change: ChangeDocument) -> Iterable[str]:
+    if change.get("reason_hidden"):
+        yield ""
+        yield escape_invisible_chars(str(change["reason"]), multiline=False)
+    elif change["reason"]:
+        yield ""
+        yield "Reason given with the request (not checked by anybody):"
+        yield from (f"  > {line}" for line in escape_invisible_chars(str(change["reason"])).split("\n"))

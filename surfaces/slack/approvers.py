@@ -101,7 +101,7 @@ class SlackApprovers:
     def _build_request(self, change: Change, user: str) -> Mapping[str, JsonValue]:
         approver = self._people.resolve_person(user).principal
         return build_change_message(
-            self._client.add_request_target(change, [approver]),
+            self._client.select_shared_view(change, [approver]),
             self._client.build_approval_page_url(change),
             intro=APPROVAL_REQUEST_MESSAGE,
             names=load_display_names(self._runtime.store, self._runtime.people),

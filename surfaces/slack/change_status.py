@@ -22,21 +22,21 @@ _SETBACK_BY_STATE: Mapping[State, str] = {
 }
 
 
-def format_waiting_lines(change: Change, *, hidden: bool) -> list[str]:
-    """Say what an unfinished change waits for, and until when. With `hidden`, name no object and no rule."""
+def format_waiting_lines(change: Change) -> list[str]:
+    """Say what an unfinished change waits for, and until when."""
     expiry_time = format_time_of_day(change.expires_at, change.requested_at)
-    note = "" if hidden else shorten_with_ellipsis(" ".join(change.note.split()), _MAX_NOTE_LENGTH)
+    note = shorten_with_ellipsis(" ".join(change.note.split()), _MAX_NOTE_LENGTH)
     hold_lines = [HOLD_LINE] if change.is_held else []
     if change.state == "REQUESTED":
         return [f"Waits for its preview until {expiry_time}."]
     if change.state == "PROPOSED":
         approval_line = f"Waits for approval until {expiry_time}{_format_approval_count(change)}."
-        cap_line = _format_hidden_delay(change) if hidden else change.format_cap_warning()
+        cap_line = change.format_cap_warning()
         return [line for line in (approval_line, cap_line, *hold_lines) if line]
     if hold_lines:
         return hold_lines
     if change.state == "APPROVED":
-        return [_format_approved_status(change, note, hidden=hidden)]
+        return [_format_approved_status(change, note)]
     if change.state == "CLAIMED":
         return [f"Running: {note}." if note else "Running now."]
     return []
@@ -92,19 +92,9 @@ def _format_approval_count(change: Change) -> str:
     return f" ({approval_count} of {quorum} given)"
 
 
-def _format_approved_status(change: Change, note: str, *, hidden: bool) -> str:
-    if change.cap_delay and hidden:
-        return f"Approved. {_format_hidden_delay(change)}"
+def _format_approved_status(change: Change, note: str) -> str:
     if change.cap_delay:
         return f"Approved, but it waits: {change.cap_delay.text}."
     if note:
         return f"Approved; {note}."
     return "Approved, and not started yet."
-
-
-def _format_hidden_delay(change: Change) -> str:
-    if change.cap_delay is None:
-        return ""
-    if change.cap_delay.starts_at is None:
-        return "A cap delays it until after it expires."
-    return f"A cap delays it until {format_time_of_day(change.cap_delay.starts_at, change.requested_at)}."

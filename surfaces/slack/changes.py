@@ -174,7 +174,7 @@ class SlackChangeNotifier:
         if change.is_held:
             self._on_hold(change.id)
         if readers and is_visible:
-            change = self._client.add_request_target(change, readers)
+            change = self._client.select_shared_view(change, readers)
         turns = [] if has_joined else self._list_visible_turns(change, readers)
         good_news_keys = {
             build_turn_key(change.id, occasion) for occasion in _list_good_news_occasions(change)
@@ -280,32 +280,31 @@ def build_change_message(
 ) -> Mapping[str, JsonValue]:
     """Build the message for a change: its state, decisions and follow-up, and a button for its page.
 
-    The preview is included while the change is open. With `hidden`, the target, the preview and the follow-up
-    are left out. `recovery_turns` are the report and the proposed note that every reader may see.
+    The preview is included while the change is open. With `hidden`, it has only the id, the state and the
+    link. `recovery_turns` are the report and the proposed note that every reader may see.
     """
+    if hidden:
+        return _build_hidden_message(change, link)
     names = names or DisplayNames()
-    follow_up = change.follow_up if not hidden else None
+    follow_up = change.follow_up
     lines = (
         _format_follow_up_lines(change, follow_up, names)
         if follow_up
-        else _format_change_status_lines(change, names, hidden=hidden)
+        else _format_change_status_lines(change, names)
     )
     lines += [change.night_approval.format_status()] if change.night_approval else []
-    lines += [HIDDEN_DETAILS_NOTICE] if hidden else []
-    if hidden and change.approvers and change.approvers.shortage:
-        lines.append(change.approvers.shortage)
     buttons = [*_build_way_out_buttons(change), *build_change_page_buttons(change, link)]
-    pull_request = change.outcome.pull_request if change.outcome and not hidden else None
+    pull_request = change.outcome.pull_request if change.outcome else None
     if pull_request and pull_request.url.startswith(("https://", "http://")):
         buttons.insert(
             0, Button(f"Pull request {pull_request.number}", f"{OPEN_PAGE_ACTION}_pull", url=pull_request.url)
         )
-    if change.should_offer_undo and not hidden:
+    if change.should_offer_undo:
         buttons.insert(0, Button("Request the undo", UNDO_ACTION, change.id, primary=True))
     if not link and change.state == "PROPOSED":
         lines.append(f"People decide with: interlock show {change.id}")
-    waiting_lines = format_waiting_lines(change, hidden=hidden)
-    if not change.card or not change.is_open or hidden:
+    waiting_lines = format_waiting_lines(change)
+    if not change.card or not change.is_open:
         recovery_blocks, recovery_buttons = _build_recovery_parts(recovery_turns)
         text = "\n".join(filter(None, [intro, *waiting_lines, *lines]))
         content = build_text_message(text, [*buttons, *recovery_buttons])
@@ -318,6 +317,13 @@ def build_change_message(
     headline = shorten_middle(summarize_request(change, names).headline, _MAX_NOTIFICATION_LENGTH)
     content["text"] = escape_slack_markup(f"{intro or f'{change.id} is {change.state}:'} {headline}")
     return add_heading(content, intro) if intro else content
+
+
+def _build_hidden_message(change: Change, link: str) -> Mapping[str, JsonValue]:
+    lines = [f"{change.id} is {change.state}.", HIDDEN_DETAILS_NOTICE]
+    if not link:
+        lines.append(f"Its readers see it with: interlock show {change.id}")
+    return build_text_message("\n".join(lines), build_change_page_buttons(change, link))
 
 
 def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Button]]:
@@ -335,13 +341,12 @@ def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Butt
     return blocks, buttons
 
 
-def _format_change_status_lines(change: Change, names: DisplayNames, *, hidden: bool) -> list[str]:
-    lines = [f"{change.id} is {change.state}: {change.action} {change.target if not hidden else ''}".rstrip()]
+def _format_change_status_lines(change: Change, names: DisplayNames) -> list[str]:
+    lines = [f"{change.id} is {change.state}: {change.action} {change.target}"]
     # The waiting lines have the note of these states.
-    if change.note and not hidden and change.state not in ("APPROVED", "CLAIMED"):
+    if change.note and change.state not in ("APPROVED", "CLAIMED"):
         lines.append(change.note)
-    if not hidden:
-        lines += change.format_outcome_lines()
+    lines += change.format_outcome_lines()
     return lines + [
         f"{names.format_name_with_id(decision.principal)}: {decision.verdict}{f', {decision.reason}' if decision.reason else ''}"
         for decision in change.decisions

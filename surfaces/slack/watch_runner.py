@@ -290,6 +290,7 @@ class WatchRunner:
             namespace=channel_defaults.namespace,
             sources=channel_defaults.sources,
             fed_by=owner_ids,
+            source_calls=watch.source_calls,
             shared=True,
             key=key,
             channel=watch.subscriber.channel,

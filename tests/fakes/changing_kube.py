@@ -84,6 +84,8 @@ class ChangingKube:
             return 200, found
         if path.endswith(("/deployments", "/services")):
             held = [each for each in self.objects.values() if path.endswith("deployments")]
+            if "/namespaces/" in path:
+                held = [document for document in held if document["metadata"]["namespace"] == parts[0]]
             return 200, {"kind": "List", "metadata": {"resourceVersion": "9"}, "items": held}
         return 404, _status(404, "NotFound", f"{path} not found", name=parts[-1])
 

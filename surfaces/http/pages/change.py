@@ -133,13 +133,12 @@ def render_change_page(
 
 
 def render_advice_link(chat_url: str, _viewer: object, change: Change) -> Html:
-    """Link to the chat service, which alone can tell who may read the advice."""
-    if not chat_url or change.state != "PROPOSED":
+    """Link to the chat service, which alone can tell who may read the advice and a hidden reason."""
+    if not chat_url or (change.state != "PROPOSED" and not change.is_reason_hidden):
         return EMPTY_HTML
     url = f"{chat_url.rstrip('/')}/changes/{quote(change.id)}"
-    return render_tag(
-        "p", render_tag("a", "Read the second opinion and the whole objects", href=url), class_="note"
-    )
+    subject = "the reason, the second opinion" if change.is_reason_hidden else "the second opinion"
+    return render_tag("p", render_tag("a", f"Read {subject} and the whole objects", href=url), class_="note")
 
 
 def _render_remaining_approvers(change: Change, view: ChangePageView) -> Html:
@@ -340,6 +339,10 @@ def _render_team_notes(view: ChangePageView) -> Html:
 def _render_requester_reason(change: Change) -> Html:
     if not change.reason:
         return EMPTY_HTML
+    if change.is_reason_hidden:
+        return render_section(
+            "Reason given", render_tag("p", f"{change.reason} Judge by what changes.", class_="note")
+        )
     # The request does not say whether the requester, a model or an offer wrote the reason.
     disclaimer = (
         f"This came with the request, over {change.surface}. Nobody checked it: judge by what changes."

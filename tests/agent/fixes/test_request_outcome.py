@@ -141,7 +141,7 @@ def test_readers_that_are_set_later_also_guard_an_older_card(open_desk, tmp_path
             client.get(reader, change.id)
         views = [
             client.list_visible_changes(reader),
-            client.add_request_target(change, [reader]),
+            client.select_shared_view(change, [reader]),
         ]
     assert ENDED not in repr(views)
 

@@ -7,6 +7,7 @@ import pytest
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
 from interlock.agent.incidents.record import IncidentRecord, list_conversation_changes
 from interlock.agent.offers.requests import submit_request
+from interlock.core.settings import Settings
 from tests.approvals.gate.in_git import FILE, MANIFEST
 from tests.approvals.pull_requests.drafts import EDITABLE, build_draft
 
@@ -15,13 +16,15 @@ pytestmark = pytest.mark.system
 
 def request_replicas(world, forge, name, count):
     people = SimpleNamespace(list_ids_of_person=lambda person_id: {person_id})
-    services = SimpleNamespace(store=world.store, approvals=world, people=people)
+    services = SimpleNamespace(
+        store=world.store, approvals=world, people=people, sources=(), settings=Settings({})
+    )
     reader = world.who(name)
     record = IncidentRecord(services, reader, name, list_conversation_changes(services, reader, name), [])
     draft = build_draft(forge.files(), {FILE: MANIFEST.replace("replicas: 3", f"replicas: {count}")})
     args = {"cluster": "prod", "title": "Tune the shop", "draft": draft.model_dump(mode="json")}
     offer = Offer(label="", action=PULL_REQUEST_DRAFT, args=args, reason="load")
-    return submit_request(services, record, offer, symptom=None, co_requester_ids=()).change
+    return submit_request(services, record, offer, read_calls=(), symptom=None, co_requester_ids=()).change
 
 
 def test_a_correction_joins_a_colleagues_draft_and_ends_only_own_drafts(world_with, forge):

@@ -55,8 +55,8 @@ def test_only_readers_of_the_source_see_the_target_or_request_the_call(open_desk
         with pytest.raises(PolicyDenied, match="you may not read platform:airflow"):
             desk.client.get(Principal(person), change.id)
     assert "readers of platform:airflow see them" in change.card.render_text()
-    assert ENDED in repr(desk.client.add_request_target(change, [Principal(ANA), Principal(BO)]))
-    assert ENDED not in repr(desk.client.add_request_target(change, [Principal(ANA), Principal(CY)]))
+    assert ENDED in repr(desk.client.select_shared_view(change, [Principal(ANA), Principal(BO)]))
+    assert ENDED not in repr(desk.client.select_shared_view(change, [Principal(ANA), Principal(CY)]))
     with pytest.raises(PolicyDenied, match="you may not read platform:airflow"):
         desk.request_retry(CY)
 

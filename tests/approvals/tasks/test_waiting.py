@@ -47,7 +47,7 @@ def test_a_cap_is_announced_with_its_start_time_before_anybody_approves(gate):
     assert "Even if approved, it must wait: cap calm allows 2 executions an hour" in message
     assert f"it can start at {starts_at:%H:%M} UTC." in message
     hidden_message = show_in_slack(gate, change, hidden=True)
-    assert f"A cap delays it until {starts_at:%H:%M} UTC." in hidden_message
+    assert f"{starts_at:%H:%M}" not in hidden_message
     assert "calm" not in hidden_message
 
 

@@ -50,6 +50,8 @@ class Script:
 
     answer: str = "Here it is."
     calls: tuple = ()
+    choose_reply: Callable | None = None
+    """Replaces `answer` and `calls`, and gets the messages."""
     fresh_reply: str = ""
     is_wish: bool = False
     is_remark: bool = False
@@ -90,9 +92,14 @@ class ThreadModel:
             return Says(str([number for number, text in numbered_texts if self._find_script(text).is_wish]))
         if not tools:
             return Says("1 holds")
+        return self._follow_script(messages, prompt)
+
+    def _follow_script(self, messages, prompt):
         self.prompts.append(prompt)
         question = next(message.text for message in reversed(messages) if isinstance(message, HumanMessage))
         script = self._find_script(question.partition("BEGIN EVIDENCE")[0])
+        if script.choose_reply:
+            return script.choose_reply(messages)
         has_called = isinstance(messages[-1], ToolMessage)
         if script.is_held and (has_called or not script.calls_before_hold):
             self.waiting.set()
@@ -177,7 +184,16 @@ class Team:
 
 @contextmanager
 def open_team(
-    slack, folder, cache, *, hear_replies=True, has_model=True, extra_policy="", per_change=False, advise=None
+    slack,
+    folder,
+    cache,
+    *,
+    hear_replies=True,
+    has_model=True,
+    extra_policy="",
+    per_change=False,
+    advise=None,
+    switches=None,
 ):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
@@ -188,9 +204,10 @@ def open_team(
     }
     triage_policy = """@id("triage") permit(principal is Interlock::Service,
         action in [Interlock::Action::"read", Interlock::Action::"send"], resource);"""
+    switches = switches or {"bystanders_may_approve": True, "requesters_per_change": per_change}
     policy = bundle(
         folder / "policy",
-        changes=f"  bystanders_may_approve: true\n  requesters_per_change: {json.dumps(per_change)}",
+        changes="\n".join(f"  {name}: {json.dumps(value)}" for name, value in switches.items()),
         extra=triage_policy + extra_policy,
     )
     model = ThreadModel(advise=advise)

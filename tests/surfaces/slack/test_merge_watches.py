@@ -60,7 +60,10 @@ class MergeChat:
         self.world.pull_state = "open"
         root = self.slack.say("UANA", "COPS", "a thread")
         tool = WatchTool(
-            self.runtime, Question("follow it", ANA), Subscriber(user="UANA", channel="COPS", root=root)
+            self.runtime,
+            Question("follow it", ANA),
+            Subscriber(user="UANA", channel="COPS", root=root),
+            turn=None,
         )
         for reference in (7, LINK):
             self.runtime.calls(ANA, "", more={"watch": tool}).call_tool(

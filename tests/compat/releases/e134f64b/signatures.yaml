@@ -106,7 +106,7 @@ interlock.agent.runtime:open_cluster: [settings, '*', name=, url=, principal=, e
 interlock.agent.runtime:open_runtime: [settings, '*', principal, replay=, cluster_url=, knowledge=, state_dir, cache_dir, environment, model=, middleware=, demo=]
 interlock.approvals.client:ChangeClient: [change_store, get_policy, redactor, '*', url=, preview=, open_history=, find_sources=, map_restricted_repositories=, read_target=]
 interlock.approvals.client:ChangeClient.add_remaining_approvers: [self, change, '*', shows_names]
-interlock.approvals.client:ChangeClient.add_request_target: [self, change, readers]
+interlock.approvals.client:ChangeClient.select_shared_view: [self, change, readers]
 interlock.approvals.client:ChangeClient.add_waiting_details: [self, change, '*', shows_names]
 interlock.approvals.client:ChangeClient.build_approval_page_url: [self, change]
 interlock.approvals.client:ChangeClient.can_all_read_sources: [self, readers, change]
