@@ -75,7 +75,7 @@ class ChangeRequester:
     conversation: str
     author: str
     threads: ThreadStore
-    list_read_calls: Callable[[], Sequence[CallRecord]]
+    list_read_calls: Callable[[str], Sequence[CallRecord]]
     contributors: Sequence[str] = ()
     requested_changes: list[Change] = field(default_factory=list)
     reported_count: int = 0
@@ -130,7 +130,7 @@ class ChangeRequester:
             self.runtime,
             record,
             request,
-            read_calls=self.list_read_calls(),
+            read_calls=self.list_read_calls(reason),
             symptom=symptom,
             co_requester_ids=(*self.contributors, *speakers),
             co_author_ids=self.contributors,
@@ -179,7 +179,7 @@ def create_change_requester(
     author: str,
     evidence: EvidenceList,
     *,
-    list_read_calls: Callable[[], Sequence[CallRecord]],
+    list_read_calls: Callable[[str], Sequence[CallRecord]],
 ) -> ChangeRequester | None:
     """Create the change requester for a question, or return None if changes are disabled."""
     if runtime.approvals is None:

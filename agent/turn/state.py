@@ -42,7 +42,7 @@ from interlock.agent.turn.change_request import (
 )
 from interlock.agent.turn.cluster_coverage import has_read_other_clusters
 from interlock.agent.turn.drafts import TurnDrafts
-from interlock.agent.visibility.call_records import read_call_records
+from interlock.agent.visibility.call_records import add_call_records, read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.watches.tool import WatchTool
 from interlock.approvals.settings import ApprovalsSettings
@@ -204,17 +204,22 @@ class ActiveTurn:
             ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
         }
 
-    def list_read_calls(self) -> list[CallRecord]:
-        """Return the calls behind all that the model has read so far, also in earlier answers."""
+    def list_read_calls(self, text: str = "") -> list[CallRecord]:
+        """Return the calls behind all that the model has read so far, also in earlier answers.
+
+        Code lists names in every namespace to find a subject. Those count only where `text` repeats one.
+        """
         calls = [*self.uncited_calls, *self.tool_runner.failed_calls]
         for evidence in self.evidence.list_after_earlier_calls():
-            # Only code reads the first lists of names, to find what a question means.
             is_model_call = bool(self.models) and evidence.id not in self.survey_ids
             if is_model_call or not evidence.args.get("names_only"):
                 calls += evidence.list_call_records()
         for previous_turn in self.previous_turns:
             calls += read_call_records(previous_turn.answer)
-        return calls
+        record = add_call_records(
+            {"text": text}, (), calls, self.tool_runner.object_names, self.runtime.sources
+        )
+        return read_call_records(record)
 
     def keep_typed_values(self) -> None:
         """Let this and the asker's later questions use the addresses and IBANs that they typed."""

@@ -10,6 +10,7 @@ only a few watches. The runs of a watch do not get this tool.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from hashlib import sha256
 from typing import TYPE_CHECKING, Annotated, Literal, Protocol
 from zoneinfo import ZoneInfo
@@ -54,7 +55,7 @@ class TurnReads(Protocol):
 
     @property
     def runtime(self) -> VisibilityServices: ...
-    def list_read_calls(self) -> list[CallRecord]: ...
+    def list_read_calls(self, text: str) -> list[CallRecord]: ...
 
 
 class WatchArgs(Args):
@@ -163,8 +164,8 @@ class WatchTool(Tool[WatchArgs]):
         if all(text.casefold() in self._question.text.casefold() for text in questions):
             return []
         return [
-            call
-            for call in self._turn.list_read_calls()
+            replace(call, fingerprints=None)  # A watch outlives changes of the settings.
+            for call in self._turn.list_read_calls(" ".join(questions))
             if not call.has_failed
             or can_all_see_call_results(self._turn.runtime, [self._question.principal], [call])
         ]

@@ -59,6 +59,7 @@ from interlock.surfaces.slack.blocks import (
     insert_before_buttons,
 )
 from interlock.surfaces.slack.change_status import (
+    HOLD_LINE,
     describe_request_outcome,
     describe_setback,
     format_waiting_lines,
@@ -321,9 +322,12 @@ def build_change_message(
 
 def _build_hidden_message(change: Change, link: str) -> Mapping[str, JsonValue]:
     lines = [f"{change.id} is {change.state}.", HIDDEN_DETAILS_NOTICE]
+    if change.is_held:
+        lines.append(HOLD_LINE)
     if not link:
         lines.append(f"Its readers see it with: interlock show {change.id}")
-    return build_text_message("\n".join(lines), build_change_page_buttons(change, link))
+    buttons = [*_build_way_out_buttons(change), *build_change_page_buttons(change, link)]
+    return build_text_message("\n".join(lines), buttons)
 
 
 def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Button]]:
