@@ -29,6 +29,8 @@ class InterlockError(Exception):
     """
 
     exit_code = 1
+    proves_absence = False
+    """Whether a cluster gave a complete answer that the object, namespace or kind does not exist."""
 
     def __init__(self, message: str, *, hint: str | None = None) -> None:
         super().__init__(message)

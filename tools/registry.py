@@ -58,6 +58,7 @@ from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize
 from interlock.core.text.truncation import truncate_middle_lines
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_words_with_ellipsis
+from interlock.tools.absence import build_absence_result
 from interlock.tools.argument_uses import ArgumentUse
 from interlock.tools.read_redaction import ReadRedaction, RedactingBackend
 from interlock.tools.summaries import load_tool_summaries
@@ -258,8 +259,12 @@ class ToolRunner:
         """Return the value with its secrets redacted."""
         return self.hidden_values.conceal_value(self._dependencies.redactor.clean_value(value)[0])
 
-    def call_tool(self, name: str, args: Mapping[str, JsonValue]) -> Evidence:
+    def call_tool(
+        self, name: str, args: Mapping[str, JsonValue], *, accepts_absence: bool = False
+    ) -> Evidence:
         """Call a tool and return its result as evidence.
+
+        With `accepts_absence`, a cluster's answer that an object or a kind does not exist is evidence too.
 
         Raises UnknownName or BadInput if the name or an argument is wrong, and PolicyDenied if the policy
         refuses the call. An InterlockError from the tool's backend is passed on.
@@ -297,7 +302,10 @@ class ToolRunner:
                 use_read_time_limits(self.time_limits),
                 redactor.share_markers(),
             ):
-                result = _run_tool(tool, resolved_args, tool_context)
+                if accepts_absence:
+                    result = _run_tool_or_prove_absence(tool, resolved_args, tool_context, cluster)
+                else:
+                    result = _run_tool(tool, resolved_args, tool_context)
                 gap_log.add_gaps(result.gaps)
         except InterlockError as error:
             self._redact_and_audit_error(tool, error)
@@ -495,7 +503,7 @@ class ToolRunner:
 
         redacted_data, redaction_counts = redactor.clean_value(result.data)
         redacted_data = self.hidden_values.conceal_value(redacted_data)
-        text = tool.render_text(redacted_data)
+        text = self._redact_text(result.text) if result.text else tool.render_text(redacted_data)
         text = self._qualify_none_found(result, text)
         redacted = redactor.clean(Untrusted(text))
         truncated = truncate_middle_lines(redacted.text, tool.compute_text_limit(redacted.text))
@@ -651,6 +659,19 @@ def _run_tool(tool: Tool[Any], args: Args, context: _ToolCallContext) -> Result:
             f"{tool.name} cannot use a path: {error.strerror}",
             hint="check the paths in the arguments, and in the files that they name",
         ) from None
+
+
+def _run_tool_or_prove_absence(
+    tool: Tool[Any], args: Args, context: _ToolCallContext, cluster: str
+) -> Result:
+    try:
+        return _run_tool(tool, args, context)
+    except InterlockError as error:
+        result = build_absence_result(tool.name, cluster, error)
+        if result is None:
+            raise
+        context.reads.add_provenance(Provenance((SourceRead(CLUSTER_PREFIX + cluster),)))
+        return result
 
 
 def _add_gaps_to_result(result: Result, gap_log: GapLog) -> Result:

@@ -91,6 +91,8 @@ class Result:
     says_none_found: bool = False
     echoes: tuple[str, ...] | None = None
     error: InterlockError | None = None
+    text: str = ""
+    """The text of a result that has no data to render."""
 
 
 @runtime_checkable

@@ -129,7 +129,8 @@ def ask_language_models(
 
 def _call_tool(turn: ActiveTurn, name: str, args: Mapping[str, JsonValue]) -> Evidence:
     refuse_action_after_channel(turn, name)
-    return turn.origin_tracker.wrap_tool_call(turn.tool_runner.call_tool)(name, args)
+    call_tool = partial(turn.tool_runner.call_tool, accepts_absence=True)
+    return turn.origin_tracker.wrap_tool_call(call_tool)(name, args)
 
 
 def _remove_control_lines(text: str) -> str:

@@ -149,8 +149,10 @@ class Discovery:
             return resource_type
         if expected_group is not None:
             self._report_group_problem(cache, expected_group)
-            raise NotServed(f"this server does not hold {name}")
-        raise UnknownName(
+            unserved_error = NotServed(f"this server does not hold {name}")
+            unserved_error.proves_absence = _is_absent_custom_group(cache, plural, expected_group)
+            raise unserved_error
+        unknown_error = UnknownName(
             "kind",
             name,
             {
@@ -159,6 +161,8 @@ class Discovery:
                 for known_name in (known_type.plural, known_type.kind.lower(), *known_type.short_names)
             },
         )
+        unknown_error.proves_absence = not (cache.problems_by_group or cache.stale_groups)
+        raise unknown_error
 
     def _report_group_problem(self, cache: _CachedTypes, group: str) -> None:
         """Record a gap if a type is missing only because its group could not be read, now or earlier."""
@@ -270,6 +274,13 @@ class Discovery:
             for api_resource in document.get_children("resources")
             if "/" not in api_resource.get_text("name")
         ]
+
+
+def _is_absent_custom_group(cache: _CachedTypes, plural: str, group: str) -> bool:
+    """A built-in kind is missing only from a recording. A name may also have a version before its group."""
+    if plural in _GROUP_BY_NAME or "." not in group or cache.versions is None:
+        return False
+    return cache.versions.keys().isdisjoint({group, group.partition(".")[2]})
 
 
 def _find_resource_type_by_name(resource_types: Iterable[ResourceType], name: str) -> ResourceType | None:

@@ -39,7 +39,10 @@ def find_object(cluster: ClusterReads, kind: str, name: str, namespace: str) -> 
     try:
         return cluster.get(resource_type.full_name, name, namespace or None)
     except NotFound:
-        raise build_object_not_found_error(cluster, resource_type, name, namespace) from None
+        error = build_object_not_found_error(cluster, resource_type, name, namespace)
+        if not isinstance(error, NoNamespace):
+            error.proves_absence = True
+        raise error from None
 
 
 class NoNamespace(NotFound):
@@ -96,7 +99,9 @@ def find_missing_namespace_error(cluster: ClusterReads, namespace: str) -> NoNam
     known_names = [kube_object.name for kube_object in listing.objects]
     if namespace in known_names or not known_names:
         return None
-    return NoNamespace(namespace, suggest_similar_object_names(namespace, known_names))
+    error = NoNamespace(namespace, suggest_similar_object_names(namespace, known_names))
+    error.proves_absence = not listing.warnings
+    return error
 
 
 def require_namespace(cluster: ClusterReads, namespace: str) -> None:
@@ -167,15 +172,17 @@ def _find_object_in_any_namespace(
     cluster: ClusterReads, resource_type: ResourceType, name: str
 ) -> KubeObject:
     try:
-        objects = cluster.list_objects(
+        listing = cluster.list_objects(
             resource_type.full_name, field_selector=build_name_field_selector(name)
-        ).objects
+        )
     except Forbidden as error:
         raise Forbidden(error.message, hint="name a namespace: you may not look into all of them") from None
-    if not objects:
-        raise build_object_not_found_error(cluster, resource_type, name, "")
-    require_one_namespace(objects, name)
-    return objects[0]
+    if not listing.objects:
+        missing_error = build_object_not_found_error(cluster, resource_type, name, "")
+        missing_error.proves_absence = listing.complete and not listing.warnings
+        raise missing_error
+    require_one_namespace(listing.objects, name)
+    return listing.objects[0]
 
 
 def _list_object_metadata(
