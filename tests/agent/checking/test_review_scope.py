@@ -1,4 +1,4 @@
-"""The review gets each statement whose meaning the literal check cannot read, and a bounded share of evidence."""
+"""The review gets each statement that is no exact copy, and a bounded share of evidence."""
 
 from dataclasses import replace
 
@@ -46,6 +46,8 @@ def test_a_label_or_symbol_reaches_the_reviewer_with_its_statement(answer, revie
         ("document", RUNBOOK, "The standby takes over without data loss", False),
         ("document", RUNBOOK, 'a.md:2 "The standby takes over without data loss."', True),
         ("table", PODS, "`web-2` is in CrashLoopBackOff", False),
+        ("table", PODS, "I restarted web-2", False),
+        ("table", PODS, "web-2 CrashLoopBackOff", False),
     ],
 )
 def test_only_a_quotation_of_a_log_or_document_skips_the_review(kind, text, statement, skips_review):
@@ -81,3 +83,23 @@ def test_a_result_that_its_tool_cut_cannot_confirm_an_absence(cut):
     evidence = create_checker(LOG, kind="log").evidence.find_by_display_id("E1")
     assert select_review_lines(evidence, ["Nothing failed."]) == [LOG]
     assert "cannot confirm" in select_review_lines(replace(evidence, **cut), ["Nothing failed."])[-1]
+
+
+def test_a_remark_does_not_make_a_whole_result_look_cut():
+    evidence = create_checker(PODS, kind="table").evidence.find_by_display_id("E1")
+    lines = select_review_lines(replace(evidence, limits=("a remark",)), ["Two pods exist."])
+    assert lines[-1].startswith("(That is the whole result.")
+
+
+@pytest.mark.parametrize(
+    ("line", "is_found"),
+    [
+        ("version=17", True),
+        ('"model_version": "17"', True),
+        ("version=170", False),
+        ("version=17.2", False),
+        ("retries=17", False),
+    ],
+)
+def test_a_version_is_found_in_its_field(line, is_found):
+    assert (list_failures("It serves v17 [E1].", line, kind="log") == []) == is_found

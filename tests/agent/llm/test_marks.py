@@ -52,7 +52,7 @@ def reply_to(text: str, verdict: str = AGREES, prompts: list[str] | None = None)
 )
 def test_code_is_never_edited_or_marked_and_json_says_where_it_is_from(code: str, copied: bool) -> None:
     text = f"{FIRST}\n\nThen apply the patch [E2].\n```yaml\n{code}\n```\nNote: I applied nothing."
-    reply = reply_to(text, "1 advice\n2 advice")
+    reply = reply_to(text, "1 holds\n2 advice\n3 advice")
     title, evidence = ("Copied from", ("E2",)) if copied else ("", ())
     assert reply.parts[1] == Code(text=code, language="yaml", title=title, evidence=evidence)
     assert reply.text == text
@@ -123,7 +123,7 @@ def test_no_label_and_no_verdict_lets_a_false_fact_pass(
 
 def test_headings_advice_and_proposed_values_get_no_mark() -> None:
     text = f"**{FIRST}**\n\n## What to do\n\nRaise the limit to 2Gi. Watch the rollout."
-    reply = reply_to(text, "1 advice\n2 advice\n3 advice\nV1 proposed")
+    reply = reply_to(text, "1 holds\n2 advice\n3 advice\n4 advice\nV1 proposed")
     assert (reply.text, reply.brief) == (text, "cart-api-1 has 14 restarts.")
     assert [(claim.kind, claim.verified) for claim in reply.claims] == [
         ("observation", True),
@@ -163,7 +163,7 @@ def test_a_change_in_the_wrong_direction_fails() -> None:
 def test_a_conclusion_names_its_observations_and_the_reader_sees_the_call() -> None:
     prompts: list[str] = []
     text = f"{FIRST} It needs more than it gets [E1]."
-    reply = reply_to(text, "1 inference", prompts)
+    reply = reply_to(text, "1 holds\n2 inference", prompts)
     conclusion = reply.claims[1]
     assert (conclusion.kind, conclusion.verified, conclusion.rests_on) == ("conclusion", False, [0])
     assert reply.text == text
@@ -179,13 +179,12 @@ def test_a_sentence_that_nobody_could_read_is_not_called_false_and_the_answer_sa
 
 
 @pytest.mark.parametrize(
-    ("verdict", "verified"), [(AGREES, True), ("1. no: they are exchanged", False), ("", True)]
+    ("verdict", "verified"), [(AGREES, True), ("1. no: they are exchanged", False), ("", False)]
 )
 def test_a_sentence_of_several_clauses_is_read_although_its_words_hold(verdict: str, verified: bool) -> None:
     prompts: list[str] = []
     reply = reply_to("cart-api-1 has 14 restarts, and search-api-1 is Running [E1].", verdict, prompts)
     assert (reply.claims[0].verified, len(prompts)) == (verified, 1)
-    assert reply_to(FIRST, verdict, prompts).claims[0].verified and len(prompts) == 1
 
 
 PIECES = [
@@ -244,3 +243,29 @@ def test_line_ranges_request_numbers_units_and_row_counts_are_looked_up(template
     checker = StatementChecker(evidence, lambda _: AGREES)
     assert not verify_answer_against_evidence(f"{template.format(true_value)} [E1].", checker).failures
     assert verify_answer_against_evidence(f"{template.format(false_value)} [E1].", checker).failures
+
+
+@pytest.mark.parametrize(
+    ("total", "label", "passes"),
+    [(3330, "general", True), (3330, "observed", False), (3430, "general", False)],
+)
+def test_arithmetic_over_an_example_passes_if_it_is_right_and_the_reviewer_calls_it_one(total, label, passes):
+    verdict = "\n".join(["1 holds", *(f"V{number} {label}" for number in (1, 2, 3))])
+    reply = reply_to(f"Say 37 workers take 90 each, which makes {total} [= 37 * 90].", verdict)
+    assert ("unverified" not in reply.text) == passes
+    assert not reply.claims[0].verified
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        "{}",
+        "## Cause\n{}",
+        "# Cart\n\n**Root cause:**\n\n{}",
+        "{} The log says:\n\n```sh\nls -l\n```",
+        "{}\n```sh\nls -l\n```",
+        "{}\nDo this:\n1. Wait.",
+    ],
+)
+def test_the_brief_needs_no_fixed_layout(template):
+    assert reply_to(template.format(FIRST)).brief == "cart-api-1 has 14 restarts."
