@@ -79,6 +79,8 @@ class Replay:
     cloud: Path | None = None
     question: str = ""
     """A question about the recorded incident, which the chat suggests."""
+    has_stated_time: bool = False
+    """Whether the manifest sets `now`. A time that is taken from the objects can lie before the last log line."""
 
     @property
     def clock(self) -> FixedClock:
@@ -126,7 +128,11 @@ def _load_replay_from_manifest(root: Path, manifest: Path) -> Replay:
         else _find_newest_timestamp(parts.get("cluster") or root)
     )
     return Replay(
-        root, replay_time, question=str(settings.get("question") or "")[:MAX_QUESTION_LENGTH], **parts
+        root,
+        replay_time,
+        question=str(settings.get("question") or "")[:MAX_QUESTION_LENGTH],
+        has_stated_time=configured_time is not None,
+        **parts,
     )
 
 

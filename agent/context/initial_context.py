@@ -542,10 +542,11 @@ def _describe_pods(namespace: str, rows: Sequence[JsonView]) -> list[str]:
         state = (
             f"{row.get_text('ready')} {row.get_text('status')}, {row.get_text('restarts')} restarts, {images}"
         )
+        state += f", age {row.get_text('age')}"
         is_calm = ready == total and row.get_text("restarts") == "0"
         rows_by_state[is_calm, row.get_text("name").rpartition("-")[0], state].append(row)
     return [
-        f"{namespace}/{', '.join(row.get_text('name') for row in similar_rows)}: {state}, age {similar_rows[0].get_text('age')}, "
+        f"{namespace}/{', '.join(row.get_text('name') for row in similar_rows)}: {state}, "
         + ", ".join(dict.fromkeys(row.get_text("node") for row in similar_rows))
         for (_, _, state), similar_rows in sorted(rows_by_state.items(), key=lambda entry: entry[0][0])
     ]

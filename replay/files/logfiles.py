@@ -20,6 +20,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cache
+from itertools import islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -145,9 +146,9 @@ def read_log(log: LogFile, options: LogOptions) -> Iterator[bytes]:
     """Return the requested part of a log in chunks.
 
     The options are applied in the same order as by the kubelet: `tail`, then `since`, then the byte limit.
-    `until` is applied before them. `since`, `until` and `timestamps` are ignored if the log has no timestamps.
+    `until` is applied before them. `since` and `timestamps` are ignored if the log has no timestamps.
     """
-    if options.until and log.has_timestamps:
+    if options.until and _may_end_after(log, options.until):
         log = replace(log, end=_find_offset_after(log, options.until))
     start = log.start if options.tail is None else _find_tail_start_offset(log, options.tail)
     chunks = (
@@ -158,12 +159,28 @@ def read_log(log: LogFile, options: LogOptions) -> Iterator[bytes]:
     return chunks if options.limit is None else _truncate_chunks_to_limit(chunks, options.limit)
 
 
+def _may_end_after(log: LogFile, moment: datetime) -> bool:
+    """Look at the last line only, so that the tail of a large log stays cheap."""
+    last_line = b"".join(islice(_iter_log_blocks(log, _find_tail_start_offset(log, 1)), 1))
+    timestamp_match = _TIMESTAMP_PATTERN.match(last_line)
+    if timestamp_match is None:
+        return log.has_timestamps
+    return _is_after(timestamp_match, moment)
+
+
+def _is_after(timestamp_match: re.Match[bytes], moment: datetime) -> bool:
+    try:
+        return _parse_matched_timestamp(timestamp_match) > moment
+    except ValueError:  # a program's own line may only look like a time
+        return False
+
+
 def _find_offset_after(log: LogFile, moment: datetime) -> int:
     """Return the offset of the first line that is later than `moment`, or the end of the log."""
     offset = log.start
     for line in _iter_log_lines(log, log.start):
         timestamp_match = _TIMESTAMP_PATTERN.match(line)
-        if timestamp_match and _parse_matched_timestamp(timestamp_match) > moment:
+        if timestamp_match and _is_after(timestamp_match, moment):
             break
         offset += len(line)
     return offset

@@ -85,7 +85,9 @@ class ReplayState:
             raise BadInput(
                 f"the replay {replay.folder} holds no cluster", hint="name one in replay.yaml: cluster: DIR"
             )
-        return cls(Dump.open(replay.cluster), replay.now)
+        # The recorder rounds its time down to the second.
+        logs_end_at = replay.now.replace(microsecond=999_999) if replay.has_stated_time else None
+        return cls(Dump.open(replay.cluster), replay.now, logs_end_at=logs_end_at)
 
     @cached_property
     def catalogue(self) -> DiscoveryCatalogue:

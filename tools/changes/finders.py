@@ -498,6 +498,20 @@ def _find_object_creations(reader: ChangeReader) -> Iterator[Change]:
         )
 
 
+def find_job_creations(reader: ChangeReader, since: datetime, now: datetime) -> list[Change]:
+    """Return the Jobs that were created in the window, such as a migration. Scheduled runs are routine."""
+    return [
+        build_change("creation", job, job.created_at, "created")
+        for job in reader.list_objects("jobs.batch", in_full=False)
+        if job.created_at and since <= job.created_at <= now and not _is_scheduled_run(job)
+    ]
+
+
+def _is_scheduled_run(job: KubeObject) -> bool:
+    is_manual = job.annotations.get("cronjob.kubernetes.io/instantiate") == "manual"
+    return job.controller is not None and job.controller[0] == "CronJob" and not is_manual
+
+
 def _find_object_edits(reader: ChangeReader) -> Iterator[Change]:
     yield from filter(
         None,

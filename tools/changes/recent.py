@@ -24,6 +24,7 @@ from interlock.tools.changes.finders import (
     ChangeCategory,
     ChangeReader,
     find_changes_in_window,
+    find_job_creations,
 )
 from interlock.tools.changes.gitops_sites import build_gitops_site
 from interlock.tools.changes.harm import find_harmful_changes
@@ -54,6 +55,10 @@ class RecentArgs(Args):
     name: str = Field(
         "", max_length=300, description="only this workload with what it depends on, or this cloud resource"
     )
+
+    @property
+    def includes_creations(self) -> bool:
+        return not self.what or "creation" in self.what
 
 
 class ChangesReport(ToolData):
@@ -106,13 +111,11 @@ class RecentChanges(TypedTool[RecentArgs, ChangesReport]):
         ]
         if workloads:
             return _build_workload_timeline_result(args, workloads, since, change_reader, context)
-        changes = [
-            change
-            for change in find_changes_in_window(
-                change_reader, since, now, args.what or ALL_CHANGE_CATEGORIES
-            )
-            if args.name in ("", change.subject.name)
-        ]
+        changes = find_changes_in_window(change_reader, since, now, args.what or ALL_CHANGE_CATEGORIES)
+        if args.includes_creations:
+            changes += find_job_creations(change_reader, since, now)
+            changes.sort(key=lambda change: change.at or since, reverse=True)
+        changes = [change for change in changes if args.name in ("", change.subject.name)]
         if args.name and not changes:
             return _build_cloud_resource_events_result(args, since, change_reader.limits, context)
         harm_by_index = find_harmful_changes(change_reader, changes) if len(changes) > 1 else {}
@@ -172,12 +175,17 @@ def _build_workload_timeline_result(
         or (entry.change and CATEGORY_BY_CHANGE_KIND.get(entry.change.kind, entry.change.kind) in args.what)
     ]
     timeline = timeline.model_copy(update={"entries": tuple(entries)})
+    lines = [line for entry in entries for line in entry.lines]
+    for namespace in namespaces if args.includes_creations else ():
+        job_reader = ChangeReader(change_reader.cluster, namespace, change_reader.limits)
+        jobs = find_job_creations(job_reader, since, context.clock.now())
+        lines += [f"also in its namespace: {job.lines[0]}" for job in jobs]
     omitted_notes = (
         [f"{timeline.omitted} more changes are left out: ask for a shorter time"] if timeline.omitted else []
     )
     return _build_changes_result(
         f"{_format_changes_heading(args, since, len(entries))}, {timeline.order_description}",
-        [line for entry in entries for line in entry.lines],
+        lines,
         [entry.change for entry in entries if entry.change],
         (*change_reader.limits, *timeline.limits, *omitted_notes),
         timeline_reader.locators,

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
+from interlock.tools.compare.effects import is_failed_outcome
 from interlock.tools.compare.field_shifts import MIN_LASTING_SECONDS
 from interlock.tools.compare.model import Difference, Observation
 from interlock.tools.compare.observations import format_workload
@@ -76,3 +78,18 @@ def _find_ended_burst(errors: Sequence[Sample], stream: Stream) -> list[Sample]:
 
 def _describe_errors(errors: Sequence[Sample]) -> str:
     return f"{len(errors)} errors from {format_clock(errors[0].time)} to {format_clock(errors[-1].time)}"
+
+
+def describe_usual_failure(streams: Sequence[Stream]) -> str:
+    """Describe the most frequent failed outcome that most lines of one kind have, or return ''."""
+    failures: list[tuple[int, str]] = []
+    for stream in streams:
+        if stream.weight < MIN_SUBJECT_WEIGHT:
+            continue
+        for topic, samples in stream.group_by_topic().items():
+            labels = Counter(label for sample in samples for label in sample.labels.items())
+            for (name, value), count in labels.items():
+                if count >= max(_MIN_ERRORS, len(samples) / 2) and is_failed_outcome(name, value):
+                    lines = f"{len(samples)} `{topic}` lines of {stream.workload.name}"
+                    failures.append((count, f"{count} of {lines} have {name}={value}"))
+    return max(failures)[1] if failures else ""

@@ -185,10 +185,12 @@ def iter_setting_differences(
 
 def _describe_variant(settings: str, pods: Sequence[KubeObject]) -> str:
     nodes = Counter(pod.get_text("spec", "nodeName") for pod in pods)
-    created_at = max((pod.created_at for pod in pods if pod.created_at), default=None)
-    place = f"node {format_name_list(list(nodes), 2)}" + (
-        f", created {format_time(created_at)}" if created_at else ""
-    )
+    times = sorted({format_time(pod.created_at) for pod in pods if pod.created_at})
+    place = f"node {format_name_list(list(nodes), 2)}"
+    if times:
+        place += f", created {times[0]}"
+    if len(times) > 1:
+        place += f" to {times[-1]}"
     return f"{format_name_list([pod.name for pod in pods], 2)} ({place}){f' with {settings}' if settings else ''}"
 
 

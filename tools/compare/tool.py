@@ -14,7 +14,7 @@ from interlock.core.errors import BadInput
 from interlock.core.evidence.model import Locator, QueryLocator
 from interlock.core.text.wording import format_count
 from interlock.tools.compare import observations
-from interlock.tools.compare.error_periods import MAX_ERROR_LINES, iter_error_periods
+from interlock.tools.compare.error_periods import MAX_ERROR_LINES, describe_usual_failure, iter_error_periods
 from interlock.tools.compare.log_reading import LogReader
 from interlock.tools.compare.metric_shifts import MetricComparison
 from interlock.tools.compare.model import ComparisonReport, Difference, LogVolume, Observation, Verdict
@@ -289,6 +289,8 @@ def _format_headline(
         return f"Significant differences: {change} ({coverage})"
     if verdict == "none" and has_errors:
         return f"No lasting change in {title}, but it logged errors ({coverage})"
+    if verdict == "none" and (failure := describe_usual_failure(streams)):
+        return f"No lasting change in {title}, but {failure} ({coverage})"
     if verdict == "none":
         return f"No significant difference in {title} ({coverage}); a fault that is older would not show"
     return f"Too little data to compare {title} ({coverage})"

@@ -146,13 +146,14 @@ def _has_name_prefix(kube_object: KubeObject, prefixes: tuple[str, ...]) -> bool
 
 
 def _list_field_lines(kube_object: KubeObject, fields: Sequence[str]) -> list[str]:
-    # `data` must not select `metadata`.
-    path_pattern = re.compile("|".join(rf"(?<![a-z]){re.escape(field.casefold())}" for field in fields))
+    # `data` must not select `metadata`, but `probe` selects `livenessProbe`.
+    alternatives = "|".join(map(re.escape, fields))
+    path_pattern = re.compile(rf"(?:(?<![A-Za-z])|(?<![A-Z])(?=[A-Z])|(?=[A-Z][a-z]))(?i:{alternatives})")
     lines = render_object_fields(prune_object_fields(kube_object)).split("\n")[1:]
     return [
         line
         for line in lines
-        if (not fields or path_pattern.search(remove_unsought_numbers(line.partition(": ")[0]).casefold()))
+        if (not fields or path_pattern.search(remove_unsought_numbers(line.partition(": ")[0])))
         and not _is_redundant_env_name_line(line)
     ]
 

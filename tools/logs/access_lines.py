@@ -25,10 +25,11 @@ _HAPROXY_LOG_PATTERN = compile_linear(
 _GIN_LOG_PATTERN = compile_linear(
     rf"\| {_STATUS_REGEX} \|[^|]{{1,30}}\|[^|]{{1,50}}\| {_METHOD_REGEX} +\"{_PATH_REGEX}"
 )
+_STATUS_FIELD_PATTERN = compile_linear(_STATUS_FIELD_REGEX + _STATUS_REGEX)
 _FIELD_PATTERNS = (
     compile_linear(rf"[mM]ethod[\"']?[=:]\s?\"?{_METHOD_REGEX}"),
     compile_linear(rf"(?:[pP]ath|uri|url|route)[\"']?[=:]\s?\"?{_PATH_REGEX}"),
-    compile_linear(_STATUS_FIELD_REGEX + _STATUS_REGEX),
+    _STATUS_FIELD_PATTERN,
 )
 _HAPROXY_FAILURE_REASONS = {
     "sH": "HAProxy's timeout server ran out after {} ms",
@@ -62,3 +63,11 @@ def parse_access_log_line(text: str) -> Request | None:
         return Request(match["method"], match["path"], match["status"], failure_reason)
     method, path, status = (field.search(text) for field in _FIELD_PATTERNS)
     return Request(method["method"], path["path"], status["status"]) if method and path and status else None
+
+
+def find_http_status(text: str) -> str:
+    """Return the status that a line reports, also without a method or a path, or ''."""
+    if match := _STATUS_FIELD_PATTERN.search(text):
+        return match["status"]
+    request = parse_access_log_line(text) if "/" in text else None
+    return request.status if request else ""

@@ -132,11 +132,11 @@ def check_query(database, query):
         "(SELECT value->>'name' FROM json_each(fields, '$.items'))",
     ],
 )
-def test_a_key_that_no_row_has_is_an_error(database, expression):
+def test_a_key_that_no_row_has_is_noted(database, expression):
     query = f"SELECT {expression} FROM lines"
     assert check_query(database, query) == {}
-    with pytest.raises(BadInput, match="no row that was read has"):
-        check_query(database, query.replace("size", "sise").replace("name", "nmae"))
+    (note,) = check_query(database, query.replace("size", "sise").replace("name", "nmae")).values()
+    assert "unset or misspelt" in note
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,8 @@ messages, each truncated to `MAX_MESSAGE_LENGTH` characters.
 
 from __future__ import annotations
 
+import re
+from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
@@ -18,6 +20,7 @@ from interlock.core.clock import format_time
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.tools.logs.access_lines import find_http_status
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
 from interlock.tools.logs.patterns.events import merge_multiline_events
 from interlock.tools.logs.patterns.mining import LogPattern, mine_log_patterns
@@ -45,6 +48,8 @@ MAX_ANALYSED_LINES = 10_000
 MAX_MESSAGE_LENGTH = 10_000
 _MAX_SHOWN_LENGTH = 300
 """Maximum number of characters shown of a pattern and of its example."""
+_FAILED_STATUS_PATTERN = re.compile(r"[ =:\"][45]\d\d\b")
+"""Spares most lines the slower search for their status."""
 _EMPTY_PAGE = LogPage((), 0, 0)
 
 
@@ -67,7 +72,7 @@ def search_log_patterns(
     wide_query = replace(query, limit=MAX_ANALYSED_LINES, max_message_length=MAX_MESSAGE_LENGTH)
     page = store.search(wide_query)
     baseline = _fetch_baseline_window(store, wide_query, page)
-    patterns = mine_log_patterns(_merge_events(page), _merge_events(baseline.page))
+    patterns = _mine_patterns_by_outcome(page, baseline.page)
     rows = [*_build_pattern_rows(patterns, page, baseline, query)]
     # A new pattern may be rare, so patterns with a trend are the last to be omitted.
     selected_indexes = sorted(range(len(rows)), key=lambda index: (not rows[index]["trend"], index))[
@@ -131,6 +136,30 @@ def _fetch_baseline_window(store: LogBackend, query: LogQuery, current_page: Log
     if page.has_more and isinstance(store, PodLogStore):
         return _Baseline(unavailable_reason="the logs of the pods do not reach back so far")
     return _Baseline(page, start, "" if page.lines else "it has no such lines")
+
+
+def _mine_patterns_by_outcome(page: LogPage, baseline_page: LogPage) -> list[LogPattern]:
+    """A pattern masks numbers, so failed requests are mined apart from the other lines."""
+    baseline_events = _group_events_by_outcome(baseline_page)
+    patterns = [
+        replace(pattern, template=outcome + pattern.template)
+        for outcome, events in _group_events_by_outcome(page).items()
+        for pattern in mine_log_patterns(events, baseline_events.get(outcome, ()))
+    ]
+    return sorted(patterns, key=lambda pattern: (-pattern.tally.count, pattern.template))
+
+
+def _group_events_by_outcome(page: LogPage) -> dict[str, list[LogLine]]:
+    outcomes = {(line.path, line.line_no): _label_outcome(line.text) for line in page.lines}
+    events_by_outcome = defaultdict(list)
+    for event in _merge_events(page):
+        events_by_outcome[outcomes[event.path, event.line_no]].append(event)
+    return events_by_outcome
+
+
+def _label_outcome(text: str) -> str:
+    status = find_http_status(text) if _FAILED_STATUS_PATTERN.search(text) else ""
+    return f"({status[0]}xx) " if status >= "400" else ""
 
 
 def _merge_events(page: LogPage) -> Iterator[LogLine]:

@@ -31,7 +31,7 @@ _ORDERING_PATTERN = re.compile(
     r"(arg_?)?(min|max)(_by)?|greatest|least|median|quantile\w*|compare_(less|greater)\w+|compare_between|ascending|descending|order_default"
 )
 _PATH_KEY_PATTERN = re.compile(r'\."([^"]+)"|\.([^.\[*]+)')
-_MAX_CHOICES = 30
+_MAX_CHOICES = 8
 _SAMPLED_ROWS = 50_000
 
 
@@ -61,21 +61,21 @@ class MissFinder:
         ]
 
     def check_query(self, tree: Node) -> dict[str, str]:
-        """Raise BadInput for a slip. Return a note for each compared value that no row has, which may be the answer."""
+        """Raise BadInput for a slip. Return a note for each key or value that no row has, which may be the answer."""
         nodes = list(iter_nodes(tree))
         aliases = {node["alias"].lower(): node for node in nodes if "class" in node and node["alias"]}
         accesses = [
             access for node in reversed(nodes) if (access := self._parse_access(node)) and access.paths
         ]
+        notes: dict[str, str] = {}
         for access in dict.fromkeys(accesses):
             if self._list_tables(access, JSON) and access.column not in aliases:
-                self._require_path(access)
+                notes |= self._describe_absent_path(access)
             else:
-                self._require_keys_anywhere(access)
+                notes |= self._describe_absent_keys(access)
         for operand in _iter_ordered_operands(nodes):
             if access := self._resolve_access(operand, aliases):
                 self._reject_numbers_as_text(access)
-        notes: dict[str, str] = {}
         for node in nodes:
             if get_operation(node) in ("compare_equal", "compare_notequal", "compare_in", "compare_not_in"):
                 first_operand, *other_operands = list_operands(node)
@@ -133,7 +133,7 @@ class MissFinder:
         query = f"WITH found(value) AS ({' UNION ALL '.join(selects)}) {outer_query}"
         return [value for (value,) in self._connection.execute(query, arguments).fetchall()]
 
-    def _require_path(self, access: _Access) -> None:
+    def _describe_absent_path(self, access: _Access) -> Iterator[tuple[str, str]]:
         last_path = str(access.paths[-1])
         test = "value <> '[]'" if "*" in last_path else "value IS NOT NULL"
         if self._select_values(access, f"FROM found WHERE {test} LIMIT 1"):
@@ -141,12 +141,10 @@ class MissFinder:
         sample = f"SELECT DISTINCT json_structure(value) AS shape FROM (FROM found WHERE json_valid(value) LIMIT {_SAMPLED_ROWS})"
         paths_query = rf"SELECT DISTINCT replace(fullkey, '[0]', '[*]') FROM ({sample} LIMIT 300), json_tree(shape) WHERE atom IS NOT NULL"
         known_paths = self._select_values(_Access(access.column, access.paths[:-1]), paths_query)
-        raise BadInput(
-            f"no row that was read has {access}",
-            hint=f"they have {_format_choices(known_paths, last_path)}. To test for a missing key, use json_exists",
-        )
+        choices = _format_choices(known_paths, last_path)
+        yield last_path, f"No row that was read has {access}: it is unset or misspelt. They have {choices}."
 
-    def _require_keys_anywhere(self, access: _Access) -> None:
+    def _describe_absent_keys(self, access: _Access) -> Iterator[tuple[str, str]]:
         """The JSON is a part of a row or is parsed from a text, so only the keys themselves can be looked for."""
         path = access.paths[-1]
         if isinstance(path, int) or path.startswith("/") or not self._columns:
@@ -157,10 +155,7 @@ class MissFinder:
             pattern = re.escape(quoted_key) + r'\\?"'
             query = "SELECT '' FROM found WHERE regexp_matches(value, ?) LIMIT 1"
             if not any(self._select_values(_Access(name), query, pattern) for _, name, _ in self._columns):
-                raise BadInput(
-                    f"no row that was read has the key {key!r}",
-                    hint="json_keys lists the keys. To test for a missing key, use json_exists",
-                )
+                yield key, f"No row that was read has the key {key!r}: it is unset or misspelt."
 
     def _reject_numbers_as_text(self, access: _Access) -> None:
         values = self._select_values(access, "FROM found WHERE value IS NOT NULL LIMIT 5000")
@@ -183,7 +178,7 @@ class MissFinder:
             if values := self._select_values(access, query):
                 yield (
                     text,
-                    f"No row that was read has {access} = {text!r}. They have {_format_choices(values, text, 8)}.",
+                    f"No row that was read has {access} = {text!r}. They have {_format_choices(values, text)}.",
                 )
 
 
