@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from itertools import islice
 from string import punctuation
 
-from pydantic import Field
+from pydantic import ConfigDict, Field
 
 from interlock.agent.advice.model import MAX_CONCERNS, Concern
 from interlock.agent.answers.evidence_list import EvidenceList
@@ -32,7 +32,10 @@ class _ClaimedConcern(LazyModel):
 
 
 class _Reply(LazyModel):
+    model_config = ConfigDict(extra="allow")
+
     concerns: list[_ClaimedConcern]
+    could_judge: bool = True
 
 
 @dataclass(frozen=True)
@@ -42,6 +45,7 @@ class CheckedConcerns:
     concerns: tuple[Concern, ...] = ()
     problem: str = ""
     claimed_count: int = 0
+    could_judge: bool = True
 
 
 @dataclass(frozen=True)
@@ -54,7 +58,8 @@ class ConcernChecker:
 
     def check_reply(self, text: str, *, min_count: int = 0) -> CheckedConcerns:
         """Check a reply. A corrected reply must keep the `min_count` concerns of the first one."""
-        reply = max(_iter_replies(text), key=lambda reply: len(reply.concerns), default=None)
+        replies = list(_iter_replies(text))
+        reply = max(replies, key=lambda reply: len(reply.concerns), default=None)
         if reply is None:  # it may hold a concern, which a correction must not drop
             return CheckedConcerns(problem="the reply was not the JSON that was asked for", claimed_count=1)
         claims = reply.concerns[:MAX_CONCERNS]
@@ -63,7 +68,10 @@ class ConcernChecker:
         problem = ""
         if missing_count:
             problem = f"the evidence lacks the quotation of {format_count(missing_count, 'concern')}"
-        return CheckedConcerns(concerns, problem, claimed_count=len(claims))
+        could_judge = all(candidate.could_judge for candidate in replies)
+        if could_judge and not claims and not _is_bare_reply(text):
+            problem = problem or "the reply listed no concern, but said something beside the list"
+        return CheckedConcerns(concerns, problem, claimed_count=len(claims), could_judge=could_judge)
 
     def _verify_concern(self, claim: _ClaimedConcern) -> Concern | None:
         quotation = _join_words(claim.quotation)
@@ -101,6 +109,15 @@ def _iter_replies(text: str) -> Iterator[_Reply]:
         with suppress(ValueError, RecursionError):
             _, end = json.JSONDecoder().raw_decode(text, start.start())
             yield _Reply.model_validate_json(text[start.start() : end])
+
+
+def _is_bare_reply(text: str) -> bool:
+    """Return whether the text is the JSON alone. Code cannot tell what other words mean."""
+    json_text = text.strip().strip("`").removeprefix("json")
+    try:
+        return not _Reply.model_validate_json(json_text).model_extra
+    except ValueError:
+        return False
 
 
 def _contains_quotation(evidence: Evidence, quotation: str) -> bool:

@@ -6,6 +6,7 @@ Guarantee: a model's words appear only inside a concern. Code writes every other
 from __future__ import annotations
 
 from collections.abc import Iterator
+from datetime import datetime
 from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
@@ -17,7 +18,9 @@ from interlock.core.text.wording import format_count, join_first_names, shorten_
 
 MAX_CONCERNS = 3
 MAX_TEXT_LENGTH = 500
-ADVICE_CAVEAT = "A language model's opinion. Only its quotations are checked, and it decides nothing."
+ADVICE_CAVEAT = (
+    "A language model's opinion. Only its quotations are checked, and it is never a reason to approve."
+)
 AdviceState = Literal["finished", "unfinished", "pending", "hidden", "not_asked"]
 
 
@@ -56,6 +59,7 @@ class Advice(StrictModel):
     unread: tuple[_InertText, ...] = ()
     model: str = ""
     usage: Usage | None = None
+    written_at: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
 
     @property
     def heading(self) -> str:
@@ -68,6 +72,8 @@ class Advice(StrictModel):
         caveat = (
             ADVICE_CAVEAT if self.concerns else "A language model found none. That is no proof of safety."
         )
+        if self.written_at:
+            caveat += f" Written {self.written_at:%Y-%m-%d %H:%M} UTC, and not renewed."
         return f"{caveat} Not read: {join_first_names(self.unread)}." if self.unread else caveat
 
     def iter_lines(self) -> Iterator[str]:

@@ -18,7 +18,8 @@ concerns: what the rules already report, the intended effect, a fault that was t
 trigger, style, the general risk of an upgrade, and something that you merely could not check.
 
 Your last message is only this JSON, with at most three concerns, worst first, or with an empty list:
-{"concerns": [{"consequence": "...", "evidence": "E3", "quotation": "...", "from_memory": ""}]}
+{"could_judge": true, "concerns": [{"consequence": "...", "evidence": "E3", "quotation": "...", "from_memory": ""}]}
+- could_judge: false if you cannot tell whether the change breaks something. Approvers are then told so.
 - consequence: one or two plain sentences, under 350 characters: what breaks and where, then why. No links, and no \
 statement that anything is safe.
 - quotation: the deciding text, copied exactly from one line of that evidence, under 200 characters. Code looks it up.
@@ -29,5 +30,6 @@ FINAL_ADVICE_PROMPT = "No more tools can be called: {reason}. Send the JSON now.
 
 ADVICE_REPAIR_PROMPT = """\
 Your answer failed the check: {problem}.
-Send the whole JSON again, without tool calls. Keep every concern, and copy each quotation exactly from one line.
+Send the whole JSON again, without tool calls or other words. Keep every concern, and copy each quotation exactly from one line.
+If you could not judge the change, set could_judge to false.
 """

@@ -121,6 +121,8 @@ class AdviceSession:
         answer = self._run_agent(calls, question, scope)
         checked_concerns = self._check_answer(calls, answer)
         reason = self._spend.stop_reason or checked_concerns.problem
+        if not checked_concerns.could_judge:
+            reason = reason or "the model could not judge this change"
         self.has_model_failed = answer.failed
         if answer.failed:
             reason = fallbacks.notices[-1]
@@ -206,7 +208,8 @@ class AdviceSession:
         )
         second_check = checker.check_reply(text, min_count=first_check.claimed_count)
         is_better = not second_check.problem or len(second_check.concerns) > len(first_check.concerns)
-        return second_check if is_better else first_check
+        better_check = second_check if is_better else first_check
+        return replace(better_check, could_judge=first_check.could_judge and second_check.could_judge)
 
     def _list_unread_parts(self) -> tuple[str, ...]:
         parts = list(self.unread)

@@ -15,6 +15,7 @@ from interlock.agent.advice.model import Advice
 from interlock.agent.settings import AgentSettings
 from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.agent.visibility.changes import ChangeVisibilityServices
+from interlock.core.clock import parse_time
 from interlock.core.errors import StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
@@ -90,7 +91,8 @@ def _read_advice(
         return None
     if not readers or not can_all_see_answer(runtime, readers, turn.answer):
         return Advice(state="hidden")
-    return Advice.model_validate(turn.answer.get("advice"))
+    advice = Advice.model_validate(turn.answer.get("advice"))
+    return advice.model_copy(update={"written_at": parse_time(turn.at)})
 
 
 def _store_once(runtime: StoredAdviceServices, turn: Turn) -> None:

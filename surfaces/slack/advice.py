@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from interlock.agent.advice.model import Advice
+from interlock.approvals.state.changes import Change
+from interlock.approvals.state.decisions import Decision
 from interlock.surfaces.slack.blocks import build_footnote_block, build_text_block
 from interlock.surfaces.slack.rich_text import Block
 
@@ -18,3 +20,20 @@ def build_advice_blocks(advice: Advice | None) -> list[Block]:
         blocks.append(build_text_block(f"Concern {number}: {concern.consequence}"))
         blocks.append(build_footnote_block(f"{concern.source_note}\n{concern.memory_note}".strip()))
     return [*blocks, build_footnote_block(advice.footnote)]
+
+
+def list_unwarned_approvals(change: Change, advice: Advice | None) -> list[Decision]:
+    """Return the approvals that came before a concern, unless the change has ended without running."""
+    has_ended_unused = not (change.is_open or change.is_running or change.outcome)
+    if advice is None or not advice.concerns or advice.written_at is None or has_ended_unused:
+        return []
+    return [
+        decision
+        for decision in change.decisions
+        if decision.verdict == "approve" and decision.at <= advice.written_at
+    ]
+
+
+def describe_late_concern(change: Change) -> str:
+    next_step = "Its page can still cancel it." if change.is_open else "It has already started."
+    return f"The second opinion on {change.id} raised a concern after an approval was given. {next_step}"

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from functools import cached_property, partial
 from itertools import islice
 
@@ -31,8 +32,13 @@ from interlock.core.identity.settings import IdentitySettings
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.text.wording import format_time_of_day
+from interlock.surfaces.slack.advice import (
+    build_advice_blocks,
+    describe_late_concern,
+    list_unwarned_approvals,
+)
 from interlock.surfaces.slack.api import SlackApi
-from interlock.surfaces.slack.blocks import build_text_message
+from interlock.surfaces.slack.blocks import build_text_message, insert_before_buttons
 from interlock.surfaces.slack.changes import build_change_message, build_change_page_buttons
 from interlock.surfaces.slack.channels import MAX_READERS
 from interlock.surfaces.slack.people import SlackPeople
@@ -65,7 +71,7 @@ class SlackApprovers:
         self._send_approval_requests(change, prefers_owners=True)
 
     def add_advice(self, change: Change) -> None:
-        """Add the advice to the requests that were sent before it was ready."""
+        """Add the advice to the requests that were sent before it was ready, and warn those who have voted."""
         prefix = _build_approver_post_prefix(change)
         shown_change = self._load_shown_change(change)
         for key in (
@@ -74,10 +80,30 @@ class SlackApprovers:
             user = key.removeprefix(prefix)
             with suppress(BadInput):
                 posted = self._poster.find_posted_message(key)
-                if posted and self._resolve_eligible_approver_id(user, change):
+                if posted and self._resolve_eligible_approver_id(user, _omit_votes(change)):
                     self._poster.replace_message_content(posted, self._build_request(shown_change, user))
+        self._warn_voters(shown_change)
         if self._client.get_redacted_change(change.id).state != shown_change.state:  # decided meanwhile
             self.close_approval_request(change)
+
+    def _warn_voters(self, change: Change) -> None:
+        """Send a late concern as a new message, because Slack notifies nobody of an edit."""
+        if not change.decisions:
+            return
+        buttons = build_change_page_buttons(change, self._client.build_approval_page_url(change))
+        with suppress(BadInput):  # Slack refuses the token
+            for user in self._iter_approver_user_ids(_omit_votes(change)):
+                voter = self._people.resolve_person(user).principal
+                advice = load_advice(self._runtime, [voter], change)
+                # Only an own vote, under any linked id, makes this approver ineligible.
+                early_votes = tuple(list_unwarned_approvals(change, advice))
+                if self._client.is_eligible_approver(voter, replace(change, decisions=early_votes)):
+                    continue
+                content = build_text_message(describe_late_concern(change), buttons)
+                content = insert_before_buttons(content, build_advice_blocks(advice))
+                with suppress(BadInput):  # this user cannot receive a direct message
+                    thread = Thread(self._poster.open_direct_channel(user))
+                    self._poster.post_content_once(thread, content, key=f"concern:{change.id}:{user}")
 
     def _send_approval_requests(self, change: Change, *, prefers_owners: bool) -> None:
         shown_change = self._load_shown_change(change)
@@ -265,6 +291,10 @@ class SlackApprovers:
         except BadInput:
             return ""
         return response.get_text("user", "id")
+
+
+def _omit_votes(change: Change) -> Change:
+    return replace(change, decisions=())
 
 
 def _can_owners_decide(card: Card, owner_count: int) -> bool:

@@ -46,7 +46,11 @@ from interlock.surfaces.change_summary import (
     format_request_lines,
     summarize_request,
 )
-from interlock.surfaces.slack.advice import build_advice_blocks
+from interlock.surfaces.slack.advice import (
+    build_advice_blocks,
+    describe_late_concern,
+    list_unwarned_approvals,
+)
 from interlock.surfaces.slack.answerer import ANSWERED_PRIVATELY_MESSAGE, build_answer_message
 from interlock.surfaces.slack.api import MAX_CALL_DURATION
 from interlock.surfaces.slack.blocks import (
@@ -180,13 +184,14 @@ class SlackChangeNotifier:
         good_news_keys = {
             build_turn_key(change.id, occasion) for occasion in _list_good_news_occasions(change)
         }
+        advice = load_advice(self._runtime, readers or (), change) if is_visible else None
         content = build_change_message(
             change,
             self._client.build_approval_page_url(change),
             hidden=not is_visible,
             names=load_display_names(self._runtime.store, self._runtime.people),
             notes=list_notes_about_change(self._runtime, readers or (), change) if is_visible else (),
-            advice=load_advice(self._runtime, readers or (), change) if is_visible else None,
+            advice=advice,
             recovery_turns=[turn for turn in turns if turn.key in good_news_keys],
         )
         setback_turns = [turn for turn in turns if turn.key not in good_news_keys]
@@ -200,6 +205,8 @@ class SlackChangeNotifier:
                 self._poster.post_content_once(thread, content, key=key, claim_duration=MAX_CALL_DURATION)
                 if change.state == "DENIED":  # a request that was refused at once: the new message says so
                     return
+            if list_unwarned_approvals(change, advice):
+                self._post_reply(thread, describe_late_concern(change), f"concern:{change.id}{key_suffix}")
             if outcome_text := describe_request_outcome(change, hidden=not is_visible):
                 self._post_reply(thread, outcome_text, f"outcome:{change.id}{key_suffix}")
             self._post_setback(thread, change, setback_turns, hidden=not is_visible, key_suffix=key_suffix)

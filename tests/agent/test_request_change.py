@@ -118,7 +118,7 @@ def test_the_answer_fits_its_documented_schema(opened: Any, repo_root: Path) -> 
 def test_the_words_of_a_model_are_marked_as_such_and_stand_outside_the_card(opened: Any) -> None:
     with opened(asks_once) as runtime:
         answer, _ = followed(runtime.ask("set the note of web to after"))
-        change = runtime.approvals.change_client.get_redacted_change(answer["requests"][0]["id"])
+        change = runtime.approvals.change_client.get(runtime.principal, answer["requests"][0]["id"])
     assert change.reason == "[written by given] the page [E1] says so"
     assert "says so" not in change.card.render_text() and "says so" not in answer["requests"][0]["text"]
 

@@ -194,6 +194,7 @@ def open_team(
     per_change=False,
     advise=None,
     switches=None,
+    quorum=None,
 ):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
@@ -208,6 +209,7 @@ def open_team(
     policy = bundle(
         folder / "policy",
         changes="\n".join(f"  {name}: {json.dumps(value)}" for name, value in switches.items()),
+        **({"quorum": quorum} if quorum else {}),
         extra=triage_policy + extra_policy,
     )
     model = ThreadModel(advise=advise)

@@ -18,7 +18,14 @@ from interlock.surfaces.service.app import create_app
 from tests.fakes.changing import ANA, ARGS, BO, CY
 from tests.fakes.slack_rules import shown
 from tests.support.advice import HOSTILE_TEXT, build_reply
-from tests.surfaces.slack.scripted_threads import build_note_request, execute_change, open_team, wait_for_text
+from tests.support.company import list_bot_messages
+from tests.surfaces.slack.scripted_threads import (
+    approve_change,
+    build_note_request,
+    execute_change,
+    open_team,
+    wait_for_text,
+)
 
 READ_VAULT = ("kubernetes_get", {"kind": "deployment", "namespace": "vault", "name": "safe"})
 BO_READS_NO_VAULT = f"""@id("bo") forbid(principal == Interlock::Person::"{BO}", action == Interlock::Action::"read",
@@ -130,3 +137,38 @@ def test_settings_without_advice_ask_no_model(slack, tmp_path, cache):
         print_new_advice(team.runtime, change.id)
         assert create_advice_worker(team.runtime) is None
         assert "advice" not in load_change_document(team.runtime, change.id)
+
+
+@pytest.mark.parametrize("quorum", [1, 2])
+def test_a_late_concern_is_a_new_message_to_the_voter_and_the_thread(slack, tmp_path, cache, quorum):
+    def advise_after_vote(_messages, _tools):
+        approve_change(team, team.list_changes()[0], CY)
+        return Says(build_reply("spec.replicas: 2"))
+
+    with open_team(slack, tmp_path, cache, advise=advise_after_vote, quorum=quorum) as team:
+        team.say("ana", "@interlock set the note", calls=[build_note_request("asked")])
+        create_follow_up_worker(team.runtime).run_next_due_job()
+        create_advice_worker(team.runtime).run_next_job()
+        slack.until(lambda: "after an approval" in list_bot_messages(team, "COPS")[-1])
+    _, warning = list_bot_messages(team, "DUCY")
+    assert "The shop stops." in warning
+    assert "can still cancel" in warning
+    assert "UTC, and not renewed" in warning
+    assert len(list_bot_messages(team, "DUBO")) == 1
+
+
+def test_advice_that_could_not_judge_is_no_good_news(slack, tmp_path, cache):
+    replies = {
+        'I could not judge this, and it may well break web. {"concerns": []}': "did not finish",
+        '{"concerns": [], "note": "no idea"}': "did not finish",
+        '{"could_judge": false, "concerns": []}': "did not finish (the model could not judge",
+        '```json\n{"could_judge": true, "concerns": []}\n```': "no further concern",
+    }
+    with open_team(slack, tmp_path, cache, advise=build_script("")) as team:
+        client = team.runtime.approvals.change_client
+        for number, (reply, heading) in enumerate(replies.items()):
+            team.model.advise = build_script(reply)
+            args = {**ARGS, "annotations": {"note": str(number)}}
+            change = client.request_change(Principal(ANA), "annotate", args, reason="harmless")
+            create_advice_worker(team.runtime).run_next_job()
+            assert heading in load_advice(team.runtime, [Principal(CY)], change).heading
