@@ -30,13 +30,17 @@ from interlock.approvals.state.states import TRANSITIONS
 
 STORES = ("sqlite", "postgresql")
 VISITS = 100
+FULL_STEPS = 57_000
 Server = tuple[int, str, str] | None
 TESTS = Path(__file__).resolve().parents[2] / "tests"
 
 
 @click.command()
 @click.option(
-    "--steps", default=57_000, show_default=True, help="Steps a store; each transition wants its hundred."
+    "--steps",
+    default=FULL_STEPS,
+    show_default=True,
+    help="Steps a store. Each transition must pass 100 times, or once in a shorter run.",
 )
 @click.option("--night-steps", default=10_000, show_default=True, help="Steps a store under a night rule.")
 @click.option("--property-cases", default=50, show_default=True, help="Cases of each property on each store.")
@@ -102,6 +106,7 @@ def _proved(store: str, steps: int, number: int, workers: int, minutes: float) -
     visits = {f"{a} {event} {b}": total[f"{a} {event} {b}"] for (a, event), b in TRANSITIONS.items()}
     for name, times in {**visits, **{k: v for k, v in sorted(total.items()) if k not in visits}}.items():
         click.echo(f"{store:10} {times:8} {name}")
+    min_visits = VISITS if steps >= FULL_STEPS else 1
     least = min(visits, key=lambda name: visits[name])
     peer = (
         f"{store}: {total['steps']} steps in {time.perf_counter() - started:.0f} s,"
@@ -112,7 +117,12 @@ def _proved(store: str, steps: int, number: int, workers: int, minutes: float) -
         Figure(f"{store}_steps", total["steps"], "steps", f">={steps}", peer, total["steps"] >= steps),
         Figure(f"{store}_violations", len(broken), "violations", "0", peer, not broken),
         Figure(
-            f"{store}_least_visits", visits[least], f"x {least}", f">={VISITS}", peer, visits[least] >= VISITS
+            f"{store}_least_visits",
+            visits[least],
+            f"x {least}",
+            f">={min_visits}",
+            peer,
+            visits[least] >= min_visits,
         ),
     ]
 

@@ -91,6 +91,7 @@ NARROW_TWISTS = (
     Twist(1, "withdraw", 1, late=True),
     Twist(1, "halt", 1, late=True),
     Twist(1, "lapse", 1, late=True),
+    Twist(1, "lapse", 1, point="intended"),
 )
 """Each needs one exact point of a run, which a drawn number rarely hits."""
 overtakers = st.builds(

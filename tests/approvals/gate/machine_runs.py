@@ -17,6 +17,7 @@ from hypothesis.stateful import run_state_machine_as_test
 from tests.approvals.gate import bugs
 from tests.approvals.gate.machine import Machine, machine_on
 from tests.approvals.gate.machine_night import NIGHT_BUGS, NightMachine
+from tests.approvals.gate.machine_openings import run_openings
 from tests.approvals.gate.machine_stores import Opener, on_postgres, on_sqlite
 from tests.support.database.postgres import Postgres
 
@@ -75,6 +76,8 @@ def prove(
 ) -> Counter[str]:
     """At least so many steps, unless the time is over before."""
     tally: Counter[str] = Counter()
+    if not at_night:
+        run_openings(machine_on(opener, tally))
     while tally["steps"] < steps and time.time() < until:
         run(opener, tally, number=number, runs=5, machine=NightMachine if at_night else Machine)
         number += 1
@@ -90,6 +93,8 @@ def found(name: str, home: Path, *, number: int, most: int = 12_000) -> tuple[in
         try:
             with ExitStack() as stack:
                 BUGS[name][1](stack)
+                if not tally and name not in NIGHT_BUGS:
+                    run_openings(machine_on(opener, tally))
                 run(
                     opener,
                     tally,

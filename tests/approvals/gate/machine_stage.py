@@ -214,6 +214,8 @@ class Stage(Watch):
 
 
 def _fits(twist: Twist, kind: str, frame: Frame) -> bool:
+    if twist.point == "intended":
+        return kind == "committed" and frame.flight is not None
     if (twist.late and not frame.claimed) or twist.point not in ("", kind):
         return False
     if twist.what == "die":

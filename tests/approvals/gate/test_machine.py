@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.approvals.gate.bugs import BUGS
+from tests.approvals.gate.machine import machine_on
+from tests.approvals.gate.machine_openings import run_openings
 from tests.approvals.gate.machine_runs import found, run
 from tests.approvals.gate.machine_stores import on_postgres, on_sqlite
 
@@ -30,7 +32,14 @@ def test_nothing_that_happens_in_any_order_breaks_what_must_hold_on_postgresql(
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("name", ["quorum", pytest.param("expiry", marks=pytest.mark.prove)])
+@pytest.mark.parametrize("name", ["quorum", pytest.param("stale", marks=pytest.mark.prove)])
 def test_the_machine_finds_a_gate_with_a_fault(name: str, tmp_path: Path) -> None:
     _, seen = found(name, tmp_path, number=1, most=2_000)
     assert seen, BUGS[name][0]
+
+
+@pytest.mark.system
+def test_no_fixed_opening_breaks_what_must_hold(tmp_path: Path) -> None:
+    tally: Counter[str] = Counter()
+    run_openings(machine_on(on_sqlite(tmp_path / "runs"), tally))
+    assert tally["holds"] == tally["twist overtake"] == 1
