@@ -31,6 +31,7 @@ from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.offers.authors import is_service_id, list_offer_authors, list_wishing_ids
 from interlock.agent.offers.corrections import is_correction, link_corrected_drafts
+from interlock.agent.question.model import read_stored_question
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
@@ -109,7 +110,7 @@ def request_offered_change(
         runtime,
         record,
         offer,
-        read_calls=read_call_records(turn.answer),
+        read_calls=[*read_call_records(turn.answer), *read_stored_question(turn).reason_calls],
         symptom=symptom,
         co_requester_ids=participant_ids,
         co_author_ids=sorted(wishing_ids),

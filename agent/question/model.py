@@ -113,6 +113,8 @@ class StoredQuestion(StrictModel):
     """By the index of an offer, a turn of each colleague who is not its requester."""
     wanted_offers: list[int] = Field(default_factory=list)
     """The indexes of the offers that the asker asked for."""
+    reason_calls: list[CallRecord] = Field(default_factory=list, exclude_if=lambda calls: not calls)
+    """All that the model had read when it offered a change. The change's reason gets their readers."""
 
 
 def read_stored_question(turn: Turn) -> StoredQuestion:

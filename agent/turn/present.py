@@ -63,13 +63,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     """
     verdict = None if turn.route.fleet_call else _select_diagnosis_verdict(turn, reply)
     if turn.mode != BUILT_IN_MODEL:
-        model_evidence = (
-            evidence
-            for _, evidence in turn.evidence.list_with_display_ids()
-            if evidence.id not in turn.survey_ids
-            or (evidence.args.get("namespace") and evidence.tool != DIAGNOSIS_TOOL)
-        )
-        turn.uncited_calls += list_uncited_calls(reply, model_evidence, turn.previous_turns)
+        turn.uncited_calls += list_uncited_calls(reply, turn.list_focused_evidence(), turn.previous_turns)
     turn.uncited_calls += list_proposal_sources(turn)
     turn_limits = [
         *turn.limit_messages,

@@ -10,6 +10,7 @@ from pydantic import JsonValue
 from interlock.agent.answers.answer import Answer
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.question.model import ALERT_QUESTION, Question, StoredQuestion, format_question_prompt
+from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.agent.visibility.call_records import add_call_records
@@ -46,7 +47,8 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
     evidence = (evidence_entry for _, evidence_entry in turn.evidence.list_with_display_ids())
     uncited_calls = [*turn.uncited_calls, *turn.tool_runner.failed_calls]
     if _holds_unchecked_text(turn, answer):
-        uncited_calls = turn.list_read_calls()
+        for focused_evidence in turn.list_focused_evidence():
+            uncited_calls += focused_evidence.list_call_records()
     answer_json = answer.model_dump(mode="json")
     if finding_json := turn.finding.model_dump(mode="json", exclude_defaults=True):
         answer_json[FINDING_FIELD] = finding_json
@@ -58,6 +60,8 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
         turn.runtime.sources,
     )
     question = _build_stored_question(turn)
+    if answer.offers and answer.mode != BUILT_IN_MODEL:
+        question = question.model_copy(update={"reason_calls": turn.list_read_calls()})
     asked_cluster = turn.given_cluster if turn.models else question.cluster
     return Turn(
         turn.summary_conversation or turn.conversation,

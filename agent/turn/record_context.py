@@ -74,7 +74,7 @@ def _format_newest_offers(record: IncidentRecord) -> list[str]:
         if offered_at < newest_time:
             break
         if offer.action != PULL_REQUEST_DRAFT:
-            lines.append(f"{offer.action} {json.dumps(offer.args)}: {offer.reason}")
+            lines.append(f"{offer.action} {json.dumps(offer.args)}")
     return lines
 
 

@@ -204,6 +204,15 @@ class ActiveTurn:
             ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
         }
 
+    def list_focused_evidence(self) -> list[Evidence]:
+        """Return the evidence without the diagnoses and cluster-wide reads that code made for the model."""
+        return [
+            evidence
+            for _, evidence in self.evidence.list_with_display_ids()
+            if evidence.id not in self.survey_ids
+            or (evidence.args.get("namespace") and evidence.tool != "diagnose")
+        ]
+
     def list_read_calls(self, text: str = "") -> list[CallRecord]:
         """Return the calls behind all that the model has read so far, also in earlier answers.
 

@@ -218,3 +218,15 @@ def test_a_namespace_makes_no_difference_to_a_person_who_may_not_read_it(tmp_pat
     for name in ("DUBO", "terminal 0", "5 /changes/ID"):
         assert "The reason is hidden" in first_views[name], name
         assert "guest" in first_views[name], name
+
+
+def test_an_offer_about_shop_stays_in_the_channel_but_its_reason_follows_the_whole_investigation(tmp_path):
+    offer = ("offer_fix", {"steps": [build_step("pressed")], "reason": "the ledger moved"})
+    with open_company(tmp_path) as team:
+        team.say("ana", "@interlock what helps?", calls=[("investigate", {"subject": "web in shop"}), offer])
+        assert any("[Request" in text for text in list_bot_messages(team, "COPS"))
+        press(team, "Request")
+        [change] = team.list_changes()
+        client = team.runtime.approvals.change_client
+        assert "the ledger moved" in client.get(Principal(CY), change.id).reason
+        assert client.get(Principal(BO), change.id).is_reason_hidden

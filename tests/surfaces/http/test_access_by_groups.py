@@ -15,10 +15,13 @@ import httpx
 import pytest
 from starlette.testclient import TestClient
 
+from interlock.agent.visibility.restricted_text import restrict_text
 from interlock.approvals.bootstrap import Approvals, open_approval_services
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput
+from interlock.core.evidence.provenance import CallRecord, SourceRead
+from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.oidc import Claims
 from interlock.core.policy.active_policy import load_active_policy
@@ -184,3 +187,20 @@ def test_entra_needs_the_id_that_is_the_same_in_every_application(split: Split) 
     raw: Any = {"identity": {"oidc": oidc}, "policy": {"access": ACCESS}}
     with pytest.raises(BadInput, match="another sub"):
         load_active_policy(Settings(raw), split.chat.runtime.store, split.chat.runtime.audit, SystemClock())
+
+
+@pytest.mark.parametrize(("source", "is_shown"), [("cluster:toy", True), ("logs:private", False)])
+def test_the_approvals_side_shows_only_a_reason_that_every_asker_may_read(
+    split: Split, source, is_shown
+) -> None:
+    runtime = split.chat.runtime
+    asker = Principal("oidc:ana", groups=("dev",))
+    calls = [CallRecord("kubernetes_get", reads=(SourceRead(source, "shop"),))]
+    reason = restrict_text(runtime, "the ledger moved", asker, calls)
+    change = runtime.approvals.change_client.request_change(
+        asker, ASKED["action"], ASKED["args"], reason=reason
+    )
+    document = split.desk.get(f"{CHANGES}/{change.id}", headers=split.bearer("bo", "sre")).json()
+    assert ("the ledger moved" in str(document)) == is_shown
+    assert ("reason_hidden" not in document) == is_shown
+    assert "ledger" not in repr(reason)
