@@ -95,13 +95,18 @@ def test_a_policy_that_refuses_a_tool_refuses_its_table(open_company):
         ("SELECT sum(gpu) FROM pods", "memory_request_gib"),
         ("SELECT count(*) FROM pods WHERE namespace = 'shpo'", "shop"),
         ("SELECT count(*) FROM logs WHERE workload = 'wbe'", "web"),
-        ("SELECT count(labels->>'team') FROM pods", "example.com/team"),
     ],
 )
 def test_a_misspelt_name_is_an_error_that_lists_the_choices(runtime, query, choice):
     with pytest.raises(InterlockError) as caught:
         call_sql(runtime, query)
     assert choice in caught.value.format_with_hint()
+
+
+def test_a_key_that_no_row_has_opens_the_result_with_the_choices(runtime):
+    first_line = call_sql(runtime, "SELECT count(labels->>'team') FROM pods").text.partition("\n")[0]
+    assert "unset or misspelt" in first_line
+    assert "example.com/team" in first_line
 
 
 def test_attached_files_join_and_hide_sensitive_values(runtime):
