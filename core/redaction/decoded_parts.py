@@ -33,7 +33,7 @@ class DecodedParts:
         self._cells = [
             cell
             for sheet in iter_sheets(source)
-            if not sheet.has_prefix
+            if not sheet.may_be_prose
             for row in sheet.rows
             for cell in row
         ]

@@ -11,8 +11,9 @@ from interlock.core.redaction.engine import compile_re2_pattern
 ByteSpan = tuple[int, int]
 _DELIMITERS = (b",", b";", b"\t", b"|")
 _NAME = rb'(?:[A-Za-z_@\x80-\xff][\w ./()@$%#\x80-\xff-]*|"[^"\n\x00=]*")'
-_HEADER_END_PATTERN = b"|".join(rb"(?:[%b]%b)+[%b]?\r?\n" % (mark, _NAME, mark) for mark in _DELIMITERS)
+_HEADER_END_PATTERN = b"|".join(rb"(?:[%b]+ ?%b)+[%b]*\r?\n" % (mark, _NAME, mark) for mark in _DELIMITERS)
 _FIRST_NAME_PATTERN = re.compile(rb" *(?:%b)?" % _NAME)
+_QUOTED_PATTERN = re.compile(rb'"[^"]*"')
 _CELL_PATTERNS = {
     mark: re.compile(rb'(?: *+"((?:[^"\x00]++|"")*+)"|([^%b\r\n\x00]*+))([%b]|\r?\n|\Z)' % (mark, mark))
     for mark in _DELIMITERS
@@ -24,8 +25,8 @@ class Sheet:
     """A row of names and the rows of the same width below it. A span leaves out the quotes around its cell."""
 
     rows: list[list[ByteSpan]]
-    has_prefix: bool
-    """Whether other text, such as a log's time, stands before the first name. It may then be no table."""
+    may_be_prose: bool
+    """Whether the header has spaces after its delimiters, or follows other text, such as a log's time."""
 
 
 def iter_sheets(raw: bytes) -> Iterator[Sheet]:
@@ -37,12 +38,13 @@ def iter_sheets(raw: bytes) -> Iterator[Sheet]:
         position = header_end.end()
         delimiter = header_end.group()[:1]
         has_prefix = not _FIRST_NAME_PATTERN.fullmatch(raw, start, header_end.start())
-        if has_prefix and delimiter in b"\t|":
-            continue  # many loggers separate their own fields so
+        has_spaces = delimiter + b" " in _QUOTED_PATTERN.sub(b"", header_end.group())
+        if has_prefix and (has_spaces or delimiter in b"\t|"):
+            continue  # a sentence, or a logger's own fields
         rows = list(iter_equal_rows(raw, start, delimiter))
         if len(rows) > 1 and len(rows[0]) > 1:
             position = max(position, rows[-1][-1][1])
-            yield Sheet(rows, has_prefix)
+            yield Sheet(rows, may_be_prose=has_prefix or has_spaces)
 
 
 def iter_equal_rows(raw: bytes, position: int, delimiter: bytes) -> Iterator[list[ByteSpan]]:

@@ -18,7 +18,7 @@ def put_pod(api, status, name="api-7d9f-old", **metadata):
     container_status = {"name": "app", "restartCount": 0, **status}
     api.put(
         "Pod", "shop", name, metadata=OWNER | metadata,
-        spec={"containers": [{"name": "app"}]}, status={"containerStatuses": [container_status]},
+        spec={"containers": [{"name": "app", "args": ["--password", "plum-Orbit9"]}]}, status={"containerStatuses": [container_status]},
     )  # fmt: skip
 
 
@@ -56,7 +56,7 @@ def test_deleted_events_are_listed_but_checks_see_only_those_of_the_last_hour(ap
 
 def test_a_crashed_run_is_read_even_if_the_container_has_restarted_since(api, runtime):
     put_pod(api, RUNNING)
-    api.logs["api-7d9f-old", True] = "2026-02-01T00:00:00Z FATAL pool is empty\n"
+    api.logs["api-7d9f-old", True] = "2026-02-01T00:00:00Z FATAL pool is empty for plum-Orbit9\n"
     api.logs["api-7d9f-old", False] = "2026-02-01T00:01:00Z starting\n"
     with collect_logs(api, runtime) as (recording, _, logs):
         put_pod(
@@ -70,7 +70,7 @@ def test_a_crashed_run_is_read_even_if_the_container_has_restarted_since(api, ru
         recording.step()
         log = logs.get(timeout=60)
     assert (log.workload, log.exit_code, log.has_last_line) == ("api", 1, True)
-    assert "FATAL pool is empty" in log.text
+    assert "FATAL pool is empty for <secret:" in log.text
 
 
 def test_a_terminating_container_is_followed_to_its_end(api, runtime):

@@ -74,6 +74,7 @@ FORMATS = {
     "tabs": partial(write_csv, delimiter="\t"),
     "pipes": partial(write_csv, delimiter="|", lineterminator="\n"),
     "pasted": lambda line: f"what is this?\n```\n{write_csv(line)}```",
+    "two headers": lambda line: f"Details,,Values\n{write_csv(line)}".replace(TIME, "today"),
     "attached": lambda line: [{"source": "file a.csv", "text": write_csv(line)}],
     "row alone": write_row,
     "logged row": lambda line: f"{TIME} WARN bad row: {write_row(line)}",
@@ -110,6 +111,10 @@ def test_a_header_names_its_column_anywhere_in_a_text(prefix):
 def test_a_header_names_its_column_in_decoded_rows():
     rows = Redactor().clean_rows([["note", "password"], ['a\n"b', "plum42x"], ["", ""]])
     assert rows[1:] == [['a\n"b', "<secret:password#1>"], ["", ""]]
+
+
+def test_a_header_may_have_spaces():
+    assert "plum" not in Redactor().clean_text("see:\nuser, password\nana, plum42x\n")
 
 
 def test_a_mask_ends_with_its_cell():
