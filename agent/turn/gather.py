@@ -7,6 +7,7 @@ from collections.abc import Callable
 from interlock.agent.backends.platforms import build_connected_platforms_evidence
 from interlock.agent.question.discussion import convert_discussion_to_evidence
 from interlock.agent.question.model import read_stored_question
+from interlock.agent.question.quotes import convert_alert_payload_to_evidence
 from interlock.agent.turn.channel_tool import format_discussion_blocks
 from interlock.agent.turn.clusters import describe_readable_clusters
 from interlock.agent.turn.first_runbooks import FirstRunbookSearch
@@ -54,6 +55,8 @@ def _gather_blocks(turn: ActiveTurn, previous_question: str, emit: Callable[[Eve
     blocks += turn.format_evidence_blocks(build_connected_platforms_evidence(turn.tool_runner))
     blocks += runbook_search.collect_blocks(emit)
     blocks += turn.format_evidence_blocks(turn.quoted_evidence.values())
+    payload_evidence = convert_alert_payload_to_evidence(turn.question.alert, turn.tool_runner)
+    blocks += turn.format_evidence_blocks(payload_evidence)
     linked_records = collect_own_records(turn, question.linked_conversations)
     linked_evidence = convert_discussion_to_evidence(linked_records, turn.tool_runner, LINKED_RECORDS_SUBJECT)
     blocks += turn.format_evidence_blocks(linked_evidence)
