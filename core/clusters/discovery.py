@@ -9,6 +9,7 @@ information.
 
 from __future__ import annotations
 
+import re
 import threading
 import time
 from collections.abc import Callable, Iterable
@@ -43,6 +44,7 @@ _BUILT_IN_NAMES_BY_GROUP: dict[str, str] = {
     "storage.k8s.io": "storageclasses sc storageclass",
     "discovery.k8s.io": "endpointslices endpointslice",
 }
+_CUSTOM_GROUP_PATTERN = re.compile(r"[a-z0-9-]+(?:\.[a-z0-9-]+)+")
 _GROUP_BY_NAME = {name: group for group, names in _BUILT_IN_NAMES_BY_GROUP.items() for name in names.split()}
 
 
@@ -278,7 +280,7 @@ class Discovery:
 
 def _is_absent_custom_group(cache: _CachedTypes, plural: str, group: str) -> bool:
     """A built-in kind is missing only from a recording. A name may also have a version before its group."""
-    if plural in _GROUP_BY_NAME or "." not in group or cache.versions is None:
+    if plural in _GROUP_BY_NAME or not _CUSTOM_GROUP_PATTERN.fullmatch(group) or cache.versions is None:
         return False
     return cache.versions.keys().isdisjoint({group, group.partition(".")[2]})
 
