@@ -31,12 +31,12 @@ from interlock.core.clock import Clock
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError
-from interlock.core.evidence.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.identity import Principal
 from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
 from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.access import audit_access_lists
+from interlock.core.policy.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.policy.source_access import SourcesByRepository
 from interlock.core.redaction import Redactor

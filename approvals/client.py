@@ -56,10 +56,10 @@ from interlock.approvals.state.withdrawals import record_release, record_withdra
 from interlock.approvals.viewer import ChangeViewer, is_private_view
 from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
-from interlock.core.evidence.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import over_cap, owned_allowed
+from interlock.core.policy.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.policy.source_access import SourcesByRepository
 from interlock.core.redaction import Redactor
 from interlock.core.store.erasure import find_linked_principal_ids

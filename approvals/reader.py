@@ -21,8 +21,8 @@ from interlock.approvals.state.night_approvals import NightApproval, find_night_
 from interlock.approvals.state.proposal import ChangeRequest, parse_stored_request
 from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.errors import BadInput
-from interlock.core.evidence.restricted_text import ReaderCheck
 from interlock.core.identity import Principal
+from interlock.core.policy.restricted_text import ReaderCheck
 from interlock.core.policy.source_access import SourceAccess
 from interlock.core.redaction import Redactor
 

@@ -33,9 +33,9 @@ from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.authorization import authorize
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
-from interlock.core.evidence.restricted_text import ReaderCheck
 from interlock.core.identity import Principal
 from interlock.core.policy import enforce
+from interlock.core.policy.restricted_text import ReaderCheck
 from interlock.core.policy.source_access import SourceAccess
 from interlock.core.redaction import Redactor
 from interlock.core.text.wording import format_count

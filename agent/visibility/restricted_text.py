@@ -12,10 +12,10 @@ from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.evidence.provenance import CallRecord
-from interlock.core.evidence.restricted_text import RestrictedText
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
+from interlock.core.policy.restricted_text import RestrictedText
 from interlock.core.policy.settings import PolicySettings
 
 _ASKER_WITHOUT_GROUPS = Principal("text:reader", surface=TRIAGE_SURFACE)

@@ -18,8 +18,8 @@ from interlock.approvals.state.remaining_approvers import RemainingApprovers
 from interlock.approvals.state.request_command import format_request_command
 from interlock.approvals.state.states import OPEN_STATES, State
 from interlock.core.clock import format_stored_time
-from interlock.core.evidence.restricted_text import RestrictedText
 from interlock.core.formats.json_view import JsonView
+from interlock.core.policy.restricted_text import RestrictedText
 
 NOT_WORKING_NOTE = "made and not working"
 """The note on a change that was applied but whose pods do not run."""

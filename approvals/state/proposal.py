@@ -24,10 +24,10 @@ from interlock.approvals.framework.model import Preconditions, PreviewSource, Ri
 from interlock.core.assessment.bounds import BoundChange
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, PolicyDenied
-from interlock.core.evidence.restricted_text import RestrictedText
 from interlock.core.formats.canonical_json import Digest, compute_json_digest, encode_canonical_json
 from interlock.core.policy.change_rules import ImpliedAction
 from interlock.core.policy.night_rule import NightEffect
+from interlock.core.policy.restricted_text import RestrictedText
 from interlock.core.policy.source_access import KNOWLEDGE_TOOL, SourceAccess, SourcesByRepository
 from interlock.core.strict_model import defer_type_adapter
 
