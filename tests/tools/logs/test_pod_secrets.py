@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+from contextlib import closing
 from datetime import timedelta
 
 import pytest
 
 from interlock.agent.runtime import open_runtime
+from interlock.core.clock import SystemClock
+from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.identity import Principal
+from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
+from interlock.replay.manifest import Replay
+from interlock.replay.recording.recorder import record_cluster
+from interlock.replay.server import create_replay_server
 from tests.fakes.replays import NOW, Tree
 from tests.support.database.migrated import migrated
 
@@ -25,7 +32,7 @@ CONTAINER = {
 
 
 @pytest.fixture(scope="module")
-def runtime(tmp_path_factory):
+def folder(tmp_path_factory):
     folder = tmp_path_factory.mktemp("pod-secrets")
     time = f"{NOW - timedelta(minutes=5):%Y-%m-%dT%H:%M:%SZ}"
     status = {"name": "app", "ready": False, "state": {"running": {"startedAt": time}}}
@@ -37,13 +44,19 @@ def runtime(tmp_path_factory):
         "status": {"phase": "Running", "containerStatuses": [status]},
     }
     tree = Tree(folder / "recording")
+    tree.objects("", "namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}})
     tree.objects("shop", "pods", pod)
     log = "".join(f"{time} ERROR postgres on orders-db rejected app/{secret}\n" for secret in SECRETS)
     tree.log("shop", "api", "app.log", log.encode()).replay()
+    return folder
+
+
+@pytest.fixture(scope="module")
+def runtime(folder):
     with open_runtime(
         Settings({"knowledge": {"embedder": {"provider": "none"}}}),
         principal=Principal("local:ana"),
-        replay=tree.folder,
+        replay=folder / "recording",
         state_dir=migrated(folder / "state"),
         cache_dir=folder / "cache",
         environment={},
@@ -71,3 +84,20 @@ def test_a_tool_shows_the_line_without_the_secret(runtime, tool, arguments):
 @pytest.mark.parametrize("secret", SECRETS)
 def test_a_right_guess_finds_nothing(runtime, secret):
     assert runtime.call_tool("log_search", {"namespace": "shop", "text": secret[:4]}).data["total"] == 0
+
+
+def test_a_recording_has_the_log_without_the_secrets(folder, tmp_path):
+    with (
+        create_replay_server(Replay.load(folder / "recording")) as server,
+        closing(build_cluster_reader_from_url("shop", server.url)) as reader,
+    ):
+        record_cluster(
+            reader,
+            tmp_path / "copy",
+            namespaces=("shop",),
+            redactor=Redactor(),
+            clock=SystemClock(),
+            progress=print,
+        )
+    (log_file,) = tmp_path.rglob("app.log")
+    assert log_file.read_text().count("app/<secret:") == len(SECRETS)
