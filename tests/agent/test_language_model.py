@@ -129,7 +129,7 @@ def test_a_model_that_always_looks_ends_in_a_partial_answer(ask: Ask) -> None:
         return Reply(calls=(ToolCall.of("kubernetes_list", kind="pods", limit=next(count) + 1),))
 
     answer, fake = ask(script, max_model_calls=4)
-    assert len(fake.requests) == 3  # The fourth is reserved for the check.
+    assert len(fake.requests) == 4  # The closing call asks in words, and then forbids tools.
     assert any("stopped early: 4 model calls were used up" in limit for limit in answer["limits"])
     assert "cart-api" in answer["answer"]
     assert answer["claims"]
@@ -138,7 +138,7 @@ def test_a_model_that_always_looks_ends_in_a_partial_answer(ask: Ask) -> None:
 
 def test_a_model_that_repeats_itself_is_stopped_before_its_budget(ask: Ask) -> None:
     answer, fake = ask(lambda _: Reply(calls=(DIAGNOSE,)), max_model_calls=50)
-    assert len(fake.requests) < 6
+    assert len(fake.requests) <= 6
     assert any("kept asking for what it had been given" in limit for limit in answer["limits"])
     assert fake.refused == []
 
@@ -218,7 +218,7 @@ def test_arguments_that_are_no_json_go_back_to_the_model_and_can_be_mended(ask: 
 
 def test_arguments_that_are_never_json_end_the_question(ask: Ask) -> None:
     answer, fake = ask(lambda _: Reply(calls=(ToolCall("diagnose", "namespace=shop"),)), max_model_calls=50)
-    assert len(fake.requests) <= 4
+    assert len(fake.requests) <= 5
     assert any("not JSON" in limit for limit in answer["limits"])
     assert fake.refused == []
 
