@@ -100,6 +100,13 @@ def test_an_incidents_page_requests_the_fix_and_the_page_of_a_failed_change_its_
         assert undo_args.pop("bound_to")
         assert undo_args == args
         assert page.post(f"{there}/undo").headers["location"] == undo
+        with runtime.approvals.change_store.open_transaction(undo.rpartition("/")[2]) as transaction:
+            transaction.apply_transition("approve", actor="test")
+            transaction.apply_transition("stale", actor="test")
+        assert "Request again" in page.get(undo).text
+        repetition = page.post(f"{undo}/again").headers["location"]
+        assert page.get(f"/api/v1{repetition}").json()["state"] == "PROPOSED"
+        assert page.post(f"{undo}/again").headers["location"] == repetition
 
 
 def test_an_offer_is_the_arguments_of_one_call_over_mcp(page: httpx.Client) -> None:

@@ -91,7 +91,7 @@ def test_an_id_without_an_address_neither_requests_nor_approves_and_is_told_the_
     assert request.state == "DENIED"
     assert "identity.people" in request.note
     with pytest.raises(PolicyDenied, match="oidc:dan has no e-mail address") as refusal:
-        gate.say("dan", gate.scale())
+        gate.say("dan", gate.scale(replicas=4))
     assert "identity.people" in refusal.value.hint
 
 

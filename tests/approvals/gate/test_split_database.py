@@ -10,7 +10,11 @@ import pytest
 from sqlalchemy import create_engine, insert, text, update
 from sqlalchemy.exc import ProgrammingError
 
+from interlock.approvals.policy.checks import RetryLater
 from interlock.approvals.state.withdrawals import record_withdrawal
+from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.inbox import Inbox, NewDelivery
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store import Store, open_store
 from interlock.core.store import tables as t
 from tests.approvals.gate.world import World
@@ -114,3 +118,18 @@ def test_the_chat_side_may_withdraw_an_approved_change(split: Split, is_executor
     assert split.chat.state(change) == "REVOKED"
     assert split.approvals.board.written == []
     assert split.chat.audit.verify().intact
+
+
+def test_the_chat_side_holds_a_change_and_releases_it(split: Split) -> None:
+    chat = split.chat
+    change = split.approvals.approved("ana", conversation="c1", alias_ids=["slack:T1/ANA"])
+    ThreadStore(chat.store, chat.clock).get_or_create_conversation(Thread("C", "1"), "c1")
+    message = NewDelivery("key", "slack.question", {"channel": "C", "root": "1", "user": "ANA"})
+    inbox = Inbox(chat.store, chat.clock, "chat")
+    inbox.store_new_deliveries([message])
+    with pytest.raises(RetryLater, match="held"):
+        split.approvals.executor.execute_change(change.id)
+    row, _ = chat.change_store.get(change.id)
+    chat.change_store.announce_change(row)
+    assert chat.change_client.release_hold("slack:T1/ANA", change.id)
+    assert split.approvals.executor.execute_change(change.id) == "SUCCEEDED"
