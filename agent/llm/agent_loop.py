@@ -73,11 +73,11 @@ def _build_tools(model_run: ModelRun) -> list[BaseTool]:
     """Wrap every tool as a LangChain tool. Only the registry validates arguments."""
     definitions = model_run.offer.define_tools(model_run.extra_tools)
     wrapped_tools = [_wrap_as_langchain_tool(definition, model_run) for definition in definitions.values()]
-    composite_tools = map(_wrap_composite_tool, model_run.composite_tools)
+    composite_tools = [_wrap_composite_tool(tool, model_run.offer) for tool in model_run.composite_tools]
     return [*composite_tools, _build_evidence_paging_tool(model_run.evidence), *wrapped_tools]
 
 
-def _wrap_composite_tool(tool: CompositeTool) -> BaseTool:
+def _wrap_composite_tool(tool: CompositeTool, offer: ToolOffering) -> BaseTool:
     def run_composite_tool(**arguments: Any) -> tuple[str, CompositeTool]:  # noqa: ANN401 - checked below
         args = validate_tool_arguments(tool.name, tool.args, arguments)
         if branch := get_current_branch():
@@ -86,6 +86,8 @@ def _wrap_composite_tool(tool: CompositeTool) -> BaseTool:
 
     schema = to_portable_schema(tool.args.model_json_schema())
     schema.pop("description", None)
+    if len(offer.clusters) < 2:
+        schema.get("properties", {}).pop("cluster", None)
     return _JsonSchemaTool(
         name=tool.name,
         description=tool.description,

@@ -10,6 +10,7 @@ from interlock.agent.routing.fleet_routing import FleetRoute, route_fleet_questi
 from interlock.agent.routing.target_cluster import FleetQuestion, TargetCluster
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.core.clusters.time_limits import ReadTimeLimits
+from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CLUSTER_PREFIX
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.egress import Origins, can_send_to_provider
@@ -56,15 +57,25 @@ def route_question(
     return route_fleet_question(replace(target, fleet_question=fleet_question), tool_runner)
 
 
-def locate_subject(turn: ActiveTurn, subject: str) -> FleetRoute:
-    """Find the cluster of the workloads in `subject`. The cluster of a flag, an alert or a channel is kept."""
+def locate_subject(turn: ActiveTurn, subject: str, selector: str) -> FleetRoute:
+    """Find the cluster of the workloads in `subject`, among those of `selector`. Raises UnknownName.
+
+    Without a selector, the cluster of a flag, an alert or a channel is kept.
+    """
     target = turn.target
-    if target.is_explicit and not target.is_follow_up:
+    runtime = turn.runtime
+    candidates = (
+        runtime.clusters.directory.select_clusters([selector]) if selector else runtime.clusters.names
+    )
+    if not target.cluster or (target.is_explicit and not target.is_follow_up and not selector):
+        return FleetRoute(target)
+    if target.cluster not in candidates:
+        target = replace(target, cluster=candidates[0], is_follow_up=False)
+    if len(candidates) == 1:
         return FleetRoute(target)
     names = tuple(list_possible_names(subject))[:MAX_NAMES]
-    runtime = turn.runtime
     search = replace(
-        target, text=subject, fleet_question=FleetQuestion("other", names), candidates=runtime.clusters.names
+        target, text=subject, fleet_question=FleetQuestion("other", names), candidates=candidates
     )
     route = route_question(runtime, turn.question, search, turn.conversation, turn.tool_runner.time_limits)
     target = replace(target, cluster=route.target.cluster, is_explicit=route.target.is_explicit)
@@ -86,26 +97,37 @@ def adopt_read_cluster(turn: ActiveTurn) -> None:
         return
     preferred_cluster = next(iter(turn.investigated_clusters), turn.target.cluster)
     cluster = preferred_cluster if preferred_cluster in read_clusters else read_clusters[0]
-    is_explicit = turn.route.target.is_explicit and not turn.mentioned_clusters
+    fleet_reports = _list_fleet_reports(turn)
+    has_searched = bool(turn.route.lookup or fleet_reports)  # a search reports its own gaps
+    is_explicit = has_searched or (turn.route.target.is_explicit and not turn.mentioned_clusters)
     target = replace(
         turn.target, cluster=cluster, is_explicit=is_explicit, candidates=turn.mentioned_clusters
     )
     note = turn.route.note if read_clusters == [turn.route.target.cluster] else ""
     turn.follow_route(replace(turn.route, target=target, note=note))
-    for display_id, evidence in turn.evidence.list_with_display_ids():
-        if (
-            evidence.tool in FLEET_TOOLS
-            and not turn.investigated_clusters
-            and display_id not in turn.evidence.earlier_ids
-        ):
-            turn.fleet_report = evidence.parse_data(FleetReport)
+    if fleet_reports and not turn.investigated_clusters:
+        turn.fleet_report = fleet_reports[-1]
+
+
+def _list_new_evidence(turn: ActiveTurn) -> list[Evidence]:
+    return [
+        evidence
+        for display_id, evidence in turn.evidence.list_with_display_ids()
+        if evidence is not turn.route.lookup and display_id not in turn.evidence.earlier_ids
+    ]
+
+
+def _list_fleet_reports(turn: ActiveTurn) -> list[FleetReport]:
+    return [
+        evidence.parse_data(FleetReport)
+        for evidence in _list_new_evidence(turn)
+        if evidence.tool in FLEET_TOOLS
+    ]
 
 
 def _list_read_clusters(turn: ActiveTurn) -> list[str]:
     names = []
-    for display_id, evidence in turn.evidence.list_with_display_ids():
-        if evidence is turn.route.lookup or display_id in turn.evidence.earlier_ids:
-            continue
+    for evidence in _list_new_evidence(turn):
         for call in evidence.list_call_records():
             names += [
                 read.source.removeprefix(CLUSTER_PREFIX) for read in call.find_source_reads(CLUSTER_PREFIX)

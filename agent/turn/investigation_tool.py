@@ -43,7 +43,7 @@ class InvestigationArgs(Args):
         max_length=2_000,
         description="a few English words, with its start and trace ids if they are known",
     )
-    cluster: str = Field("", description="empty: where the subject runs")
+    cluster: str = Field("", description="a name or a label's value; empty: where the subject runs")
 
 
 def build_investigation_tool(turn: ActiveTurn) -> CompositeTool:
@@ -66,12 +66,10 @@ def _investigate(turn: ActiveTurn, args: InvestigationArgs, emit: Callable[[Even
         )
     redact = turn.runtime.redactor.clean_text
     subject = redact(args.subject)
-    blocks = []
     with turn.limit_unasked_reads():
-        if not args.cluster:
-            turn.route = locate_subject(turn, subject)
-            blocks += turn.format_evidence_blocks(filter(None, [turn.route.lookup]))
-        cluster = turn.tool_runner.resolve_cluster_name(args.cluster or turn.route.target.cluster)
+        turn.route = locate_subject(turn, subject, args.cluster)
+        blocks = turn.format_evidence_blocks(filter(None, [turn.route.lookup]))
+        cluster = turn.tool_runner.resolve_cluster_name(turn.route.target.cluster)
         reader = _open_reader(turn, cluster, emit)
         symptom = redact(args.symptom) or turn.question_text
         blocks += _describe_fault(turn, reader, subject, symptom=symptom, alert=None)

@@ -9,8 +9,8 @@ from contextlib import ExitStack
 import pytest
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.builtin.language.cluster_choice import resolve_target_cluster
 from interlock.agent.question.model import Question
-from interlock.agent.routing.target_cluster import resolve_target_cluster
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.watches.finding_digests import compute_finding_digests
 from interlock.core.errors import UnknownName
@@ -35,6 +35,7 @@ pytestmark = [pytest.mark.system, pytest.mark.xdist_group("fleet")]
 WITH_CHECKOUT = ("prod-eu", "prod-us", "prod-ap", "staging", "dev", "qa")
 WITHOUT_CHECKOUT = ("ml-eu", "ml-us", "tools", "data")
 UNREAD_SENTENCE = "Not read: cluster edge-dead and edge-slow."
+INVESTIGATE_CHECKOUT = ("investigate", {"subject": "checkout"})
 PASSWORDS = {"staging": "stand-in-first-password", "prod-eu": "stand-in-second-password"}
 
 
@@ -301,10 +302,12 @@ def test_mcp_offers_the_fleet_tools_only_for_several_clusters(named_clusters):
     assert not list_fleet_tools({"dev": named_clusters["dev"]})
 
 
-def build_reassuring_model(requests):
+def build_reassuring_model(requests, call):
     """Return a model that gives an all-clear whatever it reads, and that records its requests."""
 
     def script(messages, tools):
+        if tools and len(messages) == 2:
+            return Says(calls=(call,))
         requests.append("\n".join(str(message.content) for message in messages))
         return Says("Everything is fine.")
 
@@ -313,27 +316,41 @@ def build_reassuring_model(requests):
 
 @pytest.mark.matrix
 @pytest.mark.parametrize(
-    ("question", "expected_texts"),
+    ("question", "call", "expected_texts"),
     [
         (
             "is anything broken anywhere?",
+            ("fleet_health", {}),
             ("In cluster prod-us, checkout", "512Mi to 128Mi", UNREAD_SENTENCE[:-1]),
         ),
-        ("why is checkout failing?", ("Cluster asked: prod-us", "512Mi to 128Mi", UNREAD_SENTENCE)),
-        ("why is checkout failing in prod?", ("Cluster asked: prod-us", "512Mi to 128Mi")),
+        (
+            "why is checkout failing?",
+            INVESTIGATE_CHECKOUT,
+            ("from cluster prod-us", "512Mi to 128Mi", UNREAD_SENTENCE),
+        ),
+        (
+            "why is checkout failing in prod?",
+            ("investigate", {"subject": "checkout", "cluster": "prod"}),
+            ("from cluster prod-us", "512Mi to 128Mi"),
+        ),
         (
             "where does checkout run, and which version?",
+            ("fleet_find", {"names": ["checkout"]}),
             ("2.12.0 in staging", "version 2.11.0; ready 0/3", UNREAD_SENTENCE),
         ),
-        ("what differs between staging and prod?", ("staging checkout:2.12.0; prod checkout:2.11.0",)),
+        (
+            "what differs between staging and prod?",
+            ("fleet_diff", {"clusters": ["staging", "prod"]}),
+            ("staging checkout:2.12.0; prod checkout:2.11.0",),
+        ),
     ],
 )
-def test_the_first_request_of_a_model_holds_the_answer(
-    tmp_path, named_clusters, real_clusters, question, expected_texts
+def test_one_call_of_a_model_gives_the_answer(
+    tmp_path, named_clusters, real_clusters, question, call, expected_texts
 ):
     requests = []
     names = () if real_clusters else ("prod-eu", "prod-us", "staging", "edge-dead", "edge-slow")
-    with open_fleet(tmp_path, named_clusters, names, model=build_reassuring_model(requests)) as runtime:
+    with open_fleet(tmp_path, named_clusters, names, model=build_reassuring_model(requests, call)) as runtime:
         answer = ask(runtime, question)
     assert [text for text in expected_texts if text not in requests[0]] == []
     assert (UNREAD_SENTENCE[:-1] in answer["brief"]) == ("prod" not in question)
@@ -344,7 +361,11 @@ def test_the_search_of_other_clusters_does_not_reach_a_model_that_may_not_see_th
     rules = '@id("dev-only") forbid(principal, action == Interlock::Action::"send", resource) when { context.cluster == "qa" };'
     requests = []
     with open_fleet(
-        tmp_path, named_clusters, ("dev", "qa"), rules, model=build_reassuring_model(requests)
+        tmp_path,
+        named_clusters,
+        ("dev", "qa"),
+        rules,
+        model=build_reassuring_model(requests, INVESTIGATE_CHECKOUT),
     ) as runtime:
         answer = ask(runtime, "is checkout healthy?")
     assert answer["mode"] == "given"

@@ -14,8 +14,9 @@ from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
-from tests.fakes.openai_server import FakeOpenAI, Reply, Script, serving
+from tests.fakes.openai_server import FakeOpenAI, Reply, Script
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
+from tests.support.investigating import serve_investigating_model
 
 pytestmark = pytest.mark.system
 
@@ -51,7 +52,7 @@ def opened(recorded: Path, tmp_path: Path) -> Callable[[FakeOpenAI], Iterator[Ru
 
 def asked(opened: Any, script: Script, *questions: str) -> tuple[list[Json], list[str]]:
     """The answers, and what stood in the last message of each first request."""
-    with serving(script) as fake, opened(fake) as runtime:
+    with serve_investigating_model(script) as fake, opened(fake) as runtime:
         answers = [
             next(e.answer for e in runtime.ask(text, continued=place > 0) if isinstance(e, AnswerEvent))
             for place, text in enumerate(questions)

@@ -83,9 +83,21 @@ def test_tools_are_called_and_the_answer_holds_verified_claims(ask: Ask) -> None
 def test_every_tool_that_something_is_behind_and_nothing_else_is_offered(ask: Ask) -> None:
     _, fake = ask(well_behaved)
     offered = [tool["function"]["name"] for tool in fake.requests[0]["tools"]]
-    absent = ("metrics_", "alerts_", "monitors_", "terra", "platform_", "object_history", *REDUNDANT_TOOLS)
+    absent = (
+        "metrics_",
+        "alerts_",
+        "monitors_",
+        "terra",
+        "platform_",
+        "diagnose",
+        "object_history",
+        *REDUNDANT_TOOLS,
+    )
     absent += ("trace_", "database_", "queue_", "image_", "fleet_", "cloud_", "grafana_", "kubernetes_query")
     assert set(offered) == {
+        "investigate",
+        "platform_runs",
+        "platform_endpoints",
         "past_incidents",
         "team_notes",
         "propose_note",

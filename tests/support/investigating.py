@@ -31,12 +31,28 @@ def read_subject(prompt):
 def investigate_first(script):
     """Wrap a script of `ScriptedModel`."""
 
+    def choose_arguments(prompt):
+        subject = read_subject(prompt)
+        return {"subject": subject} if subject else None
+
+    return _call_first(script, TOOL, choose_arguments)
+
+
+def read_channel_first(script):
+    """Wrap a script of `ScriptedModel`, so that it reads the channel for "catch me up"."""
+    return _call_first(
+        script, "channel_read", lambda prompt: {} if prompt.startswith("catch me up") else None
+    )
+
+
+def _call_first(script, tool, choose_arguments):
     def reply(messages, tools):
-        if TOOL in tools and messages[-1].type == "human" and (subject := read_subject(messages[-1].text)):
-            return Says(calls=((TOOL, {"subject": subject}),))
+        arguments = choose_arguments(messages[-1].text)
+        if tool in tools and messages[-1].type == "human" and arguments is not None:
+            return Says(calls=((tool, arguments),))
         folded_messages = []
         for message in messages:
-            if message.type == "tool" and message.name == TOOL:
+            if message.type == "tool" and message.name == tool:
                 folded_messages[-2:] = [HumanMessage(f"{folded_messages[-2].text}\n\n{message.text}")]
             else:
                 folded_messages.append(message)

@@ -14,6 +14,7 @@ from interlock.agent.answers.offers import parse_answer_offers
 from interlock.agent.commands.kubectl import parse_kubectl_command
 from interlock.approvals.edits.manifests import build_starting_section
 from tests.agent.fixes.conftest import ROLLBACK, WHY, ask, opened, settings_in
+from tests.support.investigating import investigate_first
 
 pytestmark = pytest.mark.xdist_group("fixes-commands")
 
@@ -45,7 +46,9 @@ def open_with_model(home, cache, edits=None, **options) -> Iterator:
 
     sections = settings_in(home)
     sections["approvals"]["edits"] = edits or {}
-    with opened(home, cache, sections, model=lambda: ScriptedModel(script=model.reply), **options) as runtime:
+    with opened(
+        home, cache, sections, model=lambda: ScriptedModel(script=investigate_first(model.reply)), **options
+    ) as runtime:
         yield answer
 
 

@@ -20,6 +20,7 @@ from tests.fakes.changing import ARGS, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.slack_rules import shown
 from tests.support.database.migrated import migrated
+from tests.support.investigating import read_channel_first
 from tests.surfaces.slack.conftest import Served, settings_for
 
 pytestmark = pytest.mark.system
@@ -56,7 +57,7 @@ def serve_team(slack, cache, tmp_path, prompts):
                 state_dir=migrated(tmp_path / "state"),
                 cache_dir=cache,
                 environment={},
-                model=lambda: ScriptedModel(script=request_annotation),
+                model=lambda: ScriptedModel(script=read_channel_first(request_annotation)),
             ) as runtime:
                 for name in ("ana", "bo"):
                     claims = {"email": f"{name}@example.com", "email_verified": True, "name": name.title()}

@@ -10,7 +10,7 @@ import pytest
 
 from evals.scripted import Says, ScriptedModel
 from evals.slack import incident_channel as story
-from interlock.agent.question.discussion import is_summary_request
+from interlock.agent.builtin.language.requests import is_summary_request
 from interlock.core.clock import SystemClock
 from interlock.core.errors import Forbidden
 from interlock.core.identity import Principal
@@ -22,6 +22,7 @@ from tests.fakes.changing import bundle
 from tests.fakes.model_protocols import nodes
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_workspace import ORDINARY_LIMITS, STRICT_LIMITS
+from tests.support.investigating import investigate_first, read_channel_first
 from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Served
 
@@ -56,7 +57,9 @@ def model():
 def start_service(slack, serving, model):
     @contextmanager
     def start(**sections):
-        with serving(model=lambda: ScriptedModel(script=model.reply), **sections) as (service, runtime):
+        with serving(
+            model=lambda: ScriptedModel(script=read_channel_first(investigate_first(model.reply))), **sections
+        ) as (service, runtime):
             yield Served(slack, service, runtime)
 
     return start

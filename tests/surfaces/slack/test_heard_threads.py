@@ -93,8 +93,8 @@ def test_each_message_of_a_working_day_is_done(start_team, thread_name):
             continue
         team.settle()
         team.slack.until(lambda: all(change.state != "REQUESTED" for change in team.list_changes()))
-        if (reply_count or "alert" in THREADS[thread_name][0]) and not script.get("calls"):
-            assert set(team.kube.reads) <= {"/apis"}, step  # discovery selects the tools for a new person
+        if not script.get("calls"):
+            assert not team.kube.reads, step
         new_replies = team.list_replies()[reply_count:]
         reply_count += len(new_replies)
         expected_parts = step.get("replies", [""])

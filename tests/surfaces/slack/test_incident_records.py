@@ -23,6 +23,7 @@ from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import ANA, bundle
 from tests.fakes.slack_rules import shown
 from tests.support.follow_ups import record_execution
+from tests.support.investigating import read_channel_first
 from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Served
 
@@ -109,7 +110,7 @@ def open_channel(slack, serving, tmp_path):
         with serving(
             **CHANNEL,
             over_http=True,
-            model=lambda: ScriptedModel(script=write_reply),
+            model=lambda: ScriptedModel(script=read_channel_first(write_reply)),
             policy={"bundle": str(policy)},
             approvals={"enabled": True, "url": PAGE},
             serve={"public_url": "https://chat.example.com"},

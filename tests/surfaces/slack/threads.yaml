@@ -48,7 +48,7 @@ budget:
     file: [budget.csv, "team,cpu\nfraud,12"]
     hears: ["fraud,12"]
   - ana: unrelated but how do i rotate the ledger signing key?
-    hears: [runbook]
+    hears: [rotate the ledger signing key]
   - ana: "@interlock can you post that team table here every monday at 9"
     model: {calls: [[watch, {do: schedule, cron: 0 9 * * 1, zone: UTC, questions: [cpu by team]}]]}
     result: cpu by team

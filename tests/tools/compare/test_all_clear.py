@@ -19,6 +19,7 @@ from interlock.surfaces.mcp.server import build_server
 from interlock.surfaces.mcp.settings import McpSettings
 from interlock.tools.diagnose.report.data import DiagnosisReport
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
+from tests.support.investigating import investigate_first
 from tests.tools.compare.traffic import NOW, add_requests, build_shop, write_log
 
 pytestmark = pytest.mark.system
@@ -90,7 +91,7 @@ def test_the_home_page_and_a_models_first_request_show_the_change(open_cluster, 
         requests.append(messages)
         return Says("Note: I found nothing.")
 
-    model = ScriptedModel(script=record_request)
+    model = ScriptedModel(script=investigate_first(record_request))
     runtime = open_cluster(build_busy_shop(change_request), model=lambda: model)
     overview = CurrentProblemsCache(runtime).get_problems(Principal("local:ana"))
     answered(runtime, "what is broken?")

@@ -32,6 +32,7 @@ from tests.fakes import platforms as fakes
 from tests.fakes.http_service import Reply
 from tests.fakes.lakehouse import ROW_VALUE, TABLE, build_commit, build_object_store, build_workspace
 from tests.support.database.migrated import migrated
+from tests.support.investigating import serve_investigating_model
 
 REAL_LOG = Path(__file__).with_name("delta_log")
 
@@ -225,7 +226,7 @@ def test_the_timeline_leads_readers_from_the_pod_over_the_training_run_to_the_ta
 @pytest.mark.system
 def test_a_language_model_starts_with_the_alias_move_of_a_model_server(tmp_path):
     with (
-        openai_server.serving(lambda _: openai_server.Reply("I cannot tell.")) as model,
+        serve_investigating_model(lambda _: openai_server.Reply("I cannot tell.")) as model,
         open_runtime(
             Settings({"agent": {"model": "openai:test", "models": {"openai:test": {"url": model.url}}}}),
             principal=Principal("local:tester"),

@@ -7,34 +7,11 @@ import json
 import pytest
 import yaml
 
-from interlock.agent.context.telemetry import MAX_CHARACTERS, is_symptom_question
+from interlock.agent.context.telemetry import MAX_CHARACTERS
 from interlock.core.errors import BadInput
 from interlock.core.settings import Settings
 from interlock.tools.databases.settings import DatabasesSettings
 from tests.fakes.small_cluster import SmallCluster
-
-
-@pytest.mark.parametrize(
-    "question",
-    [
-        "why is checkout slow?",
-        "customers say that paying takes ages",
-        "the invoices from this morning never went out",
-        "checkout feels sluggish since lunch, any idea?",
-        "Warum hängt der Checkout?",
-        "is everything fine in shop?",
-        "how many messages are in the queue?",
-    ],
-)
-def test_a_question_that_may_be_about_a_symptom_gets_the_digests(question):
-    assert is_symptom_question(question)
-
-
-@pytest.mark.parametrize(
-    "question", ["is there a runbook for rotating certificates?", "which terraform file defines it?"]
-)
-def test_a_look_up_does_not(question):
-    assert not is_symptom_question(question)
 
 
 def build_broker(name, service, depth):
@@ -65,9 +42,6 @@ def test_a_dependency_comes_first_and_other_servers_show_only_anomalies(open_pro
     assert "not known to be a dependency; 7 more lines in E" in section and section.count("- in busy") == 2
     assert section.endswith("not read, until a call names them as source: quiet14")
     assert "in quiet" not in section and len(section) < MAX_CHARACTERS
-
-    product.ask_question("is there a runbook for rotating certificates?")
-    assert "mine-0" not in product.received
 
 
 def test_a_host_inside_the_cluster_names_its_service_and_is_verified():
