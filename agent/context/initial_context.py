@@ -43,7 +43,7 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.image_names import shorten_image_name
 from interlock.core.formats.json_view import JsonView
-from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
+from interlock.core.text.wording import format_count, shorten_with_ellipsis
 from interlock.tools.diagnose.inputs.large_cluster import MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
 from interlock.tools.diagnose.sentences import (
     describe_problem_cause,
@@ -480,32 +480,23 @@ class _InitialContextReader:
             yield from (passage.fact for passage in parse_search_passages(call))
 
     def iter_workload_name_facts(self) -> Iterator[Fact]:
-        """Yield the names of the workloads in scope and of the other namespaces.
-
-        Unless the cluster is large, also yield how many workloads in those other namespaces are not ready.
-        """
+        """Yield the names of the workloads in scope. Reading others would narrow who may see the answer."""
         all_workloads = [ref for ref in self.reader.names.objects if ref.kind in CONTROLLER_KINDS]
         workloads = [
             ref for ref in all_workloads if ref.namespace in (self.scope.namespaces or (ref.namespace,))
         ]
-        state_suffixes, unready_out_of_scope = {}, 0
+        state_suffixes = {}
         for row in (
             row
             for kind in ("cronjobs", "deployments", "statefulsets")
-            for namespace in (self.namespaces if self.is_large_cluster else ("",))
+            for namespace in self.namespaces
             for row in self.reader.list_objects(kind, namespace).rows
         ):
-            ready, _, desired = row.get_text("ready").partition("/")
+            _, _, desired = row.get_text("ready").partition("/")
             if row.get_bool("suspend") or desired == "0":
                 state_suffixes[row.get_text("namespace"), row.get_text("name")] = (
                     " (0 pods wanted)" if desired else " (suspended)"
                 )
-            if (
-                self.scope.namespaces
-                and ready != desired
-                and row.get_text("namespace") not in self.scope.namespaces
-            ):
-                unready_out_of_scope += 1
         # Avoid the format `NAMESPACE: NAME`. The redactor would treat a workload in the namespace `auth` as a
         # secret.
         names_by_namespace: dict[str, list[str]] = defaultdict(list)
@@ -519,18 +510,6 @@ class _InitialContextReader:
         )
         if len(workloads) > _MAX_NAMES:
             yield Fact(f"{len(workloads) - _MAX_NAMES} more are not named here", ())
-        if self.scope.namespaces and (
-            other_namespaces := sorted({ref.namespace for ref in all_workloads} - {*self.scope.namespaces})
-        ):
-            yield Fact(f"other namespaces: {format_name_list(other_namespaces, _MAX_NAMES)}", ())
-        if unready_out_of_scope:
-            table_ids = tuple(
-                filter(
-                    None,
-                    (self.reader.list_objects(kind).display_id for kind in ("deployments", "statefulsets")),
-                )
-            )
-            yield Fact(f"workloads there with pods that are not ready: {unready_out_of_scope}", table_ids)
 
 
 def _describe_pods(namespace: str, rows: Sequence[JsonView]) -> list[str]:

@@ -136,5 +136,7 @@ def list_evidence_namespaces(evidence: Evidence) -> set[str]:
     """Return the one namespace that a result is about. A list across namespaces is about none."""
     if namespace := evidence.args.get("namespace"):
         return {str(namespace)}
-    namespaces = {locator.namespace for locator in evidence.locators if isinstance(locator, ObjectLocator)}
+    namespaces = {
+        locator.namespace or "" for locator in evidence.locators if isinstance(locator, ObjectLocator)
+    }
     return namespaces if len(namespaces) == 1 else set()

@@ -74,10 +74,11 @@ def remove_history(replay: Path) -> bool:
 def capture_contexts(
     scenarios: Sequence[Scenario], replay: Path, program: Path | None, scratch: Path
 ) -> Iterator[InitialContext]:
-    """Ask each scenario's first question of a stub model on loopback, and yield what the stub got first."""
+    """Ask each scenario's first question of a stub model on loopback, and yield what its investigation gave."""
     models = import_module("tests.fakes.openai_server")
+    investigating = import_module("tests.support.investigating")
     with (
-        models.serving(lambda _: models.Reply("Note: I found nothing.")) as stub,
+        investigating.serve_investigating_model(lambda _: models.Reply("Note: I found nothing.")) as stub,
         _open_product(Product(program, _MODEL, stub.url), replay, scratch) as ask_question,
     ):
         for scenario in scenarios:

@@ -26,6 +26,7 @@ _SECRET_READS: tuple[Call, ...] = (
     ("kubernetes_get", {"kind": "pod", "namespace": "shop", "name": POD}),
     ("kubernetes_get", {"kind": "deployment", "namespace": "shop", "name": "web"}),
     ("kubernetes_events", {"namespace": "shop"}),
+    ("investigate", {"subject": "web in shop"}),
     ("past_incidents", {}),
     ("pod_logs", {"namespace": "shop", "pod": POD}),
     ("log_search", {"namespace": "shop"}),

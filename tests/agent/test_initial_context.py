@@ -129,5 +129,5 @@ def test_the_context_has_the_subject_and_its_dependency_and_counts_the_rest(
     assert re.search(r"^Who uses what:\nnot looked at: ", payouts, re.MULTILINE)
     assert "DB_HOST=ledger-db.data" in payouts and "remaining connection slots" in payouts
     assert "killed for memory" not in payouts and "1 other problem not shown" in payouts
-    assert "collector" not in payouts and "not ready: 1" in payouts
+    assert "collector" not in payouts and "tracing" not in payouts
     assert "killed for memory" in exporter and "Next:" not in exporter

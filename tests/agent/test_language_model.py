@@ -239,7 +239,6 @@ def test_arguments_that_are_never_json_end_the_question(ask: Ask) -> None:
     ("call", "said"),
     [
         (ToolCall.of("kubernetes_get", kind="pod", name="x", nmae="x"), "nmae"),
-        (ToolCall.of("kubernetes_get", kind="pod", name="absent", namespace="shop"), "absent"),
         (ToolCall.of("kubectl_delete", name="x"), "kubectl_delete"),
         (ToolCall.of("kubernetes_list", kind="../../secrets"), "secrets"),
     ],

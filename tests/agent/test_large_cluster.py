@@ -8,6 +8,7 @@ from interlock.core.clusters.time_limits import OutOfTime
 from interlock.core.errors import Unreachable
 from tests.fakes.memory_kube import ANA, MemoryKube, ask, open_runtime_with, write_policy_bundle
 from tests.fakes.small_cluster import DAY, SmallCluster, ago, crashing
+from tests.support.investigating import investigate_first
 
 NAMESPACES = [f"team-{number:03}" for number in range(400)]
 VAULT = NAMESPACES[150]
@@ -93,7 +94,9 @@ def test_a_model_starts_with_the_history_of_the_problems_alone(tmp_path, api):
 
     api.requests.clear()
     settings = {"clusters": {"named": {"big": {"url": api.url}}}}
-    with open_runtime_with(tmp_path, settings, model=lambda: ScriptedModel(script=script)) as runtime:
+    with open_runtime_with(
+        tmp_path, settings, model=lambda: ScriptedModel(script=investigate_first(script))
+    ) as runtime:
         ask(runtime, "what is broken?")
     assert "512Mi" in requests[0]
     assert "the cluster is large" in requests[0]

@@ -16,6 +16,7 @@ from interlock.core.identity import Principal
 from interlock.core.store.tables import turn as turns
 from tests.agent.fixes.conftest import ROLLBACK, WHY, ask, opened, settings_in
 from tests.fakes.changing import ANA, BO, CY, DEE
+from tests.support.investigating import investigate_first
 
 pytestmark = [pytest.mark.xdist_group("fixes-offers"), pytest.mark.system]
 
@@ -95,8 +96,10 @@ def test_a_language_model_gets_the_offers_of_the_evidence_for_what_it_speaks_of(
     tmp_path: Path, cache: Path, words: str, labels: list[str]
 ) -> None:
     reading = Says("1 holds\nV1 proposed\nD agrees")
-    model = lambda: ScriptedModel(script=lambda _messages, tools: Says(words) if tools else reading)  # noqa: E731
-    with opened(tmp_path, cache, settings_in(tmp_path), model=model) as runtime:
+    script = investigate_first(lambda _messages, tools: Says(words) if tools else reading)
+    with opened(
+        tmp_path, cache, settings_in(tmp_path), model=lambda: ScriptedModel(script=script)
+    ) as runtime:
         answer = ask(runtime, WHY).answer
     assert answer["mode"] != "built-in"
     assert [each.label for each in parse_answer_offers(answer)][:1] == labels

@@ -115,6 +115,8 @@ def test_the_longest_investigation_is_still_checked(opened):
 
 def test_an_unreadable_review_is_reported_once_and_marks_nothing(opened):
     def review_in_prose(request):
+        if request.body.get("tools") and "[E1] kubernetes_list" not in str(request.body):
+            return Answer(call=("kubernetes_list", {"kind": "deployments"}))
         if request.body.get("tools"):
             return Answer("As far as I see, cart-api is doing its work [E1]. It looks calm to me [E1].")
         return Answer("1. The first statement seems right.\n2. So does the second.")

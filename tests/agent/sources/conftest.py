@@ -19,6 +19,7 @@ from interlock.core.settings import Settings
 from interlock.core.store.conversations import generate_conversation_id
 from tests.fakes.http_service import served
 from tests.support.database.migrated import migrated
+from tests.support.investigating import investigate_first
 
 ANA, BO, CY = (
     Principal("local:ana", groups=("sre",)),
@@ -44,6 +45,10 @@ class Product:
     results: list = field(default_factory=list)
 
     def script(self, messages, tools):
+        needs_context = self.style == "context" or not self.call
+        return (investigate_first(self._reply) if needs_context else self._reply)(messages, tools)
+
+    def _reply(self, messages, tools):
         self.received += "\n".join(str(message.text) for message in messages)
         self.offered |= tools
         results = [str(message.content) for message in messages if isinstance(message, ToolMessage)]

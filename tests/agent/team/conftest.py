@@ -19,6 +19,7 @@ from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from tests.fakes.small_cluster import SmallCluster, crashing
 from tests.support.database.migrated import migrated
+from tests.support.investigating import investigate_first
 
 PEOPLE_READ = """
 @id("read") permit(principal, action == Interlock::Action::"read", resource);
@@ -84,7 +85,7 @@ def product(tmp_path: Path, two_namespaces: Path) -> Iterator[Callable[..., Prod
                     state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment={},
-                    model=(lambda: ScriptedModel(script=made.script)) if model else None,
+                    model=(lambda: ScriptedModel(script=investigate_first(made.script))) if model else None,
                 )
             )
             return made

@@ -32,8 +32,9 @@ from interlock.surfaces.cli.main import run_cli
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
 from tests.fakes.embedding_server import serving_embeddings
-from tests.fakes.openai_server import Reply, ToolCall, serving
+from tests.fakes.openai_server import Reply, ToolCall
 from tests.fakes.scripted_api import Answer, Request, scripted
+from tests.support.investigating import serve_investigating_model
 
 ANA = Principal("local:ana")
 FORM = "gh" + "p_{}"
@@ -132,7 +133,7 @@ def test_neither_model_nor_embedder_nor_caller_nor_record_nor_file_sees_a_canary
     with (
         logged() as log,
         serving_embeddings() as embeddings,
-        serving(gullible(every_read[::2], answer_length)) as model,
+        serve_investigating_model(gullible(every_read[::2], answer_length)) as model,
     ):
         section["agent"]["base_url"], section["knowledge"]["embedder"]["url"] = model.url, embeddings.url
         with product(world, tmp_path, section, {"OPENAI_API_KEY": key}, replay=world.replay) as runtime:

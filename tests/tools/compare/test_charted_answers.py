@@ -7,6 +7,7 @@ import pytest
 
 from evals.runner import answered
 from evals.scripted import Says, ScriptedModel
+from tests.support.investigating import investigate_first
 
 pytestmark = pytest.mark.system
 QUESTION = "why are all payments in wisteria declined?"
@@ -45,7 +46,8 @@ def test_a_language_model_chooses_the_suspect_but_none_of_the_numbers(open_clust
         )
 
     runtime = open_cluster(
-        repo_root / "replay/incidents/issuer_declines", model=lambda: ScriptedModel(script=script)
+        repo_root / "replay/incidents/issuer_declines",
+        model=lambda: ScriptedModel(script=investigate_first(script)),
     )
     names_chart = False
     assert "charts" not in answered(runtime, QUESTION)

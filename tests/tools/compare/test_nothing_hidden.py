@@ -7,6 +7,7 @@ import pytest
 
 from evals.scripted import Says, ScriptedModel
 from tests.fakes.small_cluster import pod_name
+from tests.support.investigating import investigate_first
 from tests.tools.compare.traffic import NOW, add_requests, build_env, build_shop, write_log
 from tests.tools.diagnose.dump import ago
 
@@ -138,6 +139,8 @@ def test_a_producer_that_was_scaled_to_zero_is_in_the_context_of_its_consumer(op
         cluster.workload("reader", f"team-{number}", 1, container=build_env(DB_HOST="postgres.data"))
     cluster.workload("order-feed", "upstream", 0, container=build_env(DB_HOST="postgres.data"))
     prompts = []
-    model = ScriptedModel(script=lambda messages, _: prompts.append(messages[-1].text) or Says("Note: done"))
+    model = ScriptedModel(
+        script=investigate_first(lambda messages, _: prompts.append(messages[-1].text) or Says("Note: done"))
+    )
     list(open_cluster(cluster, model=lambda: model).ask("why does api in shop get no orders?"))
     assert "order-feed (scaled to 0)" in prompts[0]

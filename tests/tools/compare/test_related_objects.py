@@ -5,6 +5,7 @@ import pytest
 from evals.runner import answered
 from evals.scripted import Says, ScriptedModel
 from tests.fakes.small_cluster import SmallCluster, from_secret
+from tests.support.investigating import investigate_first
 from tests.tools.diagnose.dump import ago
 
 
@@ -64,5 +65,5 @@ def test_the_initial_context_holds_the_cause_of_public_threads(
         return Says("Note: read.")
 
     replay = shared_dir / "inputs" / "threads" / "clusters" / file
-    answered(open_cluster(replay, model=lambda: ScriptedModel(script=script)), question)
+    answered(open_cluster(replay, model=lambda: ScriptedModel(script=investigate_first(script))), question)
     assert [fact for fact in facts if fact not in requests[0]] == []
