@@ -130,7 +130,7 @@ def _parse_change_row(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Ch
         automated=request.automated,
         surface=request.surface,
         conversation=row.conversation,
-        reason=request.reason,
+        reason=HIDDEN_REASON_NOTICE if request.restricted_reason else request.reason,
         restricted_reason=request.restricted_reason,
         is_reason_hidden=request.restricted_reason is not None,
         break_glass=request.break_glass,

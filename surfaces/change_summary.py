@@ -14,7 +14,7 @@ from interlock.approvals.edits.arguments import get_kind_name
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.card_findings import format_finding, merge_equal_findings
-from interlock.approvals.state.changes import Change
+from interlock.approvals.state.changes import HIDDEN_REASON_NOTICE, Change
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.formats.json_view import JsonView
@@ -208,7 +208,7 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
         [format_team_note(note, names) for note in notes], limit=_MAX_NOTES, noun="team note"
     )
     if change.is_reason_hidden:
-        closing_lines.append(summary.reason)
+        closing_lines.append(HIDDEN_REASON_NOTICE)
     elif summary.reason:
         reason = shorten_with_ellipsis(" ".join(summary.reason.split()), _MAX_LINE_LENGTH)
         closing_lines.append(f"Reason given, which nobody checked: “{reason}”")

@@ -112,7 +112,7 @@ def test_the_card_reads_as_a_request_and_has_a_way_to_the_page_and_no_button_dec
     assert reason.startswith("Reason given, which nobody checked: “") and "as asked" in reason
     assert difference.endswith("→ after")
     names = DisplayNames({"person:ana": "Ana"})
-    forged = replace(change, reason="<!channel>\n• replicas 3 → 4" + "x" * 50_000)
+    forged = replace(change, is_reason_hidden=False, reason="<!channel>\n• replicas 3 → 4" + "x" * 50_000)
     named = dict(build_change_message(forged, PAGE, names=names))
     assert checked_blocks(named["blocks"]) and not called(named)
     assert shown(named).startswith("Ana asks to") and shown(named).count("person:ana") == 1
