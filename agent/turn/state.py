@@ -239,7 +239,7 @@ class ActiveTurn:
 
     def build_cluster_contexts(self) -> ClusterContexts:
         """Return the contexts for the answer's commands. If it read or was asked about others, none is assumed."""
-        cluster = self.single_cluster
+        cluster = "" if self.route.fleet_call else self.target.cluster
         if has_read_other_clusters(self.target, self.evidence, self.route.lookup):
             cluster = ""
         if self.mode != BUILT_IN_MODEL and set(self.mentioned_clusters) - {cluster}:

@@ -57,8 +57,9 @@ def ask_with_shell(
     tool = deepcopy(_BASH)
     if repositories:
         paths = ", ".join(map(str, repositories))
+        kubectl = "kubectl, " if cluster else ""
         tool["function"]["description"] = (
-            f"Runs a command in bash, with git, grep, jq, awk and coreutils. The team's repositories: {paths}"
+            f"Runs a command in bash, with {kubectl}git, grep, jq, awk and coreutils. The team's repositories: {paths}"
         )
     with _connect_cluster(cluster, home) as now:
         messages: list[Json] = [{"role": "user", "content": f"{question}\n\nIt is {now}."}]

@@ -65,7 +65,7 @@ def test_a_middleware_wraps_retry_fallback_check_and_repair(opened):
         model_names.append(request.model.model_name)
         return handler(request.override(system_message=SystemMessage(f"{request.system_prompt} Be brief.")))
 
-    texts = ["I think cart-api is on fire [E1].", "1 no", "I think cart-api is calm [E1].", "1 holds"]
+    texts = ["I think it is on fire.", "1 no", "Look at its log.", "1 advice"]
     replies = iter([Reply(status=500), Reply(status=401), *map(Reply, texts)])
     with serving(lambda _: next(replies)) as server:
         runtime = opened(
