@@ -7,6 +7,9 @@ from typing import Any
 
 import pytest
 
+from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.diagnose.model import Finding, Statement
+from interlock.tools.diagnose.triage.advice import build_finding_remedy
 from tests.tools.diagnose.dump import Dump, ago, waiting
 from tests.tools.diagnose.scenarios import APP, NS, H, two_nodes
 
@@ -114,3 +117,13 @@ def test_pods_are_not_moved_from_a_node_that_carries_the_only_one_that_serves(
     d.deployment(APP, NS, 1 + others)
     told = diagnose(d.write(tmp_path / "x"), kind="node", name="node-a")
     assert step(told) == f"free memory on the node{said}"
+
+
+def test_the_one_stuck_pod_of_a_workload_is_offered_for_eviction() -> None:
+    workload = ObjectRef("Deployment", NS, APP)
+    facts = {"only": "cart-1", "does": "waits for its volume"}
+    finding = Finding(
+        "volume_elsewhere", "infrastructure", workload, workload, Statement("It waits."), facts=facts
+    )
+    [remedy] = build_finding_remedy(finding)
+    assert (remedy.action, remedy.arguments) == ("evict-pod", {"name": "cart-1", "namespace": NS})
