@@ -36,6 +36,8 @@ class ClusterContexts:
 
     context_by_cluster: Mapping[str, str] = field(default_factory=dict)
     cluster: str = ""
+    mentioned_clusters: tuple[str, ...] = ()
+    """Those that the question names. It may exclude them, so no command gets one as its context."""
 
     @classmethod
     def from_directory(cls, directory: ClusterDirectory, cluster: str) -> ClusterContexts:
@@ -87,8 +89,9 @@ class ClusterContexts:
             return f"Replace {CONTEXT_PLACEHOLDER} with the context of the cluster that you mean."
         if not cluster:
             return "Interlock does not know which cluster this context is."
-        if self.cluster and cluster != self.cluster:
-            return f"This runs on cluster {cluster}, not on {self.cluster}."
+        expected_clusters = (self.cluster,) if self.cluster else self.mentioned_clusters
+        if expected_clusters and cluster not in expected_clusters:
+            return f"This runs on cluster {cluster}, not on {' or '.join(expected_clusters)}."
         if not self.context_by_cluster[cluster]:
             return f"Your context for cluster {cluster} may have another name."
         return ""

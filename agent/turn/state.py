@@ -244,7 +244,8 @@ class ActiveTurn:
             cluster = ""
         if self.mode != BUILT_IN_MODEL and set(self.mentioned_clusters) - {cluster}:
             cluster = ""
-        return ClusterContexts.from_directory(self.runtime.clusters.directory, cluster)
+        contexts = ClusterContexts.from_directory(self.runtime.clusters.directory, cluster)
+        return replace(contexts, mentioned_clusters=self.mentioned_clusters)
 
     def forbid_changes(self) -> None:
         """Let the rest of the turn neither request, withdraw nor offer a change."""

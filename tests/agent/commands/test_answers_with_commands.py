@@ -80,7 +80,9 @@ def ask_two_clusters(tmp_path, cleanup):
         clusters[cluster] = {"kubeconfig": str(folder / "kubeconfig"), "context": f"aks-{cluster}"}
 
     def ask(reply="", question="how do I stop checkout in staging?", model_type=ScriptedModel, knowledge=()):
-        def write_reply(messages, _tools):
+        def write_reply(messages, tools):
+            if tools and len(messages) == 2 and "stop checkout" in question:
+                return Says(calls=(("kubernetes_list", {"kind": "deployments", "cluster": "staging"}),))
             runbook_ids = re.findall(r"\[E\d+\](?= runbook_search)", str(messages[-1].text))
             return Says(reply.replace("[runbook]", "".join(runbook_ids)))
 
@@ -139,6 +141,8 @@ def test_a_command_names_its_cluster_and_is_checked_there(ask_two_clusters):
     answer, _ = ask_two_clusters(f"Scale it down.\n\n```sh\n{command} --context aks-production\n```")
     assert "This runs on cluster production, not on staging." in answer.answer
     assert "will fail" in answer.answer
+    answer, _ = ask_two_clusters(f"```sh\n{command} --context aks-production\n```", "scale it in staging")
+    assert "This runs on cluster production, not on staging." in answer.answer
 
 
 def test_an_answer_from_a_runbook_gets_no_banner_and_names_no_cluster(ask_two_clusters, tmp_path):
