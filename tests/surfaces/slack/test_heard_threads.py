@@ -12,6 +12,7 @@ from evals.scripted import Says, ScriptedModel
 from interlock.core.identity import Principal
 from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import BO
+from tests.fakes.slack_workspace import TEAM
 from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Served
 from tests.surfaces.slack.scripted_threads import (
@@ -189,6 +190,7 @@ def test_after_a_stop_each_request_is_withdrawn_or_named_as_remaining_without_a_
     )
     change = team.list_changes()[-1]
     if "already run" in status:
+        assert team.runtime.approvals.change_client.release_hold(f"slack:{TEAM}/UANA", change.id)
         execute_change(team, change)
     if route != "button" and generator.random() < 0.7:
         team.settle()
