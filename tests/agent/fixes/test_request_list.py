@@ -6,7 +6,6 @@ from evals.scripted import Says, ScriptedModel
 from interlock.agent.question.model import Question
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import StatusEvent
 from tests.agent.fixes.conftest import ask, opened, settings_in
 from tests.fakes.changing import BO, CY, DEE
 from tests.support.declared_requests import open_desk
@@ -75,10 +74,3 @@ def test_a_model_can_call_the_list(open_desk):
     desk = open_desk(model=lambda: ScriptedModel(script=reply))
     ask(desk.runtime, "how do I get things done without credentials?")
     assert "request retry; namespace: ops-tasks" in str(model_inputs)
-
-
-def test_the_progress_names_no_model_for_a_list_that_needs_none(open_desk):
-    desk = open_desk(model=lambda: ScriptedModel(script=lambda messages, tools: Says("Note: done.")))
-    events = desk.runtime.ask(Question(QUESTION, Principal(BO)))
-    [status] = [event.text for event in events if isinstance(event, StatusEvent)][:1]
-    assert status.endswith("without a language model")

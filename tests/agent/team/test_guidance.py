@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -36,13 +37,13 @@ def test_each_instruction_applies_in_its_scope_and_the_prefix_stays_the_same(pro
     asked, prefixes = product(team={"instructions": instructions}), set()
     for text, more, wanted in (
         ("why does cart fail?", {}, ["EVERYWHERE", "IN-SHOP"]),
-        ("is ledger up?", {"channel": "COPS", "namespace": "shop"}, ["EVERYWHERE", "IN-CHANNEL"]),
+        ("is ledger up?", {"channel": "COPS"}, ["EVERYWHERE", "IN-CHANNEL"]),
         ("what is wrong?", {"namespace": "shop"}, ["EVERYWHERE", "IN-SHOP"]),
     ):
         asked.ask(text, **more)
         messages, tools = asked.heard[0]
-        after_evidence = str(messages[-1].text).rpartition("END EVIDENCE")[2]
-        assert [each["text"] for each in instructions.values() if each["text"] in after_evidence] == wanted
+        outside_evidence = re.sub(r"(?s)BEGIN EVIDENCE.*?END EVIDENCE", "", str(messages[-1].text))
+        assert [each["text"] for each in instructions.values() if each["text"] in outside_evidence] == wanted
         prefixes.add((str(messages[0].text), tools))
     assert len(prefixes) == 1
     assert "team_guidance" not in tools

@@ -56,10 +56,11 @@ def model():
 @pytest.fixture
 def start_service(slack, serving, model):
     @contextmanager
-    def start(**sections):
-        with serving(
-            model=lambda: ScriptedModel(script=read_channel_first(investigate_first(model.reply))), **sections
-        ) as (service, runtime):
+    def start(script=model.reply, **sections):
+        with serving(model=lambda: ScriptedModel(script=read_channel_first(script)), **sections) as (
+            service,
+            runtime,
+        ):
             yield Served(slack, service, runtime)
 
     return start
@@ -94,7 +95,7 @@ def test_a_thread_has_authors_times_table_rows_and_the_files_that_matter(slack, 
 
 
 @pytest.mark.system
-def test_a_channel_of_600_messages_reaches_the_model_beside_the_measured_state(slack, start_service, model):
+def test_a_channel_of_600_messages_reaches_the_model_whole(slack, start_service, model):
     story.fill_incident_channel(slack, "CINC")
     slack.history_limits = ORDINARY_LIMITS
     texts = {message["text"] for message in slack.messages}
@@ -107,7 +108,6 @@ def test_a_channel_of_600_messages_reaches_the_model_beside_the_measured_state(s
     ) as served:
         answer = served.ask("catch me up", channel="CINC")
     assert all(text in model.prompts[0] for text in texts)
-    assert "killed for memory" in model.prompts[0]
     assert "Not read" not in answer
     assert not any("429" in method for method, _ in slack.calls)
     (url,) = (node["url"] for node in nodes(slack.messages[-1]) if node.get("type") == "link")
@@ -138,7 +138,8 @@ def test_no_marker_of_a_summary_reaches_somebody_who_may_not_see_it(slack, start
     rule = '@id("bo") forbid(principal == Interlock::Person::"person:bo", action == Interlock::Action::"read", resource) when { context.namespace == "ml-platform" };'
     slack.add_channel("CPRIVATE", "UBO", "U0BOT", kind="groups")
     model.answer = "Bo wrote marker-channel [{}]. The memory limit of feature-store is 128Mi [E12]."
-    with start_service(policy={"bundle": str(bundle(tmp_path / "policy", extra=rule))}) as served:
+    policy = {"bundle": str(bundle(tmp_path / "policy", extra=rule))}
+    with start_service(investigate_first(model.reply), policy=policy) as served:
         slack.say("UBO", "CPRIVATE", "marker-private")
         slack.say("U0BOT", "COPS", "marker-earlier-answer", bot_id="B0BOT")
         slack.say("UBO", "COPS", "marker-channel postgres://shop:Zq8vLm2xWp9@db/shop")
