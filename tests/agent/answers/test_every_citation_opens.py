@@ -118,6 +118,7 @@ def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path
 
 
 @pytest.mark.parametrize("opened", OURS, indirect=True, ids=lambda path: path.name)
+@pytest.mark.matrix
 def test_corrupted_answers_are_all_rejected(opened: Runtime) -> None:
     from interlock.agent.builtin.grammar import CitedText
 

@@ -49,6 +49,7 @@ def brief(runtime: Runtime, ask: str) -> str:
         "everything that references secret db-credentials please",
     ],
 )
+@pytest.mark.matrix
 def test_what_uses_a_secret_is_told_in_any_words(runtime: Runtime, ask: str) -> None:
     assert brief(runtime, ask).startswith("Secret payments/db-credentials is used by 3 workloads.")
 

@@ -10,6 +10,7 @@ from evals.prove.serve import PLACES, prove
 
 
 @pytest.mark.system
+@pytest.mark.matrix
 def test_a_service_whose_askers_hang_up_gets_every_place_back_and_tells_when_it_cannot_write(
     tmp_path: Path,
 ) -> None:

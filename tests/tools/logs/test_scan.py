@@ -77,6 +77,7 @@ def parsed(mixed: Path) -> list[LogLine | None]:
         (None, {"namespace": "shop"}),
     ],
 )
+@pytest.mark.matrix
 def test_lines_that_are_only_counted_are_the_same_as_lines_that_are_read(
     minutes: float | None, asked: dict[str, str], mixed: Path, parsed: list[LogLine | None]
 ) -> None:

@@ -134,6 +134,7 @@ def test_no_value_of_a_question_gets_out_of_its_place(shelf: Shelf, product: Ope
 
 
 @pytest.mark.system
+@pytest.mark.matrix
 def test_every_line_comes_once_however_many_have_one_time(shelf: Shelf) -> None:
     """12,000 lines are more than any store gives at once, and 2,500 of one instant more than a page of ours."""
     start = minutes_ago(40)
