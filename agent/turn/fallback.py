@@ -62,7 +62,9 @@ def stream_built_in_reply(turn: ActiveTurn) -> Generator[Event, None, CheckedRep
     if _is_help_request(turn):
         return _build_help_reply(turn)
     question = turn.question
-    if question.asks_for_summary or (question.read_channel and is_summary_request(question.text)):
+    if question.read_channel and is_summary_request(question.text):
+        turn.summary_conversation = question.read_channel().answer_conversation
+    if question.asks_for_summary or turn.summary_conversation:
         turn.unread_notices.append("Not read: the channel (its summary needs a language model).")
         turn.forbid_changes()
     turn.limit_cluster_reads()

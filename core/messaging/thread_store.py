@@ -103,6 +103,12 @@ class ThreadStore:
                     insert(speaker).values(conversation=conversation, principal=new_id, at=timestamp)
                 )
 
+    def restore_speakers(self, conversation: str, earlier_ids: Iterable[str]) -> None:
+        """Forget the speakers of a question that left nothing in the conversation."""
+        is_new = speaker.c.principal.not_in(list(earlier_ids))
+        with self._store.write() as connection:
+            connection.execute(delete(speaker).where(speaker.c.conversation == conversation, is_new))
+
     def list_speakers(self, conversation: str) -> tuple[str, ...]:
         """Return the sorted ids of everyone who wrote in a conversation or asked one of its questions."""
         with self._store.read() as connection:

@@ -325,6 +325,7 @@ class Answerer:
     def _answer_in_thread(self, delivery: Delivery, question: ThreadQuestion, person: SlackPerson) -> None:
         thread = self._get_or_start_thread(question)
         conversation = self._threads.get_or_create_conversation(thread)
+        earlier_speaker_ids = self._threads.list_speakers(conversation)
         self._threads.record_speaker(conversation, person.ids)
         turn = self._runtime.conversations.find_turn_by_delivery_key(question.key)
         progress = ThreadProgress(self._poster, thread, question.key, is_direct=question.via == "direct")
@@ -348,7 +349,11 @@ class Answerer:
                 key=f"{question.key}:answer",
             )
         else:
-            self._post_answer(question, person, thread, turn, is_summary=turn.conversation != conversation)
+            is_summary = turn.conversation != conversation
+            # Only in a single thread is no other question of the conversation running.
+            if is_summary and not turn.answer.get("requests") and len(self._list_joint_threads(thread)) == 1:
+                self._threads.restore_speakers(conversation, earlier_speaker_ids)
+            self._post_answer(question, person, thread, turn, is_summary=is_summary)
         progress.delete_status_message()
 
     def _can_bystanders_approve(self) -> bool:

@@ -164,9 +164,9 @@ def test_a_summary_repeats_an_answer_only_to_the_people_and_models_that_may_get_
         root = slack.say("UANA", "COPS", "the vault is slow")
         channel.add_answer(root, "marker-vault", namespace="vault")
         channel.add_answer(root, "marker-lab", origin="lab")
-        prompt, reply = channel.ask_for_summary(user="UBO", thread=root)
+        prompt, reply = channel.ask_for_summary(user="UBO")
         assert "marker-" not in prompt
         assert "Not read: 2 of Interlock's own answers and changes" in reply
-        prompt, reply = channel.ask_for_summary(thread=root)
+        prompt, reply = channel.ask_for_summary()
         assert "marker-vault" in prompt and "marker-lab" not in prompt
         assert "went to Ana alone" in reply
