@@ -6,6 +6,7 @@ question's deadline.
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -20,7 +21,9 @@ from interlock.agent.llm.logins import (
 )
 from interlock.agent.llm.refused_defaults import DEFAULT_OUTPUT_TOKENS, Default, select_unrefused_defaults
 from interlock.agent.settings import AgentSettings
+from interlock.core.connections.endpoint import is_https_url
 from interlock.core.errors import BadInput
+from interlock.core.http.ca_trust import get_client_tls_context
 
 Options = dict[str, Any]
 PLACEHOLDER_API_KEY = "none"
@@ -265,6 +268,8 @@ def _build_ollama_options(access: ModelAccess, settings: AgentSettings, _: Mappi
     auth_header = {"Authorization": f"Bearer {access.key}"} if access.key else {}
     client_options = {"timeout": settings.call_timeout, "headers": {**auth_header, **access.headers}}
     context = build_tls_context(access.settings)
+    if context is None and is_https_url(access.url) and not os.environ.get("SSL_CERT_DIR"):
+        context = get_client_tls_context()  # certifi, which httpx trusts by default
     return {
         "base_url": access.url,
         "client_kwargs": {**client_options, "verify": context} if context else client_options,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ssl
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -147,6 +148,9 @@ def _open_reader(settings: DatabaseSettings, password: str) -> Iterator[_Statist
         is_verified, connection_type = settings.tls_mode == "verify", redis.SSLConnection
         options["ssl_cert_reqs"] = "required" if is_verified else "none"
         options |= {"ssl_check_hostname": is_verified, "ssl_ca_certs": settings.ca_file or None}
+        # redis-py takes no context. With these flags it judges certificates as `create_tls_context` does.
+        options["ssl_include_verify_flags"] = [ssl.VERIFY_X509_PARTIAL_CHAIN]
+        options["ssl_exclude_verify_flags"] = [ssl.VERIFY_X509_STRICT]
     connection = connection_type(**options)
     try:
         yield _StatisticsReader(connection)
