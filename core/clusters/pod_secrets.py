@@ -1,4 +1,4 @@
-"""Hides the secrets of a pod's own environment and arguments in its logs.
+"""Hides the secrets of a pod's own environment and arguments in its logs and termination messages.
 
 Threat: a program prints its password without a name, so no rule knows it, and a search can spell it out.
 Mechanism: the pod's specification names the value, and its copies are hidden before a caller gets the log.
@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import suppress
+from copy import deepcopy
+from dataclasses import replace
 from typing import Any, Unpack
 from urllib.parse import unquote
 
@@ -25,6 +27,7 @@ from interlock.core.text.untrusted import Untrusted
 PodSpecs = dict[tuple[str, str, str], JsonView]
 """The specifications of pods by cluster, namespace and name."""
 _CONTAINER_FIELDS = ("initContainers", "containers", "ephemeralContainers")
+_STATUS_FIELDS = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
 _MAX_PLAIN_WORD_LENGTH = 13
 """A password such as `postgres` is also a word of the log. Hiding that word would tell the password."""
 
@@ -46,6 +49,27 @@ def hide_pod_secrets(log_text: str, pod_spec: JsonView, redactor: Redactor) -> s
     redacted_log = RedactedLog(redact_log(log_text, redactor.copy_with_known_secrets(spellings)))
     redacted_log.source_bytes = count_log_bytes(log_text)
     return redacted_log
+
+
+def hide_secrets_in_status(pod: KubeObject, redactor: Redactor) -> KubeObject:
+    """Return the pod without its secrets in its termination messages. Other objects stay as they are."""
+    if pod.resource != "pods" or not any(_iter_terminations_with_message(pod)):
+        return pod
+    status = deepcopy(pod.raw["status"])
+    redacted_pod = replace(pod, raw={**pod.raw, "status": status})
+    for termination in _iter_terminations_with_message(redacted_pod):
+        message = hide_pod_secrets(termination["message"], pod.get_child("spec"), redactor)
+        termination["message"] = str(message)
+    return redacted_pod
+
+
+def _iter_terminations_with_message(pod: KubeObject) -> Iterator[dict[str, Any]]:
+    for field in _STATUS_FIELDS:
+        for container_status in pod.get_children("status", field):
+            for state in ("state", "lastState"):
+                termination = container_status.get_child(state, "terminated").raw
+                if isinstance(termination, dict) and isinstance(termination.get("message"), str):
+                    yield termination
 
 
 def _is_distinctive(secret: str) -> bool:
@@ -82,7 +106,7 @@ class PodSecretHider:
     def get(self, resource: str, name: str, namespace: str | None = None) -> KubeObject:
         kube_object = self._reader.get(resource, name, namespace)
         self._remember_pod(kube_object)
-        return kube_object
+        return hide_secrets_in_status(kube_object, self._redactor)
 
     def list_objects(
         self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
@@ -90,7 +114,8 @@ class PodSecretHider:
         listing = self._reader.list_objects(resource, namespace, **options)
         for kube_object in listing.objects:
             self._remember_pod(kube_object)
-        return listing
+        objects = tuple(hide_secrets_in_status(listed, self._redactor) for listed in listing.objects)
+        return replace(listing, objects=objects)
 
     def logs(self, namespace: str, pod: str, container: str = "", **options: Any) -> str:  # noqa: ANN401
         log_text = self._reader.logs(namespace, pod, container, **options)

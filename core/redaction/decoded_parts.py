@@ -21,6 +21,9 @@ _EXPORTED_ROW_PATTERN = rb'(?m)(?:\d:\d\d:\d\d[.\dZ+:-]*[,;][^\d\n]|^"[^"\n]*"[,
 _JSON_STRING_PATTERN = rb'": ?"(?:[^"\\\n]|\\[^n"\n])*\\[n"](?:[^"\\\n]|\\.)*"'
 _CSV_ESCAPE_PATTERN = re.compile(rb'"(")')
 _JSON_ESCAPE_PATTERN = re.compile(rb'\\(["\\/nrt])')
+_URL_PARAMETER_PATTERN = re.compile(rb"[?&][\w.-]+=\Z")
+_MAX_PARAMETER_NAME_BYTES = 60
+_NUMBER_CELLS_PATTERN = re.compile(rb"(?:[,;|\t][\d.]{0,9})+")
 _ESCAPED_WHITESPACE = bytes.maketrans(b"nrt", b"\n\r\t")
 _PART_SEPARATOR = b"\n\x00\n"
 
@@ -95,13 +98,14 @@ class DecodedParts:
         return self._cells[index][1] if index >= 0 and offset < self._cells[index][1] else 0
 
     def _end_match_with_cell(self, match: SecretMatch) -> SecretMatch:
-        """A value that is known by its name ends with its cell. One in quotes or of several lines does not."""
+        """Keep the numbers after a URL's token. Any other delimiter may be a character of the secret."""
         cell_end = self._find_cell_end(match.start)
-        if not cell_end or match.rank != RANK_CONTEXT or b"\n" in self._source[cell_end : match.end]:
+        if not cell_end or match.rank != RANK_CONTEXT or match.kind not in ("token", "key"):
             return match
-        if self._source[match.start - 1 : match.start] in (b'"', b"'", b"`"):
-            return match
-        return match._replace(end=min(match.end, cell_end))
+        name_start = max(0, match.start - _MAX_PARAMETER_NAME_BYTES)
+        is_in_url = _URL_PARAMETER_PATTERN.search(self._source, name_start, match.start)
+        has_only_numbers = _NUMBER_CELLS_PATTERN.fullmatch(self._source, cell_end, match.end)
+        return match._replace(end=cell_end) if is_in_url and has_only_numbers else match
 
     def _find_source_offset(self, offset: int) -> int:
         index = bisect_right(self._starts, offset) - 1

@@ -18,7 +18,7 @@ from pydantic import JsonValue
 
 from interlock.core.clock import Clock, format_time
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.pod_secrets import hide_pod_secrets
+from interlock.core.clusters.pod_secrets import hide_pod_secrets, hide_secrets_in_status
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.transport import Expired, Transport, encode_path_segment
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, UnknownName, Unreachable
@@ -337,6 +337,7 @@ class _ClusterRecorder:
 
     def _redact_object(self, obj: KubeObject) -> JsonValue:
         if obj.kind != "Secret":
+            obj = hide_secrets_in_status(obj, self.redactor)
             return self.redactor.clean_value(dict(obj.raw))[0]
         redacted, _ = self.redactor.clean_value(mask_secret_values_matching_metadata(dict(obj.raw)))
         # Replace the values last, so that they stay valid base64 that a client can decode.

@@ -23,7 +23,10 @@ _MAX_HEADER_BYTES = 2_000
 _MAX_NAME_CHARS = 60
 _MIN_BARE_SECRET_CHARS = 8
 _FORMAT_MARKS = b"*_`~\"'"
-_HEADER_RULER_PATTERN = r"\n[ \t]*[|: ]*-[-: ]*\|[-|: ]*\r?\n"
+_HEADER_RULER_PATTERN = r"\n[ \t]*[|+: ]*-[-: ]*[|+][-|+: ]*\r?\n"
+_SINGLE_COLUMN_PATTERN = (
+    rf'(?i)(?:\A|\x00\n|```\n?)"?[\w.-]*(?:{SECRET_NAME_STEMS})\w*"?(?: *\r?\n[^\s\x00]+)+'
+)
 _LABEL_PATTERN = (
     rf"(?i)(?:\*\*?|\b__?|\| *[*_`]{{0,3}})((?:\w[\w .-]*)?(?:{SECRET_NAME_STEMS})[a-z]*)"
     r"(?::?[*_`]{1,3}:? *\||: *\||:[*_]{1,3}|[*_]{1,3} ?:) *((?:[^\s|\\]|\\\S)+)"
@@ -42,17 +45,18 @@ _DOTTED_NAME_PATTERN = re.compile(r"[a-z]\w*+(?:\.[a-z]\w*+)++")
 _SHORT_WORDS_PATTERN = re.compile(r"[a-z]{1,14}\d{0,4}(?:[-/][a-z]{0,14}\d{0,4})+")
 _NAME_STEM_PATTERN = re.compile(SECRET_NAME_STEMS.encode())
 _WORD_PATTERN = re.compile(rb"\S+")
+_SINGLE_CELL_PATTERN = re.compile(rb"[^\s\x00`]\S*")
 _REMARK_PATTERN = re.compile(r"\([^()]*\)")
 
 
 def find_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
-    """Find the values under or beside a secret's name in Markdown tables."""
+    """Find the values under or beside a secret's name in the tables of Markdown, psql and mysql."""
     table_end = 0
     for ruler in compile_re2_pattern(_HEADER_RULER_PATTERN).finditer(raw):
         if ruler.start() < table_end:
             continue
         table_start = raw.rfind(b"\n", 0, ruler.start()) + 1
-        line_without_cells = _LINE_WITHOUT_CELLS_PATTERN.search(raw, ruler.start())
+        line_without_cells = _LINE_WITHOUT_CELLS_PATTERN.search(raw, ruler.end() - 1)
         table_end = line_without_cells.start() if line_without_cells else len(raw)
         yield from _iter_table_secrets(raw[table_start:table_end], b"|", table_start)
 
@@ -63,6 +67,7 @@ def find_csv_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
         rows = ([(start, raw[start:end]) for start, end in row] for row in sheet.rows)
         if _NAME_STEM_PATTERN.search(raw[sheet.rows[0][0][0] : sheet.rows[-1][-1][1]].lower()):
             yield from _iter_cell_secrets(rows)
+    yield from _iter_single_column_secrets(raw)
     header_end = raw.find(b"\n", 0, _MAX_HEADER_BYTES)
     if header_end < 0:
         return
@@ -80,6 +85,21 @@ def find_labelled_secrets(raw: bytes) -> Iterator[SecretMatch]:
             may_be_step = " " in name.strip()
             if not may_be_step or _looks_like_bare_secret(match.group(2)):
                 yield from _iter_secret_words(name, match.group(2), match.start(2))
+
+
+def is_secret_cell(header: str, cell: str) -> bool:
+    name = _read_secret_name(header.encode(errors="replace"))
+    return bool(name) and any(_iter_secret_words(name, cell.encode(errors="replace"), 0))
+
+
+def _iter_single_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
+    """One column may also be a list of names, so each value must look like nothing but a secret."""
+    for column in compile_re2_pattern(_SINGLE_COLUMN_PATTERN).finditer(raw):
+        header, *cells = _SINGLE_CELL_PATTERN.finditer(raw, column.start(), column.end())
+        name = _read_secret_name(header[0])
+        for cell in cells:
+            if name and _looks_like_bare_secret(cell[0]):
+                yield from _iter_secret_words(name, cell[0], cell.start())
 
 
 def _iter_table_secrets(table: bytes, delimiter: bytes, offset: int) -> Iterator[SecretMatch]:

@@ -117,6 +117,44 @@ def test_a_header_may_have_spaces():
     assert "plum" not in Redactor().clean_text("see:\nuser, password\nana, plum42x\n")
 
 
+@pytest.mark.parametrize("delimiter", ",;|\t")
+@pytest.mark.parametrize("tail", ["plum42Orbit", "orbit", "4815"])
+def test_a_header_uncovers_nothing_in_the_line_below(delimiter, tail):
+    lines = [f"{name}abcd" for name in ("password=", "DB_PASSWORD: ", "/login?password=", "token=x7Kq92")]
+    lines += [line for line, _ in list_hidden_values(0) if "\n" not in line]
+    for line in lines:
+        row = f"{line}{delimiter}{tail}\n"
+        if tail not in Redactor().clean_text(row):
+            assert tail not in Redactor().clean_text(f"start{delimiter}retry\n{row}")
+
+
+@pytest.mark.parametrize(
+    "layout",
+    [
+        "NAME\nVALUE\n",
+        'see\n```\n"NAME"\n"other"\n"VALUE"\n```',
+        " user | NAME\n-----+-----\n ana | VALUE\n(1 row)",
+        "+---+---+\n| user | NAME |\n+---+---+\n| ana | VALUE |\n+---+---+\n",
+        '{"columns":["user","NAME"],"rows":[[],["ana","VALUE"]]}',
+    ],
+)
+@pytest.mark.parametrize(
+    ("name", "value", "is_secret"),
+    [
+        ("password", "plum42Orbit", True),
+        ("api_key", "Zk3vTq9xWm2r", True),
+        ("host", "plum42Orbit", False),
+        ("password", "required", False),
+        ("secret", "shop-tls", False),
+    ],
+)
+def test_each_layout_of_a_table_hides_the_same_cells(layout, name, value, is_secret):
+    text = layout.replace("NAME", name).replace("VALUE", value)
+    for document in (text, [{"source": "file", "text": text}]):
+        redacted, _ = Redactor().clean_value(document)
+        assert (value not in str(redacted)) == is_secret
+
+
 def test_a_mask_ends_with_its_cell():
     text = Redactor().clean_text("url,status,ms\n/v1/score?token=abc123def456,200,15\n")
     assert text.endswith(">,200,15\n") and Redactor().clean_text(text) == text
@@ -144,6 +182,8 @@ def test_a_number_below_a_flag_is_still_a_password():
     assert "48151" not in Redactor().clean_text("12 run --password\n48151")
 
 
-@pytest.mark.parametrize("piece", ['a,b\n"', "a,b\nc,d,e\n", '""a', ",a", '1:00:00,"a\n'])
+@pytest.mark.parametrize(
+    "piece", ['a,b\n"', "a,b\nc,d,e\n", '""a', ",a", "a|token\n-+-\n", "```token\n", '1:00:00,"a\n']
+)
 def test_broken_csv_takes_linear_time(piece):
     assert_linear_cost(lambda size: Redactor().clean_text(piece * size + "\n"), 8_000)

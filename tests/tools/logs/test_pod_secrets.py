@@ -36,6 +36,8 @@ def folder(tmp_path_factory):
     folder = tmp_path_factory.mktemp("pod-secrets")
     time = f"{NOW - timedelta(minutes=5):%Y-%m-%dT%H:%M:%SZ}"
     status = {"name": "app", "ready": False, "state": {"running": {"startedAt": time}}}
+    message = f"postgres on orders-db rejected {' and '.join(SECRETS)}"
+    status["lastState"] = {"terminated": {"exitCode": 1, "finishedAt": time, "message": message}}
     pod = {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -69,6 +71,7 @@ def runtime(folder):
     [
         ("pod_logs", {"namespace": "shop", "pod": "api"}),
         ("log_search", {"namespace": "shop"}),
+        ("kubernetes_get", {"namespace": "shop", "kind": "pod", "name": "api"}),
         ("diagnose", {"namespace": "shop"}),
         pytest.param(
             "sql_query", {"query": "SELECT message FROM logs WHERE pod = 'api'"}, marks=pytest.mark.system
@@ -101,3 +104,5 @@ def test_a_recording_has_the_log_without_the_secrets(folder, tmp_path):
         )
     (log_file,) = tmp_path.rglob("app.log")
     assert log_file.read_text().count("app/<secret:") == len(SECRETS)
+    (pods_file,) = tmp_path.rglob("pods.json")
+    assert not [secret for secret in SECRETS if secret in pods_file.read_text()]
