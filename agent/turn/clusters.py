@@ -30,10 +30,7 @@ def describe_readable_clusters(turn: ActiveTurn) -> str:
         if settings := clusters.directory.get_settings(name):
             remarks += [*settings.aliases, *(f"{key}={value}" for key, value in settings.labels.items())]
         descriptions.append(f"{name} ({', '.join(remarks)})" if remarks else name)
-    sentence = f"Kubernetes clusters that the asker may read: {'; '.join(descriptions) or 'none'}."
-    if len(clusters.names) < 2:
-        return sentence
-    return f"{sentence} Name the cluster in each call, as each command's context, and in the answer."
+    return f"Kubernetes clusters that the asker may read: {'; '.join(descriptions) or 'none'}."
 
 
 def route_question(

@@ -22,6 +22,7 @@ from interlock.core.messaging.events import Event
 UNREAD_CONTENT_PROMPT = (
     "Some messages or files were not read, as readers are told. Do not guess what they hold."
 )
+SEVERAL_CLUSTERS_PROMPT = "Name the cluster in each call, as each command's context, and in the answer."
 FOLLOW_UP_PROMPT = "This is a follow-up. Read anew before you say how anything stands now."
 LINKED_RECORDS_SUBJECT = f"{OWN_RECORDS_SUBJECT} in the linked thread"
 
@@ -48,6 +49,8 @@ def _gather_blocks(turn: ActiveTurn, previous_question: str, emit: Callable[[Eve
     question = turn.question
     runbook_search = FirstRunbookSearch(turn, previous_question)
     blocks = [f"It is {format_time(turn.prompt_time)}. {describe_readable_clusters(turn)}"]
+    if turn.target.cluster:
+        blocks.append(SEVERAL_CLUSTERS_PROMPT)
     if turn.is_follow_up:
         blocks.append(FOLLOW_UP_PROMPT)
     if turn.alert or question.principal.surface == TRIAGE_SURFACE:

@@ -40,7 +40,7 @@ from interlock.agent.llm.prompts import build_system_prompt
 from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
 from interlock.agent.turn.channel_tool import build_channel_tool, refuse_action_after_channel
-from interlock.agent.turn.clusters import adopt_read_cluster
+from interlock.agent.turn.clusters import adopt_read_cluster, describe_readable_clusters
 from interlock.agent.turn.investigation_tool import build_investigation_tool
 from interlock.agent.turn.model_choice import build_call_context, build_fallback_model
 from interlock.agent.turn.record_context import format_incident_record
@@ -148,14 +148,15 @@ def _check_and_repair_reply(
     check_models = [build_fallback_model(limits.check_model, turn.runtime)] if limits.check_model else []
     check_model = ModelCalls(ModelFallbacks(check_models), model_calls.context) if check_models else None
     now = format_time(turn.prompt_time)
-    preface = f"It is {now}. The question was: {turn.question_prompt}\n\n"
+    clusters = describe_readable_clusters(turn)
+    preface = f"It is {now}. {clusters} The question was: {turn.question_prompt}\n\n"
     diagnosis_id = "" if turn.fleet_report else select_diagnosis_for_answer(text, turn.evidence)
     checker = StatementChecker(
         turn.evidence,
         lambda prompt: ask_checker_model(
             model_calls, check_model, second_reading.REVIEW_SYSTEM_PROMPT, preface + prompt
         ),
-        turn.question_prompt,
+        f"{turn.question_prompt}\n{clusters}",
         summarize_diagnosis(diagnosis_id, turn.evidence),
         now=now,
     )

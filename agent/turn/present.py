@@ -87,7 +87,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     drafts = [draft] if draft else []
     tables, table_notices = build_named_tables(turn.evidence, reply.named_forms, turn.named_series)
     reply = _report_cluster_coverage(turn, reply)
-    reply = _add_command_footnote(turn, reply)
+    reply = _add_command_footnote(turn, reply, offers)
     cited_evidence = list_cited_evidence(
         turn.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts, *tables)
     )
@@ -206,8 +206,9 @@ def _has_file_locator(evidence: Evidence) -> bool:
     return any(isinstance(locator, FileLocator) for locator in evidence.locators)
 
 
-def _add_command_footnote(turn: ActiveTurn, reply: CheckedReply) -> CheckedReply:
-    if turn.mode == BUILT_IN_MODEL or not turn.change_requester:
+def _add_command_footnote(turn: ActiveTurn, reply: CheckedReply, offers: Sequence[Offer]) -> CheckedReply:
+    could_be_requested = bool(turn.change_requester and (offers or reply.suggested_actions))
+    if turn.mode == BUILT_IN_MODEL or not could_be_requested:
         return reply
     from interlock.agent.commands.cautions import add_command_footnote
 

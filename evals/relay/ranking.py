@@ -65,9 +65,10 @@ def render_answer(markdown: str) -> str:
 
 
 def render_own_answer(answer: Mapping[str, JsonValue]) -> str:
-    """Return what `interlock ask` shows in a terminal, except the last line, which names the program."""
+    """Return what `interlock ask` shows in a terminal, with Slack's buttons and without the program's name."""
     parsed_answer = Answer.model_validate(answer)
     rows = lay_out_answer(parsed_answer, full=False, shows_author=False)
+    rows += [f"[Button: {offer.label}]" for offer in parsed_answer.offers]
     return click.unstyle("\n".join([*rows, CORRECTION_HINT] if parsed_answer.outdated_runbook else rows))
 
 

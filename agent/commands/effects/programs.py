@@ -117,5 +117,7 @@ def _judge_verb(program: str, arguments: Sequence[str]) -> Judgement | None:
         if effect is Effect.DESTROYS and (index == 0 or verb.isalpha() or program == "aws"):
             consequence = f"removes what {quote_name(verb)} selects in {program}, with any data in it"
             deletion = _DATA_DELETION_PATTERN.match(" ".join([program, *arguments, ""]))
-            return Judgement(effect, consequence, affects_data=bool(deletion))
+            if deletion:
+                return Judgement(effect, "deletes stored data", affects_data=True)
+            return Judgement(effect, consequence, affects_data=False)
     return Judgement(verbs[0][0]) if verbs else None

@@ -94,6 +94,7 @@ REFUSALS = [
     ({"channel": "slack"}, "channel", "this change is not decided over slack"),
     ({"effect": "loses-data"}, "effect", "this change may lose data"),
     ({"effect": "grants-right"}, "effect", "this change grants a right or opens access"),
+    ({"effect": "sets-variable"}, "effect", "this change gives a variable a new value"),
     ({"effect": "has-gaps"}, "effect", "the effects of this change could not all be checked"),
     ({"effect": ""}, "effect", "the effects of this change could not all be checked"),
     (

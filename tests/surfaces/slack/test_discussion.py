@@ -121,14 +121,16 @@ def test_under_strict_limits_the_summary_names_what_it_did_not_read(slack, start
     story.fill_incident_channel(slack, "CINC")
     slack.channels["CINC"]["members"] = ["UANA", "U0BOT"]
     slack.history_limits = STRICT_LIMITS
-    root = next(message["ts"] for message in slack.messages if message["text"] == story.THEORY)
+    root = slack.say("UANA", "CINC", "is it the cache?")
+    for number in range(20):
+        slack.say("UANA", "CINC", f"attempt {number}", thread=root)
     with start_service() as served:
-        answer = served.ask("catch me up", channel="CINC", thread=root)
+        answer = served.ask("catch me up", channel="CINC")
     assert (
         "the channel before 2026-11-19 03:11 UTC (Slack's rate limit); replies in 1 thread (Slack's rate limit)"
         in answer
     )
-    assert f"has replies that were not read:\n  {story.THEORY}" in model.prompts[0]
+    assert "has replies that were not read:\n  is it the cache?" in model.prompts[0]
     assert story.FALSE_ALL_CLEAR in model.prompts[0]
     assert sum("429" in method for method, _ in slack.calls) == 2
 
