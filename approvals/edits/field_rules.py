@@ -9,6 +9,7 @@ Guarantee: a field that no rule knows is high risk.
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 
@@ -31,12 +32,15 @@ from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
 from interlock.core.errors import BadInput, NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.change_rules import ImpliedAction
 
 WORKLOADS = tuple(WORKLOAD_RESOURCES.values())
 _AUTOSCALERS = "horizontalpodautoscalers.autoscaling"
 _CRONJOBS = "cronjobs.batch"
 _CONTAINER = r"spec\.(jobTemplate\.spec\.)?template\.spec\.(initC|c)ontainers\[[^]]+\]"
+_VARIABLE_REFERENCE = re.compile(r"\$\(([^$()]+)\)|\$\{?[!#]?(?:env:)?(\w+)|%(\w+)%")
+"""A variable as Kubernetes or a shell expands it."""
 _MEDIUM_RISK_FIELDS: tuple[tuple[tuple[str, ...], str], ...] = (
     (LABELLED_KINDS, r"metadata\.(labels|annotations)\..+"),
     (WORKLOADS, r"spec\.(replicas|paused|minReadySeconds|progressDeadlineSeconds)"),
@@ -85,18 +89,42 @@ def assess_changed_fields(target: Target, diff: Diff, *, accepts_variables: bool
 
 
 def collect_variable_paths(resource: str, diff: Diff) -> frozenset[FieldPath]:
-    """Return the fields in which an existing variable gets a new literal value."""
+    """Return the fields in which an existing variable gets a new literal value that no command expands."""
     if resource not in (*WORKLOADS, _CRONJOBS):
         return frozenset()
-    return frozenset(change.path for change in diff.changes if _sets_literal_value(change))
+    changes = list(filter(_sets_literal_value, diff.changes))
+    if not changes or not diff.changes[0].objects:
+        return frozenset()
+    _, after = diff.changes[0].objects
+    expanded_fields = tuple(
+        f"[{container.name}].env[{name}].value"
+        for container in list_all_containers(KubeObject(after)).values()
+        for name in _collect_expanded_names(container.spec)
+    )
+    return frozenset(change.path for change in changes if not change.dotted_path.endswith(expanded_fields))
 
 
 def _sets_literal_value(change: FieldChange) -> bool:
-    if not isinstance(change.before, str) or not isinstance(change.after, str):
+    if not isinstance(change.before, str) or not isinstance(change.after, str) or not change.after.strip():
         return False
     if "$(" in change.after:  # Kubernetes puts another variable there, which may hold a Secret.
         return False
     return re.fullmatch(rf"{_CONTAINER}\.env\[[^]]+\]\.value", change.dotted_path) is not None
+
+
+def _collect_expanded_names(container: JsonView) -> set[str]:
+    """Return the variables that reach a command, probe, hook or mount, also through other variables."""
+    value_by_name = {
+        entry.get_text("name"): entry.get_text("value") for entry in container.get_children("env")
+    }
+    unread_texts = [json.dumps(value) for field, value in container.raw.items() if field != "env"]
+    names = set()
+    while unread_texts:
+        for groups in _VARIABLE_REFERENCE.findall(unread_texts.pop()):
+            name = "".join(groups)
+            names.add(name)
+            unread_texts.append(value_by_name.pop(name, ""))
+    return names
 
 
 def assess_deletion(target: Target) -> Assessment:

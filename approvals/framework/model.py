@@ -202,6 +202,8 @@ class Preview:
     """The sizes, limits and counts that change, step by step."""
     other_targets: tuple[Target, ...] = ()
     """The objects that a task is known to write."""
+    step_uids: tuple[str, ...] = ()
+    """Of several steps, the uids of their targets. Their combined preconditions name none."""
 
     @property
     def net_versions(self) -> list[ObjectVersions]:

@@ -36,7 +36,7 @@ def add_undo_terms(
     if not effective_policy.changes.urgent_fixes or not actions.issubset(get_args(NightAction)):
         return proposal
     reversed_versions = [(after, before) for before, after in preview.versions]
-    proposal = replace(proposal, undo_diff=_compute_difference_digest(reversed_versions))
+    proposal = replace(proposal, undo_diff=_compute_difference_digest(preview, reversed_versions))
     undone_proposal = _find_undone_proposal(proposal, preview, record)
     if undone_proposal is None or not is_safe_undo(preview):
         return proposal
@@ -68,16 +68,19 @@ def is_safe_undo(preview: Preview) -> bool:
 def _find_undone_proposal(
     proposal: Proposal, preview: Preview, record: Sequence[RecordEntry]
 ) -> Proposal | None:
-    digest = _compute_difference_digest(preview.versions)
+    digest = _compute_difference_digest(preview, preview.versions)
     for entry in record:
         has_run_recently = entry.ran_at and proposal.made_at - entry.ran_at <= RECORD_PERIOD
-        if digest and has_run_recently and entry.proposal.undo_diff == digest:
-            uids = {entry.proposal.preconditions.uid, proposal.preconditions.uid} - {""}  # Steps sign none.
-            return entry.proposal if len(uids) <= 1 else None
+        if not digest or not has_run_recently:
+            continue
+        if entry.proposal.undo_diff == proposal.undo_diff:
+            return None  # The record has the newest first, so this undo has already run.
+        if entry.proposal.undo_diff == digest:
+            return entry.proposal
     return None
 
 
-def _compute_difference_digest(versions: Iterable[ObjectVersions]) -> str:
+def _compute_difference_digest(preview: Preview, versions: Iterable[ObjectVersions]) -> str:
     """Cover each write's object and fields. Return '' for a creation, a deletion or a mere restart."""
     write_digests = []
     has_fields = False
@@ -92,4 +95,5 @@ def _compute_difference_digest(versions: Iterable[ObjectVersions]) -> str:
         has_fields = has_fields or bool(fields)
         ref = build_ref(KubeObject(before))
         write_digests.append(compute_json_digest([ref.kind, ref.namespace, ref.name, fields]))
-    return compute_json_digest([*sorted(write_digests)]) if has_fields else ""
+    uids = set(preview.step_uids or [preview.preconditions.uid])
+    return compute_json_digest([*sorted(write_digests), *sorted(uids)]) if has_fields else ""

@@ -155,6 +155,7 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
         versions=tuple(pair for entry in previews for pair in entry.preview.versions),
         bounds=tuple(bound for entry in previews for bound in entry.preview.bounds),
         other_targets=tuple(target for entry in previews for target in entry.preview.other_targets),
+        step_uids=tuple(entry.preview.preconditions.uid for entry in previews),
         high_risk_steps=tuple(entry.preview for entry in previews if entry.is_high_risk),
     )
 

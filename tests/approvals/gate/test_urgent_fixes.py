@@ -133,6 +133,7 @@ def test_only_a_literal_value_of_an_existing_variable_is_medium_risk(gate, rate_
     assert count_people(gate, build_variable_edit()) == 2
     assert count_people(gate, wrap_in_steps(build_variable_edit())) == 2
     assert count_people(gate, build_variable_edit(name="NEW")) == 3
+    assert count_people(gate, build_variable_edit("")) == 3
     assert count_people(gate, build_variable_edit("$(OTHER)")) == 3
     assert count_people(gate, build_variable_edit(args=["--drop"])) == 3
     set_policy(gate, rate_by_effect=rate_by_effect, urgent_fixes=False)
@@ -210,6 +211,7 @@ def test_a_change_that_never_ran_has_no_undo(gate):
 def test_a_new_object_of_the_same_name_has_no_undo(gate):
     run_request(gate, build_scale_step(12))
     gate.board.objects[DEPLOYMENTS, "shop", "web"]["metadata"]["uid"] = "another"
+    assert count_people(gate, build_sequence(build_scale_step(4))) == 3
     assert count_people(gate, build_scale_step(4)) == 3
 
 
@@ -225,3 +227,28 @@ def test_an_undo_that_loses_data_keeps_its_quorum(gate, retention, quorum):
     spec["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": retention}
     change = run_request(gate, build_step("scale", kind="StatefulSet", name="db", replicas=12))
     assert gate.request_undo(change).card.need["quorum"] == quorum
+
+
+def test_a_change_is_undone_only_once_with_its_quorum(gate):
+    run_request(gate, build_scale_step(12))
+    run_request(gate, build_scale_step(4))
+    resize_web(gate, 12)
+    assert count_people(gate, build_scale_step(4)) == 3
+
+
+@pytest.mark.parametrize(
+    ("fields", "people"),
+    [
+        ({"command": ["sh", "-c", "$(POOL)"]}, 3),
+        ({"args": ["$(OUTER)"]}, 3),
+        ({"livenessProbe": {"exec": {"command": ["sh", "-c", "$(echo $POOL)"]}}}, 3),
+        ({"lifecycle": {"preStop": {"exec": {"command": ["sh", "-c", "${POOL:-1}"]}}}}, 3),
+        ({"args": ["$(POOL_NAME)"]}, 2),
+    ],
+)
+def test_a_variable_that_a_command_expands_is_rated_like_the_command(gate, fields, people):
+    pod_spec = gate.board.objects[DEPLOYMENTS, "shop", "web"]["spec"]["template"]["spec"]
+    container = pod_spec["containers"][0]
+    container.update(fields)
+    container["env"].append({"name": "OUTER", "value": "run $(POOL)"})
+    assert count_people(gate, build_variable_edit()) == people
