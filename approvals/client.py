@@ -46,13 +46,18 @@ from interlock.approvals.policy.source_readers import (
 from interlock.approvals.reader import ChangeReader, build_displayable_change
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.changes import HIDDEN_REASON_NOTICE, Change, list_shown_namespaces
-from interlock.approvals.state.holds import read_holding_messages
+from interlock.approvals.state.holds import RELEASE_EVENT, read_holding_messages
 from interlock.approvals.state.prediction import Prediction
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore, parse_write_intent
 from interlock.approvals.state.targets import list_requested_operations, read_recent_record
-from interlock.approvals.state.withdrawals import record_release, record_withdrawal, revoke_withdrawn_changes
+from interlock.approvals.state.withdrawals import (
+    record_hold_event,
+    record_withdrawal,
+    revoke_withdrawn_changes,
+    settle_holds,
+)
 from interlock.approvals.viewer import ChangeViewer, is_private_view
 from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
@@ -333,11 +338,19 @@ class ChangeClient(ChangeViewer):
             )
         row, _ = self._change_store.get(change.id)
         request = parse_stored_request(row.request)
+        self.require_spare_approver(principal, change, keeps_requesters=True)
+
+        def quote_reason(reason: str) -> str:
+            return f"repeats {change.id}, whose preview is outdated. Its reason: {reason}"
+
+        restricted_reason = request.restricted_reason
         return self.request_change(
             principal,
             request.action,
             _omit_copied_args(request.action, request.args),
-            reason=f"repeats {change.id}, whose preview is outdated",
+            reason=restricted_reason.transform(quote_reason)
+            if restricted_reason
+            else quote_reason(request.reason),
             conversation=change.conversation,
             co_requester_ids=(*request.requesters, *request.aliases),
             co_author_ids=request.authors,
@@ -362,8 +375,12 @@ class ChangeClient(ChangeViewer):
         messages = read_holding_messages(self._change_store, row)
         if not any(message.is_written_by(slack_id) for message in messages):
             return False
-        record_release(self._change_store, row.id, actor=slack_id)
+        record_hold_event(self._change_store, row, RELEASE_EVENT, actor=slack_id)
         return True
+
+    def settle_holds(self, slack_id: str, delivery_id: int, *, is_read: bool) -> list[str]:
+        """Keep the holds of an unread message, or end earlier ones. Return the ids of the changes that it holds."""
+        return settle_holds(self._change_store, delivery_id, actor=slack_id, is_read=is_read)
 
     def withdraw_change(
         self, principal: Principal, change_id: str, *, note: str, stops_run: bool = False

@@ -19,7 +19,7 @@ from interlock.approvals.state.decisions import SignedDecision, parse_unverified
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.state.night_approvals import NightApproval, find_night_approval
 from interlock.approvals.state.proposal import ChangeRequest, parse_stored_request
-from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.policy.restricted_text import ReaderCheck
@@ -69,7 +69,15 @@ class ChangeReader:
             target=self._redactor.clean_text(change.target),
             follow_up=self._load_change_follow_up(change),
             night_approval=self._load_night_approval(change),
+            stopped_by=self._find_stopper(row),
         )
+
+    def _find_stopper(self, row: ChangeRow) -> str:
+        if row.state != "FAILED":
+            return ""
+        history = self._change_store.read_history(row.id)
+        withdrawer_ids = (entry.principal for entry in history if entry.event == WITHDRAW_EVENT)
+        return row.cancelled_by or next(filter(str.isprintable, withdrawer_ids), "")
 
     def _load_night_approval(self, change: Change) -> NightApproval | None:
         if not any(decision.night_alert for decision in change.decisions):

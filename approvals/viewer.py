@@ -177,6 +177,39 @@ class ChangeViewer(ChangeReader):
         scope = ActionScope(change.action, cast("Risk", change.card.risk), change.cluster, change.namespace)
         return authorize(effective_policy.policy, principal, scope.build_authz_request("decide")).allowed
 
+    def require_spare_approver(self, principal: Principal, change: Change, *, keeps_requesters: bool) -> None:
+        """Raise PolicyDenied if joining or repeating the change would use up an approver whom it needs.
+
+        Without `keeps_requesters`, the repetition is the principal's own request, which bars only the authors.
+        """
+        if change.card is None or change.card.solo or (change.automated and not keeps_requesters):
+            return
+        effective_policy = self._get_policy()
+        person_id = effective_policy.resolve_canonical_id(principal.id)
+        night_rule = effective_policy.changes.night_rule
+        groups = {*principal.groups, *effective_policy.get_groups(person_id)}
+        if not keeps_requesters and night_rule and night_rule.group in groups:
+            return  # They may need no other approver.
+        row, _ = self._change_store.get(change.id)
+        request = parse_stored_request(row.request)
+        barred_ids = request.requesters if keeps_requesters else request.authors
+        can_read = partial(_can_read_sources, effective_policy, row=row)
+
+        def has_shortage(*requester_ids: str) -> bool:
+            proposal = replace(row.load_proposal(), requesters=requester_ids)
+            return bool(find_remaining_approvers(proposal, (), effective_policy, can_read).shortage)
+
+        if has_shortage(*barred_ids) or not has_shortage(*barred_ids, person_id):
+            return
+        hint = f"let a requester of {change.id} ask or press again, and approve that; or have another approver sign in"
+        if change.is_open:
+            hint = f"{change.id} asks for the same and is open: you can approve or deny it on its page"
+        raise PolicyDenied(
+            "whoever asks cannot approve for a day, and too few known approvers would be left without you",
+            rule="last-approver",
+            hint=hint,
+        )
+
     def is_change_owner(self, principal: Principal, change: Change) -> bool:
         """Return whether the principal is in a group that the card names as an owner."""
         return change.card is not None and is_owner(self._get_policy(), principal, change.card.owner_groups)

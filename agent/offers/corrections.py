@@ -41,11 +41,11 @@ def link_corrected_drafts(
 
 
 def is_correction(change: Change, earlier_change: Change) -> bool:
-    """Return whether a change sets a field of an open one again, by the same actions."""
+    """Return whether a change sets a field of an open or running one again, by the same actions."""
     if (
         change.args == earlier_change.args
         or change.cluster != earlier_change.cluster
-        or not earlier_change.is_open
+        or not (earlier_change.is_open or earlier_change.is_running)
     ):
         return False
     return _list_actions(change) == _list_actions(earlier_change) and overwrites_change(

@@ -6,7 +6,7 @@ Mechanism: a press identifies only a stored turn and an index into its offers, a
 to the change client.
 
 Guarantee: the person whose press makes the request, and everyone whose words shaped the offer, are
-requesters. A later press in that conversation requests nothing.
+requesters. A colleague's later press joins the request, unless it needs their approval.
 """
 
 from __future__ import annotations
@@ -37,6 +37,7 @@ from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
+from interlock.approvals.state.targets import RECORD_PERIOD
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, NotFound, NotServed, PolicyDenied
@@ -61,6 +62,8 @@ class Submission:
     is_new: bool
     replaced_ids: Sequence[str] = ()
     conflicting_ids: Sequence[str] = ()
+    started_ids: Sequence[str] = ()
+    """Those of `replaced_ids` that had started."""
 
 
 def request_offered_change(
@@ -93,7 +96,11 @@ def request_offered_change(
         )
     offer = offers[offer_index]
     pending_change = _find_identical_pending_change(runtime, principal, offer.action, offer.args)
-    if pending_change and pending_change.conversation == turn.conversation:
+    if (
+        pending_change
+        and pending_change.conversation == turn.conversation
+        and not _can_join(client, principal, pending_change)
+    ):
         return pending_change, False
     record = load_incident_record(runtime, principal, turn.conversation)
     participant_ids = _list_conversation_participants(runtime, turn.conversation)
@@ -167,6 +174,7 @@ def submit_request(
         args, old_drafts = link_corrected_drafts(args, own_changes, change)
     if change is None or _should_join(runtime, change, record, co_requester_ids):
         poll_for_stop()
+        _require_spare_approver(client, record.reader, request.action, request.args)
         change = client.request_change(
             record.reader,
             request.action,
@@ -186,10 +194,16 @@ def submit_request(
     replaced_ids = []
     note = f"replaced by {change.id}" if change.is_open else "a requester asked for another value"
     for earlier in corrected_changes:
-        if withdraw_own_request(runtime, record.reader, earlier, record.conversation, note=note):
+        if withdraw_own_request(
+            runtime, record.reader, earlier, record.conversation, note=note, stops_run=True
+        ):
             replaced_ids.append(earlier.id)
     conflicting_ids = [earlier.id for earlier in corrected_changes if earlier.id not in replaced_ids]
-    return Submission(change, is_new, replaced_ids, conflicting_ids)
+    replaced_changes = map(client.get_redacted_change, replaced_ids)
+    started_ids = [
+        earlier.id for earlier in replaced_changes if earlier.state not in (*OPEN_STATES, "REVOKED")
+    ]
+    return Submission(change, is_new, replaced_ids, conflicting_ids, started_ids)
 
 
 def withdraw_own_request(
@@ -224,10 +238,12 @@ def request_undo(
     change = client.get(principal, change_id)
     inverse = (change.outcome.inverse if change.outcome else None) or {}
     args = inverse.get("args")
-    if isinstance(args, dict) and (
-        existing_change := _find_identical_pending_change(runtime, principal, str(inverse["action"]), args)
-    ):
-        return existing_change, False
+    pending_change = None
+    if isinstance(args, dict):
+        pending_change = _find_identical_pending_change(runtime, principal, str(inverse["action"]), args)
+        if pending_change and not _can_join(client, principal, pending_change):
+            return pending_change, False
+        _require_spare_approver(client, principal, str(inverse["action"]), args)
     reason = f"undoes {change_id}"
     follow_up = change.follow_up or FollowUp()
     if follow_up.is_symptom_gone or follow_up.is_last_check_clean or follow_up.stage in ("gone", "held"):
@@ -243,6 +259,8 @@ def request_undo(
         co_requester_ids=participant_ids,
         alias_ids=alias_ids,
     )
+    if pending_change and pending_change.id == undo_change.id:
+        return undo_change, False
     # An undo only restores the earlier state, so it is not evaluated as a fix.
     start_change_follow_up(runtime.store, undo_change.id, SymptomToEnd())
     return undo_change, True
@@ -254,14 +272,35 @@ def request_stale_change_again(
     """Return the new request and whether it is new. Raises the errors of `ChangeClient.request_again`."""
     client = _require_change_client(runtime)
     stale_change = client.get(principal, change_id)
-    if pending_change := _find_identical_pending_change(
+    pending_change = _find_identical_pending_change(
         runtime, principal, stale_change.action, stale_change.args
-    ):
-        return pending_change, False
+    )
+    if pending_change:
+        if not _can_join(client, principal, pending_change):
+            return pending_change, False
+        client.require_spare_approver(principal, pending_change, keeps_requesters=True)
     change = client.request_again(principal, change_id, alias_ids=alias_ids)
+    if pending_change and pending_change.id == change.id:
+        return change, False
     _, symptom = FollowUpStore(runtime.store, SystemClock()).get(stale_change.id)
     start_change_follow_up(runtime.store, change.id, symptom)
     return change, True
+
+
+def _can_join(client: ChangeClient, principal: Principal, change: Change) -> bool:
+    return change.is_open and not client.is_change_author(principal, change)
+
+
+def _require_spare_approver(
+    client: ChangeClient, principal: Principal, action: str, args: Mapping[str, JsonValue]
+) -> None:
+    """Raise PolicyDenied if the newest equal proposal shows that this request needs the principal's approval."""
+    since = SystemClock().now() - RECORD_PERIOD
+    for change in client.list_visible_changes(principal):
+        is_recent = change.is_open or change.requested_at >= since
+        if change.card and is_recent and change.matches_request(action, args):
+            client.require_spare_approver(principal, change, keeps_requesters=change.is_open)
+            return
 
 
 def _is_own_request(

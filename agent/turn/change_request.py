@@ -284,11 +284,12 @@ def _describe_earlier_requests(submission: Submission) -> Iterator[str]:
     if not submission.is_new:
         yield "This change was requested already."
     for change_id in submission.replaced_ids:
-        yield (
-            f"It replaces {change_id}, of which no part will run."
-            if submission.change.is_open
-            else f"{change_id} is withdrawn."
-        )
+        if change_id in submission.started_ids:
+            yield f"{change_id} has started, and is stopped. No further step starts, and nothing is undone."
+        elif submission.change.is_open:
+            yield f"It replaces {change_id}, of which no part will run."
+        else:
+            yield f"{change_id} is withdrawn."
     for change_id in submission.conflicting_ids:
         yield f"{change_id} writes the same field, and was not withdrawn: it has started, or is another person's."
 

@@ -48,7 +48,7 @@ def find_remaining_approvers(
     if problem and proposal.earlier_authors:
         shortage = (
             f"Too few approvers are left: {problem}. Whoever requested an equal change in the last day cannot approve."
-            " Have another approver sign in, or cancel this and let that person ask."
+            " Have another approver sign in: asking again does not lift that bar."
         )
     elif problem and _count_requesting_approvers(people, proposal, effective_policy) > 1:
         shortage = (

@@ -98,6 +98,8 @@ class Change:
     restricted_reason: RestrictedText | None = None
     is_reason_hidden: bool = False
     """If true, `reason` only says so. `ChangeReader.reveal_reason` checks the readers of `restricted_reason`."""
+    stopped_by: str = ""
+    """Who stopped the run of a change that is FAILED."""
     is_held: bool = False
     """True if it waits until an author's message is read, and somebody looked."""
 
@@ -204,6 +206,7 @@ class Change:
         )
         lines = [
             f"{self.id} is {self.state}: {self.action} {self.target}",
+            f"stopped by {self.stopped_by}" if self.stopped_by else "",
             self.note,
             self.night_approval.format_status() if self.night_approval else "",
             card_text,

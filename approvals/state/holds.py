@@ -3,6 +3,7 @@
 Threat: a change runs while its author's "wrong cluster" waits in the queue.
 Mechanism: a hold follows from the inbox, which stores each message before Slack gets its acknowledgement. No wording
 is judged. A release is an event in the change's history, and covers only that person's earlier messages.
+If Interlock gives up on a message, another event keeps its hold.
 Guarantee: a held change starts neither its run nor its next step. A release replaces no approval.
 """
 
@@ -16,6 +17,10 @@ from interlock.core.messaging.unread_messages import SLACK_ID_PREFIX, UnreadMess
 from interlock.core.store.tables import change_event, thread
 
 RELEASE_EVENT = "release"
+HOLD_EVENT = "hold"
+READ_EVENT = "read"
+NO_DELIVERY = 0
+"""The delivery id of a message that left the inbox unread."""
 HOLD_REASON = "it is held until Interlock has read a requester's message"
 
 
@@ -34,23 +39,34 @@ def list_holding_messages(connection: Connection, row: ChangeRow) -> list[Unread
     messages = [
         message for message in list_unread_messages(connection) if any(map(message.is_written_by, author_ids))
     ]
-    if not messages:
-        return []
-    conversations = [row.conversation, *row.request_fields.get_string_map("joined_conversations")]
-    threads_query = select(thread).where(thread.c.conversation.in_(conversations))
-    threads = [Thread(entry.channel, entry.root) for entry in connection.execute(threads_query)]
-    releases_query = select(change_event).where(
-        change_event.c.change == row.id, change_event.c.event == RELEASE_EVENT
+    # Read the events second: a hold is recorded before its message leaves the inbox.
+    events_query = select(change_event).where(
+        change_event.c.change == row.id, change_event.c.event.in_((HOLD_EVENT, READ_EVENT, RELEASE_EVENT))
     )
-    releases = connection.execute(releases_query).all()
+    events = connection.execute(events_query.order_by(change_event.c.id)).all()
+    last_event_by_author = {entry.principal: entry for entry in events}
+    abandoned_messages = [
+        UnreadMessage(NO_DELIVERY, Thread(""), author_id.rpartition("/")[2], entry.at)
+        for author_id, entry in last_event_by_author.items()
+        if entry.event == HOLD_EVENT
+    ]
+    threads = list_change_threads(connection, row) if messages else []
+    releases = [entry for entry in events if entry.event == RELEASE_EVENT]
 
-    def is_released(message: UnreadMessage) -> bool:
-        return any(
+    def is_holding(message: UnreadMessage) -> bool:
+        is_released = any(
             message.is_written_by(release.principal) and message.received_at <= release.at
             for release in releases
         )
+        return not is_released and any(map(message.concerns_thread, threads))
 
-    return [message for message in messages if message.thread in threads and not is_released(message)]
+    return [*abandoned_messages, *filter(is_holding, messages)]
+
+
+def list_change_threads(connection: Connection, row: ChangeRow) -> list[Thread]:
+    conversations = [row.conversation, *row.request_fields.get_string_map("joined_conversations")]
+    query = select(thread).where(thread.c.conversation.in_(conversations))
+    return [Thread(entry.channel, entry.root) for entry in connection.execute(query)]
 
 
 def _list_slack_authors(row: ChangeRow) -> list[str]:

@@ -1,4 +1,4 @@
-"""Withdraws a request, or releases its hold, from the chat side, whose database role may only insert rows.
+"""Withdraws a request, or keeps or releases its hold, from the chat side, whose database role may only insert rows.
 
 Threat: a change runs after its requester was told that it is withdrawn.
 Mechanism: a withdrawal is an event in the change's history. It, a claim and a step each write an audit record,
@@ -14,11 +14,24 @@ from typing import Any
 
 from sqlalchemy import Row, insert, select
 
-from interlock.approvals.state.holds import RELEASE_EVENT
+from interlock.approvals.state.holds import (
+    HOLD_EVENT,
+    NO_DELIVERY,
+    READ_EVENT,
+    RELEASE_EVENT,
+    list_change_threads,
+    read_holding_messages,
+)
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
-from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeStore
+from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
 from interlock.core.clock import format_stored_time
 from interlock.core.store.tables import change, change_event
+
+_NOTE_BY_HOLD_EVENT = {
+    HOLD_EVENT: "a requester's message was not read",
+    READ_EVENT: "a requester's later message was read",
+    RELEASE_EVENT: "a requester released the hold",
+}
 
 
 def record_withdrawal(
@@ -35,12 +48,34 @@ def record_withdrawal(
             raise TransitionNotAllowed(row.state, "revoke")
 
 
-def record_release(change_store: ChangeStore, change_id: str, *, actor: str) -> None:
-    """End the hold by this Slack id's messages so far."""
-    with _record_event(
-        change_store, change_id, RELEASE_EVENT, actor=actor, note="a requester released the hold"
-    ):
+def record_hold_event(change_store: ChangeStore, row: ChangeRow, event: str, *, actor: str) -> None:
+    """Keep or end the hold by this Slack id's messages so far, and update the card."""
+    with _record_event(change_store, row.id, event, actor=actor, note=_NOTE_BY_HOLD_EVENT[event]):
         pass
+    change_store.announce_change(row)
+
+
+def settle_holds(change_store: ChangeStore, delivery_id: int, *, actor: str, is_read: bool) -> list[str]:
+    """Call this before a message leaves the inbox. Return the ids of the changes that it goes on holding.
+
+    A message counts as read only for the changes of its own thread, because its turn can withdraw no others.
+    """
+    held_ids = []
+    for row in change_store.list_changes_in_states({*OPEN_STATES, "CLAIMED"}):
+        messages = read_holding_messages(change_store, row)
+        own_messages = {message.delivery_id: message for message in messages if message.is_written_by(actor)}
+        message = own_messages.get(delivery_id)
+        if message is None:
+            continue
+        with change_store.store.read() as connection:
+            threads = list_change_threads(connection, row)
+        abandoned_message = own_messages.get(NO_DELIVERY)
+        if not is_read or message.thread not in threads:
+            record_hold_event(change_store, row, HOLD_EVENT, actor=actor)
+            held_ids.append(row.id)
+        elif abandoned_message and abandoned_message.received_at <= message.received_at:
+            record_hold_event(change_store, row, READ_EVENT, actor=actor)
+    return held_ids
 
 
 @contextmanager

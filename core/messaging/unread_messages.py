@@ -24,6 +24,11 @@ class UnreadMessage:
     thread: Thread
     user: str
     received_at: str
+    is_direct_opening: bool = False
+    """A direct message outside a thread may be about any thread of its channel."""
+
+    def concerns_thread(self, thread: Thread) -> bool:
+        return thread == self.thread or (self.is_direct_opening and thread.channel == self.thread.channel)
 
     def is_written_by(self, person_id: str) -> bool:
         """Compare with an id of the form `slack:TEAM/USER`."""
@@ -36,5 +41,8 @@ def list_unread_messages(connection: Connection) -> list[UnreadMessage]:
     for row in connection.execute(query):
         body = view_json(row.body)
         thread = Thread(body.get_text("channel"), body.get_text("root"))
-        messages.append(UnreadMessage(row.id, thread, body.get_text("user"), row.received_at))
+        is_direct_opening = body.get_text("via") == "direct" and thread.root == body.get_text("message")
+        messages.append(
+            UnreadMessage(row.id, thread, body.get_text("user"), row.received_at, is_direct_opening)
+        )
     return messages

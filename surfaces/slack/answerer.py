@@ -15,7 +15,7 @@ from functools import cache, partial
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, parse_stored_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.discussion import ChannelContent
@@ -73,6 +73,10 @@ ANSWERED_PRIVATELY_MESSAGE = (
 EMPTY_QUESTION_MESSAGE = "Ask me what is wrong, for example: why does checkout fail?"
 NOTHING_TO_STOP_MESSAGE = "No question of yours is running here."
 MOVED_TO_DM_MESSAGE = "I cannot look at the conversation in which you asked, so I answer here."
+STILL_HELD_MESSAGE = (
+    "Your message may be about {changes}, so the hold stays."
+    ' Write in that thread, release the hold on the card, or write "stop".'
+)
 _INACCESSIBLE_CHANNEL_ERRORS = ("channel_not_found", "missing_scope")
 """Slack's errors for a direct conversation between people, a private channel without the app, and a missing
 `mpim:read` scope.
@@ -155,8 +159,32 @@ class Answerer:
         if self._interruptions.queue_added_mention(delivery) or not self._should_answer_edit(edit):
             return
         if self._runtime.has_language_model:
-            edit = replace(edit, text=format_message_text(JsonView(delivery.body)))
+            body = JsonView(delivery.body)
+            is_older = self._has_later_messages(edit, body.get_text("edits", "message"))
+            edit = replace(edit, text=format_message_text(body, is_older=is_older))
         self._answer_message(delivery, edit)
+
+    def _has_later_messages(self, edit: ThreadQuestion, original_ts: str) -> bool:
+        try:
+            return bool(self._reader.list_authors_between(edit.thread, original_ts, edit.message))
+        except NotPosted:
+            return True
+
+    def _settle_holds(self, delivery: Delivery, *, is_read: bool) -> list[str]:
+        approvals = self._runtime.approvals
+        user = JsonView(delivery.body).get_text("user")
+        if approvals is None or not user:
+            return []
+        slack_id = self._people.get_slack_alias(user)
+        return approvals.change_client.settle_holds(slack_id, delivery.id, is_read=is_read)
+
+    def _is_read(self, turn: Turn | None) -> bool:
+        """The built-in model does not stand in for a language model, because it cannot withdraw a request."""
+        if turn is None:
+            return False
+        answer = parse_stored_answer(turn.answer)
+        has_model_text = not answer.is_built_in and NO_MODEL_TEXT_NOTICE not in answer.notices
+        return has_model_text or not self._runtime.has_language_model
 
     def _answer_message(self, delivery: Delivery, question: ThreadQuestion) -> None:
         is_stop = delivery.kind == STOP_KIND
@@ -180,7 +208,7 @@ class Answerer:
             return
         if is_stop:
             self._answer_stop(delivery, question, person, has_stopped_run=has_stopped_run)
-        elif question.via == VIA_REPLY and not self._should_answer_reply(question, person):
+        elif question.via == VIA_REPLY and not self._should_answer_reply(delivery, question, person):
             return
         elif question.text or question.attached or question.is_reply:
             self._answer_in_thread(delivery, question, person)
@@ -190,6 +218,8 @@ class Answerer:
     def report_stopped(self, delivery: Delivery, stopped_by: str) -> None:
         """Post in the thread that a user stopped the work."""
         question = ThreadQuestion.from_delivery(delivery)
+        if stopped_by != question.user:
+            self._settle_holds(delivery, is_read=False)
         if question.via == VIA_REPLY and not self._has_started(question):
             return
         thread = self._get_or_start_thread(question)
@@ -207,6 +237,7 @@ class Answerer:
         If no user asked, as for another app's post, only log the reason.
         """
         question = ThreadQuestion.from_delivery(delivery)
+        self._settle_holds(delivery, is_read=False)
         if not question.user:
             _log.warning("a post in %s was not triaged: %s", question.thread.channel, reason)
             return
@@ -244,10 +275,11 @@ class Answerer:
     def _has_started(self, question: ThreadQuestion) -> bool:
         return self._poster.find_posted_message(f"{question.key}:status") is not None
 
-    def _should_answer_reply(self, reply: ThreadQuestion, person: SlackPerson) -> bool:
+    def _should_answer_reply(self, delivery: Delivery, reply: ThreadQuestion, person: SlackPerson) -> bool:
         """A reply that starts again is not judged again, because a model may change its mind."""
         author_name = self._people.get_display_name(reply.user)
-        return self._has_started(reply) or self._replies.should_answer(reply, person, author_name)
+        keep_holds = partial(self._settle_holds, delivery, is_read=False)
+        return self._has_started(reply) or self._replies.should_answer(reply, person, author_name, keep_holds)
 
     def _should_answer_edit(self, edit: ThreadQuestion) -> bool:
         """An edit of an answered message matters only while its writer's change can still be stopped."""
@@ -355,6 +387,8 @@ class Answerer:
                 self._threads.restore_speakers(conversation, earlier_speaker_ids)
             self._post_answer(question, person, thread, turn, is_summary=is_summary)
         progress.delete_status_message()
+        if held_ids := self._settle_holds(delivery, is_read=self._is_read(turn)):
+            self._send_ephemeral_reply(question, STILL_HELD_MESSAGE.format(changes=", ".join(held_ids)))
 
     def _can_bystanders_approve(self) -> bool:
         approvals = self._runtime.approvals

@@ -45,6 +45,8 @@ def format_waiting_lines(change: Change) -> list[str]:
 def describe_setback(change: Change, *, hidden: bool) -> str:
     """Return the text of a reply about a change that went wrong, or ''. It names no object."""
     setback = _SETBACK_BY_STATE.get(change.state, "")
+    if change.stopped_by and not hidden:
+        setback = "was stopped, and did not finish"
     if describe_request_outcome(change, hidden=hidden):
         setback = ""
     if not setback and change.follow_up:

@@ -300,6 +300,8 @@ def build_change_message(
         if follow_up
         else _format_change_status_lines(change, names)
     )
+    if change.stopped_by:
+        lines.insert(0, f"Stopped by {names.format_name_with_id(change.stopped_by)}. Nothing is undone.")
     lines += [change.night_approval.format_status()] if change.night_approval else []
     buttons = [*_build_way_out_buttons(change), *build_change_page_buttons(change, link)]
     pull_request = change.outcome.pull_request if change.outcome else None

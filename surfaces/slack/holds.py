@@ -6,7 +6,7 @@ The executor finds a hold by itself, so nothing here keeps a change from running
 from __future__ import annotations
 
 from interlock.approvals.client import ChangeClient
-from interlock.approvals.state.holds import read_holding_messages
+from interlock.approvals.state.holds import NO_DELIVERY, read_holding_messages
 from interlock.approvals.state.store import ChangeStore
 from interlock.core.messaging.inbox import Inbox
 
@@ -26,7 +26,8 @@ class HoldTracker:
         shown_ids = set()
         for row in self._change_store.list_changes_in_states({"PROPOSED", "APPROVED", "CLAIMED"}):
             if messages := read_holding_messages(self._change_store, row):
-                self._inbox.mark_deliveries_urgent([message.delivery_id for message in messages])
+                if delivery_ids := {message.delivery_id for message in messages} - {NO_DELIVERY}:
+                    self._inbox.mark_deliveries_urgent(delivery_ids)
                 if self._client.should_show_hold(row):
                     shown_ids.add(row.id)
             if (row.id in shown_ids) != (row.id in self._shown_ids):

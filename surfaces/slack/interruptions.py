@@ -26,6 +26,10 @@ from interlock.surfaces.slack.thread_question import ThreadQuestion
 
 _POLL_SECONDS = 0.5
 _EDIT_LABEL = "[edits an earlier message, which now reads]"
+_OLDER_EDIT_LABEL = (
+    "[edits an older message. Later messages came after it and still stand,"
+    " so only what the edit changes is new. It now reads]"
+)
 
 
 class Interruptions:
@@ -136,11 +140,18 @@ class Interruptions:
         return self._has_language_model and can_join_message(text) and can_join_message(_get_text(delivery))
 
 
-def format_message_text(body: JsonView) -> str:
+def format_message_text(body: JsonView, *, is_older: bool) -> str:
     """Return the text for a language model, which must know that an edit replaces earlier words."""
     text = body.get_text("text")
-    is_unlabelled_edit = body.get_text("edits", "key") and not text.startswith(_EDIT_LABEL)
-    return f"{_EDIT_LABEL} {text}" if is_unlabelled_edit else text
+    is_unlabelled_edit = body.get_text("edits", "key") and not text.startswith(
+        (_EDIT_LABEL, _OLDER_EDIT_LABEL)
+    )
+    label = _OLDER_EDIT_LABEL if is_older else _EDIT_LABEL
+    return f"{label} {text}" if is_unlabelled_edit else text
+
+
+def _get_original_ts(body: JsonView) -> str:
+    return body.get_text("edits", "message") or body.get_text("message")
 
 
 def _get_text(delivery: Delivery) -> str:
@@ -151,7 +162,11 @@ def _join_deliveries(delivery: Delivery, later_delivery: Delivery) -> Delivery:
     messages = [JsonView(delivery.body), JsonView(later_delivery.body)]
     messages.sort(key=lambda message: message.get_text("message"))  # Slack may deliver them in either order
     body = dict(delivery.body)
-    body["text"] = join_messages(map(format_message_text, messages))
+    newest_ts = max(map(_get_original_ts, messages))
+    texts = [
+        format_message_text(message, is_older=_get_original_ts(message) < newest_ts) for message in messages
+    ]
+    body["text"] = join_messages(texts)
     body["attached"] = [dict(piece.raw) for message in messages for piece in message.get_children("attached")]
     body["typed_values"] = [
         value for message in messages for value in message.get_string_list("typed_values")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import suppress
 
 from interlock.agent.incidents.record import list_conversation_changes
@@ -23,6 +24,7 @@ from interlock.surfaces.slack.thread_reader import ThreadReader
 
 NOT_JUDGED_MESSAGE = (
     'No model could read your message, and your request is still open. Write "stop" to withdraw it.'
+    " If its card shows a hold, you can release it there."
 )
 
 
@@ -44,12 +46,16 @@ class ReplyFilter:
         self._reader = reader
         self._settings = runtime.settings.get_section(SlackSettings)
 
-    def should_answer(self, reply: ThreadQuestion, person: SlackPerson, author_name: str) -> bool:
+    def should_answer(
+        self, reply: ThreadQuestion, person: SlackPerson, author_name: str, on_unread: Callable[[], object]
+    ) -> bool:
         """If no model judges, answer only a question, or the reply to a question of the built-in model."""
         conversation = self._threads.find_conversation_id(reply.thread)
         if self._runtime.has_language_model and self._can_model_hear(reply, person, conversation):
             with suppress(InterlockError):
                 return self._ask_model(reply, person, conversation, author_name)
+            if reply.is_plain_reply or reply.mentions_others:
+                on_unread()
             if reply.is_plain_reply and self._has_open_request(person, conversation):
                 notice = build_text_message(NOT_JUDGED_MESSAGE, bold=False)
                 self._poster.post_ephemeral_message(reply.thread, reply.user, notice)

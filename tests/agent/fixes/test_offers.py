@@ -146,9 +146,10 @@ def test_a_press_requests_as_who_pressed_once_and_those_of_the_conversation_cann
     turn = ask(demo, WHY)
     change, is_new = request_offered_change(demo, Principal(BO), turn.number, 0)
     assert (is_new, change.state, change.requesters) == (True, "PROPOSED", (BO, ANA))
-    same_change, is_new = request_offered_change(demo, Principal(CY), turn.number, 0)
+    same_change, is_new = request_offered_change(demo, Principal(ANA), turn.number, 0)
     assert (same_change.digest, same_change.requesters, is_new) == (change.digest, (BO, ANA), False)
     assert demo.approvals
+    assert demo.approvals.change_client.is_change_author(Principal(ANA), change)
     could = [
         each
         for each in (ANA, BO, CY, DEE)

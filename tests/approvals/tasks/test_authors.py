@@ -93,6 +93,7 @@ def test_a_message_during_the_first_step_holds_the_second_until_it_is_withdrawn(
     gate.board.at_write = lambda: write_message(gate)
     assert gate.another(stop=WithdrawingWait()).execute_change(change.id) == "FAILED"
     assert len(gate.board.written) == 1
+    assert "stopped by oidc:ana" in gate.change_client.get_redacted_change(change.id).render_text("")
 
 
 def test_a_stale_change_is_requested_again_and_needs_new_votes(gate):
@@ -106,5 +107,6 @@ def test_a_stale_change_is_requested_again_and_needs_new_votes(gate):
     ]
     change = gate.change_client.request_again(gate.who("dan"), restart.id)
     assert (change.state, change.decisions) == ("PROPOSED", ())
+    assert change.reason.endswith(restart.reason)
     assert set(change.requesters) == {"oidc:ana", "oidc:dan"}
     assert gate.run_change(change).state == "SUCCEEDED"

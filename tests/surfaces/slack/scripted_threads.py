@@ -195,6 +195,7 @@ def open_team(
     advise=None,
     switches=None,
     quorum=None,
+    approvals=None,
 ):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
@@ -215,7 +216,7 @@ def open_team(
     model = ThreadModel(advise=advise)
     with ExitStack() as stack:
         kube = stack.enter_context(changing_kube())
-        settings = sections(kube.url, policy) | CHANNEL
+        settings = sections(kube.url, policy, **(approvals or {})) | CHANNEL
         settings["identity"] = {"people": {f"person:{name}": [f"{name}@example.com"] for name in NAMES}}
         settings["slack"] = settings_for(slack, slack=slack_settings)["slack"]
         settings["agent"] = {"repair": False, "retries": 0, "read_pictures": True, "advice": bool(advise)}

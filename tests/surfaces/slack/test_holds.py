@@ -1,10 +1,16 @@
 """A requester's later words reach their change before it runs, and the card offers each way out."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
+from interlock.agent.offers.requests import request_stale_change_again
+from interlock.core.errors import PolicyDenied
+from interlock.core.identity import Principal
 from interlock.surfaces.slack.change_status import HOLD_LINE
 from tests.surfaces.slack.scripted_threads import (
     Script,
+    approve_change,
     build_note_request,
     execute_change,
     open_team,
@@ -17,7 +23,7 @@ pytestmark = pytest.mark.system
 
 @pytest.fixture
 def team(slack, tmp_path, cache):
-    with open_team(slack, tmp_path, cache) as opened_team:
+    with open_team(slack, tmp_path, cache, approvals={"steps": True}) as opened_team:
         yield opened_team
 
 
@@ -66,6 +72,10 @@ def test_an_edit_corrects_the_request_before_and_after_it_is_made(team):
     assert list_open_notes(team) == ["value-6"]
     edit_first_message(team, "value-7")
     assert list_open_notes(team) == ["value-7"]
+    assert "edits an older message" not in team.model.prompts[-1]
+    request_note(team, "ana", "value-8")
+    edit_first_message(team, "value-9")
+    assert "only what the edit changes is new. It now reads] set value-9" in team.model.prompts[-1]
 
 
 def test_whoever_began_the_thread_neither_replaces_nor_stops_a_colleagues_request(team):
@@ -84,3 +94,68 @@ def test_a_stale_card_requests_the_change_again_with_one_press(team):
     team.slack.until(lambda: team.list_changes()[0].state == "PROPOSED")
     execute_change(team, team.list_changes()[0])
     assert [change.state for change in team.list_changes()] == ["SUCCEEDED", "STALE"]
+
+
+def fail_reply(messages):
+    raise RuntimeError("the gateway is down")
+
+
+@pytest.mark.parametrize("text", ["@interlock wrong cluster", "no, wrong cluster"])
+def test_a_message_that_no_model_read_holds_until_a_later_one_is_read(team, text):
+    change = request_note(team, "ana", "value-1")
+    team.model.can_judge = False
+    team.say("ana", text, choose_reply=fail_reply)
+    team.say("bo", "@interlock who is on call?")
+    execute_change(team, change)
+    assert not team.kube.real_writes
+    team.say("ana", "@interlock it is right after all")
+    team.runtime.approvals.worker.run_single_pass()
+    assert len(team.kube.real_writes) == 1
+
+
+def test_a_direct_message_outside_the_thread_holds_until_a_press(team):
+    team.channel = team.slack.add_channel("DANA", "UANA", "U0BOT", kind="im")
+    team.say("ana", "set value-1", calls=[build_note_request("value-1")])
+    team.root = ""
+    team.say("ana", "wait, wrong one")
+    execute_change(team, team.list_changes()[0])
+    assert not team.kube.real_writes
+    press_button(team, "UANA", "Release")
+    team.slack.until(lambda: len(team.slack.waited) == team.slack.sent)
+    team.settle()
+    team.runtime.approvals.worker.run_single_pass()
+    assert len(team.kube.real_writes) == 1
+
+
+def build_two_step_request(note):
+    tool, request = build_note_request(note)
+    steps = [{"action": "annotate", "args": request["args"] | {"name": name}} for name in ("web", "api")]
+    return tool, request | {"action": "steps", "args": {"steps": steps}}
+
+
+def test_a_correction_during_the_first_step_stops_the_second(team):
+    team.kube.add("shop", "api")
+    team.say("ana", "@interlock mark both", calls=[build_two_step_request("50")])
+    team.kube.answers.clear()
+    with ThreadPoolExecutor() as pool:
+        pool.submit(execute_change, team, team.list_changes()[0])
+        assert team.kube.arrived.wait(30)
+        team.say("ana", "@interlock no, 5", calls=[build_two_step_request("5")])
+        team.kube.answers.set()
+    wait_for_text(team, "Stopped by")
+    assert len(team.kube.real_writes) == 1
+
+
+def test_the_last_approver_neither_joins_nor_repeats_a_request(team):
+    change = request_note(team, "ana", "value-1")
+    request_note(team, "bo", "value-1")
+    team.root = ""
+    request_note(team, "cy", "value-1")
+    team.kube.objects["shop", "web"]["metadata"]["uid"] = "recreated"
+    execute_change(team, change)
+    request_note(team, "cy", "value-1")
+    with pytest.raises(PolicyDenied, match="too few known approvers"):
+        request_stale_change_again(team.runtime, Principal("person:cy"), change.id)
+    repetition, is_new = request_stale_change_again(team.runtime, Principal("person:ana"), change.id)
+    assert is_new
+    approve_change(team, repetition, "person:cy")
