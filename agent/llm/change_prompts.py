@@ -13,7 +13,8 @@ settings only at start), offer the first, and say which must be asked for next. 
 
 _CHANGE_REQUEST_PROMPT = """
 Changes
-- Before you answer about a fault, call `offer_fix` {steps} An earlier answer's button is not shown again.
+- If an action can fix a fault, call `offer_fix` before you answer, {steps} Readers do not expect a button, so \
+never explain a missing one. An earlier answer's button is not shown again.
 - Offer a runbook's change in the same way, naming the page, and only after the checks before it have passed.
 - `request_change` asks people to approve a change that a person has named. It is a request: nothing has changed, and you \
 cannot approve it or speed it up. Say that it waits for people, with its id and its evidence. For an offered fix, use its \
