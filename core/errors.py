@@ -19,7 +19,7 @@ InterlockError (exit 1): something failed; the message says what and what to do 
 from __future__ import annotations
 
 import difflib
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 
 class InterlockError(Exception):
@@ -31,6 +31,8 @@ class InterlockError(Exception):
     exit_code = 1
     proves_absence = False
     """Whether a cluster gave a complete answer that the object, namespace or kind does not exist."""
+    clear_cache: Callable[[], None] | None = None
+    """If that answer came from a cache, this lets the next attempt ask the cluster."""
 
     def __init__(self, message: str, *, hint: str | None = None) -> None:
         super().__init__(message)

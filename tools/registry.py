@@ -662,7 +662,7 @@ def _run_tool(tool: Tool[Any], args: Args, context: _ToolCallContext) -> Result:
 
 
 def _run_tool_or_prove_absence(
-    tool: Tool[Any], args: Args, context: _ToolCallContext, cluster: str
+    tool: Tool[Any], args: Args, context: _ToolCallContext, cluster: str, *, is_fresh: bool = False
 ) -> Result:
     try:
         return _run_tool(tool, args, context)
@@ -670,6 +670,9 @@ def _run_tool_or_prove_absence(
         result = build_absence_result(tool.name, cluster, error)
         if result is None:
             raise
+        if error.clear_cache and not is_fresh:
+            error.clear_cache()
+            return _run_tool_or_prove_absence(tool, args, context, cluster, is_fresh=True)
         context.reads.add_provenance(Provenance((SourceRead(CLUSTER_PREFIX + cluster),)))
         return result
 

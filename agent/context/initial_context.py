@@ -99,7 +99,7 @@ def build_initial_context(
         for line in section.lines
     )
     body = render_sections(sections, MAX_CONTEXT_BYTES - _FRAME_BYTES + digest_bytes)
-    return wrap_in_evidence_markers(f"It is {format_time(reader.now)}.", body)
+    return wrap_in_evidence_markers(f"Read at {format_time(reader.now)}.", body)
 
 
 def _read_sections(

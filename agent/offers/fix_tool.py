@@ -60,7 +60,7 @@ class FixArgs(Args):
         None,
         description="what users suffer, as a number; leave it out only if pods that do not run are all of it",
     )
-    cluster: str = Field("", description="empty: the default one")
+    cluster: str = Field("", description="required if there are several")
     runbook: str = Field("", max_length=400, description="the shown path of the page that the fix follows")
 
 

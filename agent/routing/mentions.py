@@ -10,21 +10,30 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from interlock.agent.question.model import Question
+from interlock.agent.question.model import Question, read_stored_question
 from interlock.core.clusters.directory import ClusterDirectory
+from interlock.core.store.conversations import Turn
 from interlock.tools.diagnose.inputs.names import extract_possible_object_names
 
 OPTIONAL_QUOTE = "[`'\"]?"
 _NOT_COMPOUND_TERM = r"(?!\s+(?:role|issuer|roles|autoscaler|ip|name|dns|domain|admin)\b)"
 
 
-def list_mentioned_clusters(question: Question, directory: ClusterDirectory) -> tuple[str, ...]:
-    """Return the clusters that the question's text names, or else the one that its attachments name."""
+def list_mentioned_clusters(
+    question: Question, previous_turns: Sequence[Turn], directory: ClusterDirectory
+) -> tuple[str, ...]:
+    """Return the clusters that the question names, or else its attachments, or else earlier questions.
+
+    Earlier questions count back to the last turn that had a cluster of its own.
+    """
     _, selectors = extract_cluster_mentions(question.text, directory)
-    if selectors:
-        return select_mentioned_clusters(selectors, directory)
-    quoted_cluster = find_cluster_in_quotes(question, directory.names)
-    return (quoted_cluster,) if quoted_cluster else ()
+    if not selectors and (quoted_cluster := find_cluster_in_quotes(question, directory.names)):
+        return (quoted_cluster,)
+    for earlier_question in map(read_stored_question, reversed(previous_turns)):
+        if selectors or earlier_question.cluster:
+            break
+        _, selectors = extract_cluster_mentions(earlier_question.text, directory)
+    return select_mentioned_clusters(selectors, directory)
 
 
 def extract_cluster_mentions(text: str, directory: ClusterDirectory) -> tuple[str, tuple[str, ...]]:

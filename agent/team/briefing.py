@@ -29,6 +29,10 @@ if TYPE_CHECKING:
     from interlock.tools.tool import Tool
 
 
+_LATER_INSTRUCTIONS_PROMPT = (
+    "\n\nThe team has instructions for some namespaces. They come with your first read there, so read a workload "
+    "before you advise on it."
+)
 _NAME_PATTERN = re.compile(r"[a-z0-9-]+")
 
 
@@ -61,7 +65,11 @@ class TeamBriefing:
         """Return the instructions and skills that apply before anything is read, as text for the model."""
         self._question_text = question_text
         namespaces = {*_NAME_PATTERN.findall(question_text.lower()), self.question.namespace}
-        return "".join(self.load_instructions(cluster, namespaces, known_text) for cluster in clusters)
+        texts = [self.load_instructions(cluster, namespaces, known_text) for cluster in clusters]
+        scopes = self.runtime.settings.get_section(TeamSettings).get_guidance_sources_by_label()
+        if any(scope.namespaces for label, scope in scopes.items() if label not in self._loaded_lengths):
+            texts.append(_LATER_INSTRUCTIONS_PROMPT)
+        return "".join(texts)
 
     def load_instructions_for_evidence(self, evidence: Evidence) -> str:
         """Return the instructions for the cluster and namespace that a call read, unless the model has them."""

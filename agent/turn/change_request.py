@@ -209,7 +209,7 @@ class RequestArgs(Args):
     reason: str = Field(
         min_length=1, max_length=800, description="why, for the people who decide; cite what was seen"
     )
-    cluster: str = Field("", description="empty: the default one")
+    cluster: str = Field("", description="required if there are several")
     runbook: str = Field(
         "",
         max_length=400,

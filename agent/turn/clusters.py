@@ -86,7 +86,7 @@ def locate_subject(turn: ActiveTurn, subject: str, selector: str) -> FleetRoute:
 
 def adopt_read_cluster(turn: ActiveTurn) -> None:
     """Give the answer's commands, offers and follow-ups the cluster that the model read."""
-    read_clusters = _list_read_clusters(turn) if turn.target.cluster else []
+    read_clusters = list_read_clusters(turn) if turn.target.cluster else []
     if not read_clusters:
         is_kept = turn.target.is_explicit and set(turn.mentioned_clusters) <= {turn.target.cluster}
         turn.follow_route(FleetRoute(replace(turn.target, is_explicit=True)))
@@ -122,7 +122,7 @@ def _list_fleet_reports(turn: ActiveTurn) -> list[FleetReport]:
     ]
 
 
-def _list_read_clusters(turn: ActiveTurn) -> list[str]:
+def list_read_clusters(turn: ActiveTurn) -> list[str]:
     names = []
     for evidence in _list_new_evidence(turn):
         for call in evidence.list_call_records():

@@ -75,7 +75,10 @@ def stream_built_in_reply(turn: ActiveTurn) -> Generator[Event, None, CheckedRep
 
 def _route_by_words(turn: ActiveTurn) -> None:
     """Take over a turn that no language model answered."""
-    target = guess_target_cluster(turn.runtime, turn.question, turn.previous_turns, has_models=True)
+    question = turn.question
+    if turn.previous_turns and len(turn.mentioned_clusters) == 1 and not turn.given_cluster:
+        question = replace(question, cluster=turn.mentioned_clusters[0], is_cluster_default=True)
+    target = guess_target_cluster(turn.runtime, question, turn.previous_turns, has_models=True)
     time_limits = turn.tool_runner.time_limits
     turn.follow_route(route_question(turn.runtime, turn.question, target, turn.conversation, time_limits))
 

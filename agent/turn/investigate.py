@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Generator, Sequence
 from dataclasses import replace
 from functools import partial
-
-from pydantic import JsonValue
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
 from interlock.agent.answers.finding import REVISION_LINE_PATTERN, REVISION_PROMPT
@@ -39,16 +37,16 @@ from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
 from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
-from interlock.agent.turn.channel_tool import build_channel_tool, refuse_action_after_channel
+from interlock.agent.turn.channel_tool import build_channel_tool
 from interlock.agent.turn.clusters import adopt_read_cluster, describe_readable_clusters
 from interlock.agent.turn.investigation_tool import build_investigation_tool
 from interlock.agent.turn.model_choice import build_call_context, build_fallback_model
+from interlock.agent.turn.model_tool_calls import call_tool_for_model
 from interlock.agent.turn.record_context import format_incident_record
 from interlock.agent.turn.requesters import create_requester_counter
 from interlock.agent.turn.state import ActiveTurn
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import format_time
-from interlock.core.evidence.model import Evidence
 from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent
 from interlock.tools.drafts.report import DRAFT_TOOL
 
@@ -76,7 +74,7 @@ def ask_language_models(
     model_run = ModelRun(
         ModelCalls(fallbacks, call_context),
         turn.evidence,
-        partial(_call_tool, turn),
+        partial(call_tool_for_model, turn),
         {**runtime.remote, **turn.extra_tools},
         replace(offering, omitted_tools=offering.omitted_tools | {"diagnose"}),
         system_prompt=build_system_prompt(
@@ -125,12 +123,6 @@ def ask_language_models(
     yield StatusEvent(text="checking the answer against its evidence")
     reply = _check_and_repair_reply(turn, text, model_output, model_run.calls)
     return replace(reply, named_forms=named_forms)
-
-
-def _call_tool(turn: ActiveTurn, name: str, args: Mapping[str, JsonValue]) -> Evidence:
-    refuse_action_after_channel(turn, name)
-    call_tool = partial(turn.tool_runner.call_tool, accepts_absence=True)
-    return turn.origin_tracker.wrap_tool_call(call_tool)(name, args)
 
 
 def _remove_control_lines(text: str) -> str:

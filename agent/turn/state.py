@@ -113,7 +113,9 @@ class ActiveTurn:
         self.extra_tools = {**self._build_change_tools(), **build_model_tools(self)}
         if question.subscriber:
             self.extra_tools[WatchTool.name] = WatchTool(runtime, question, question.subscriber, self)
-        self.mentioned_clusters = list_mentioned_clusters(question, clusters.directory) if models else ()
+        self.mentioned_clusters = (
+            list_mentioned_clusters(question, previous_turns, clusters.directory) if models else ()
+        )
         """The clusters in the question's words. They choose nothing; they only keep code from assuming the default."""
         is_cluster_given = bool(question.alert or (question.cluster and not question.is_cluster_default))
         self.given_cluster = self.target.cluster if is_cluster_given else ""

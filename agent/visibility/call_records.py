@@ -67,6 +67,17 @@ def build_namespace_call(cluster: str, namespace: str) -> CallRecord:
     return CallRecord("kubernetes_get", {"cluster": cluster, "namespace": namespace}, reads=(source_read,))
 
 
+def list_calls_behind_error(error_text: str, object_names: ObjectNames) -> list[CallRecord]:
+    """Return a call for each namespace that an error names together with one of its objects."""
+    words = _extract_object_name_candidates([error_text])
+    reads = {read for reads in object_names.find_namespaces_by_name(words).values() for read in reads}
+    return [
+        build_namespace_call(read.source.removeprefix(CLUSTER_PREFIX), read.namespace)
+        for read in sorted(reads)
+        if read.namespace in words
+    ]
+
+
 def list_uncited_calls(
     reply: CheckedReply, model_evidence: Iterable[Evidence], previous_turns: Sequence[Turn]
 ) -> list[CallRecord]:

@@ -153,6 +153,7 @@ class Discovery:
             self._report_group_problem(cache, expected_group)
             unserved_error = NotServed(f"this server does not hold {name}")
             unserved_error.proves_absence = _is_absent_custom_group(cache, plural, expected_group)
+            unserved_error.clear_cache = self._clear_cache
             raise unserved_error
         unknown_error = UnknownName(
             "kind",
@@ -164,7 +165,11 @@ class Discovery:
             },
         )
         unknown_error.proves_absence = not (cache.problems_by_group or cache.stale_groups)
+        unknown_error.clear_cache = self._clear_cache
         raise unknown_error
+
+    def _clear_cache(self) -> None:
+        self._cache = _CachedTypes(self._monotonic(), is_aggregated=self._cache.is_aggregated)
 
     def _report_group_problem(self, cache: _CachedTypes, group: str) -> None:
         """Record a gap if a type is missing only because its group could not be read, now or earlier."""

@@ -67,7 +67,7 @@ def asked(opened: Any, script: Script, *questions: str) -> tuple[list[Json], lis
 
 def test_a_question_comes_with_the_time_the_notes_the_changes_and_the_names(opened: Any) -> None:
     _, (said, *_) = asked(opened, lambda _: Reply("Note: I do not know."), "can i restart orders?")
-    assert re.search(r"^It is \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ\.$", said, re.MULTILINE)
+    assert re.search(r"^Read at \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ\.$", said, re.MULTILINE)
     assert re.search(
         r"^- Deployment shop/orders: annotation .*restart it at any time.* \[E\d+\]$", said, re.MULTILINE
     )

@@ -177,3 +177,45 @@ def test_a_question_that_names_a_barred_cluster_is_kept_from_the_model(company, 
             assert (ask(runtime, f"is api ok in {cluster}?")["mode"] == "built-in") == (
                 cluster == barred_cluster
             )
+
+
+def test_a_cluster_that_was_named_but_not_read_still_counts_in_the_follow_up(company, runtime):
+    ask(runtime, "how do I restart api in prod-eu?")
+    company.text = "```sh\nkubectl delete ns shop\n```"
+    *_, event = runtime.ask("and delete its namespace?", continued=True)
+    assert "--context CHOOSE_A_CLUSTER" in event.answer["answer"]
+    company.status = 401
+    *_, event = runtime.ask("is it healthy?", continued=True)
+    assert "In cluster prod-eu" in event.answer["brief"]
+
+
+def test_a_healthy_cluster_gives_no_all_clear_beside_a_broken_one(company, runtime):
+    company.calls = tuple(
+        ToolCall.of("investigate", subject="api", cluster=name) for name in company.clusters
+    )
+    events = [event for event in runtime.ask("where does api fail?") if event.type == "tool_finished"]
+    healthy_id, broken_id = (event.evidence for event in events if event.tool == "diagnose")
+    company.text = f"api works in staging [{healthy_id}] but not in prod-eu [{broken_id}]."
+    assert ask(runtime, "where does api fail?")["verdict"]["state"] == "active"
+
+
+def test_a_change_needs_its_cluster_and_the_instructions_for_its_namespace(company, tmp_path):
+    args = {"kind": "Deployment", "namespace": "shop", "name": "api", "replicas": 2}
+    settings = company.settings | {"approvals": {"enabled": True, "solo": True}}
+    with open_runtime_with(tmp_path, settings) as runtime:
+        for cluster, reply in (("", "needs its `cluster`"), ("prod-eu", "Tell the till team first.")):
+            company.calls = (
+                ToolCall.of("request_change", action="scale", args=args, reason="asked", cluster=cluster),
+            )
+            assert ask(runtime, "scale api to 2 in prod-eu")["requests"] == []
+            assert reply in company.prompts[-1]
+
+
+def test_a_kind_is_called_absent_only_after_the_cluster_was_asked_again(company, runtime):
+    company.calls = (ToolCall.of("kubernetes_list", kind="certificates"),)
+    requests = company.clusters["staging"].requests
+    for _ in range(2):
+        requests.clear()
+        ask(runtime, "is cert-manager installed now?")
+        assert "Not found in cluster staging" in company.prompts[-1]
+        assert "/apis" in dict(requests)

@@ -230,3 +230,11 @@ def test_an_offer_about_shop_stays_in_the_channel_but_its_reason_follows_the_who
         client = team.runtime.approvals.change_client
         assert "the ledger moved" in client.get(Principal(CY), change.id).reason
         assert client.get(Principal(BO), change.id).is_reason_hidden
+
+
+def test_a_namespace_that_an_error_reveals_restricts_the_answer(tmp_path):
+    with open_company(tmp_path) as team:
+        calls = [("kubernetes_get", {"kind": "deployment", "name": "safe"})]
+        team.say("ana", "@interlock where does safe run?", calls=calls, answer="It is in vault.")
+        assert "vault" in team.model.prompts[-1]
+        assert "vault" not in str(list_bot_messages(team, "COPS"))

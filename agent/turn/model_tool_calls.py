@@ -1,0 +1,50 @@
+"""Guards a language model's tool calls with what only the turn knows."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+
+from pydantic import JsonValue
+
+from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
+from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
+from interlock.agent.turn.channel_tool import refuse_action_after_channel
+from interlock.agent.turn.clusters import list_read_clusters
+from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.visibility.call_records import list_calls_behind_error
+from interlock.core.errors import BadInput, InterlockError
+from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView, iter_json_strings
+
+
+def call_tool_for_model(turn: ActiveTurn, name: str, args: Mapping[str, JsonValue]) -> Evidence:
+    """Call a tool. What its error reveals restricts the answer's readers, as a result does."""
+    refuse_action_after_channel(turn, name)
+    if name in (CHANGE_TOOL_NAME, FIX_TOOL_NAME):
+        request = JsonView(dict(args))
+        cluster = request.get_text("cluster") or request.get_text("args", "cluster")
+        _require_instructions(turn, cluster or _require_certain_cluster(turn), request)
+    call_tool = turn.origin_tracker.wrap_tool_call(partial(turn.tool_runner.call_tool, accepts_absence=True))
+    try:
+        return call_tool(name, args)
+    except InterlockError as error:
+        turn.uncited_calls += list_calls_behind_error(error.format_with_hint(), turn.tool_runner.object_names)
+        raise
+
+
+def _require_certain_cluster(turn: ActiveTurn) -> str:
+    """Return the cluster of a change that names none. Among several, the default is never assumed."""
+    clusters = {*turn.named_clusters, *list_read_clusters(turn)}
+    if turn.target.cluster and clusters != {turn.given_cluster}:
+        raise BadInput("a change needs its `cluster`, because there are several", hint="call again with it")
+    return turn.tool_runner.resolve_cluster_name("")
+
+
+def _require_instructions(turn: ActiveTurn, cluster: str, request: JsonView) -> None:
+    """Send a change back once, if the model lacks the team's instructions for its place."""
+    if turn.briefing is None:
+        return
+    possible_namespaces = set(iter_json_strings(dict(request.raw)))
+    if instructions := turn.briefing.load_instructions(cluster, possible_namespaces, ""):
+        raise BadInput(f"nothing was done. Read this, and call again if the change still fits.{instructions}")
