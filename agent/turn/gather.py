@@ -15,7 +15,6 @@ from interlock.agent.turn.investigation_tool import describe_alert
 from interlock.agent.turn.notes import recall_notes_for_model
 from interlock.agent.turn.own_records import OWN_RECORDS_SUBJECT, collect_own_records
 from interlock.agent.turn.state import ActiveTurn
-from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import format_time
 from interlock.core.messaging.events import Event
 
@@ -53,7 +52,7 @@ def _gather_blocks(turn: ActiveTurn, previous_question: str, emit: Callable[[Eve
         blocks.append(SEVERAL_CLUSTERS_PROMPT)
     if turn.is_follow_up:
         blocks.append(FOLLOW_UP_PROMPT)
-    if turn.alert or question.principal.surface == TRIAGE_SURFACE:
+    if turn.is_about_alert:
         blocks += describe_alert(turn, emit)
     blocks += turn.format_evidence_blocks(build_connected_platforms_evidence(turn.tool_runner))
     blocks += runbook_search.collect_blocks(emit)

@@ -46,6 +46,7 @@ from interlock.agent.visibility.call_records import add_call_records, read_call_
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.watches.tool import WatchTool
 from interlock.approvals.settings import ApprovalsSettings
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import SystemClock
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
@@ -207,13 +208,22 @@ class ActiveTurn:
         }
 
     def list_focused_evidence(self) -> list[Evidence]:
-        """Return the evidence without the diagnoses and cluster-wide reads that code made for the model."""
+        """Return what the model asked for, and what was read about single namespaces for an alert."""
         return [
-            evidence
-            for _, evidence in self.evidence.list_with_display_ids()
-            if evidence.id not in self.survey_ids
-            or (evidence.args.get("namespace") and evidence.tool != "diagnose")
+            evidence for _, evidence in self.evidence.list_with_display_ids() if self._is_focused(evidence)
         ]
+
+    def _is_focused(self, evidence: Evidence) -> bool:
+        if evidence.id not in self.survey_ids:
+            return True
+        if self.is_about_alert:
+            return bool(evidence.args.get("namespace")) and evidence.tool != "diagnose"
+        return not evidence.args.get("names_only")
+
+    @property
+    def is_about_alert(self) -> bool:
+        """Whether the question is an alert, or another app's post of one."""
+        return bool(self.alert) or self.question.principal.surface == TRIAGE_SURFACE
 
     def list_read_calls(self, text: str = "") -> list[CallRecord]:
         """Return the calls behind all that the model has read so far, also in earlier answers.

@@ -5,9 +5,9 @@ The records are stored with the turn and determine who else may see the answer.
 Threat: an answer contains more than it cites. Mechanism: besides the cited evidence, the records cover the
 namespace of each object that the answer names, and the failed calls, whose errors it may quote. They cover the
 earlier answers that a language model was given and, unless every statement is verified, that model's own calls.
-Reads of single namespaces for the initial context count as the model's own calls.
+Its investigations, and the reads of single namespaces for an alert, count as the model's own calls.
 
-Limit: the diagnosis and the cluster-wide reads of the initial context count only if the answer cites them or
+Limit: the diagnosis and the cluster-wide reads for an alert count only if the answer cites them or
 names one of their objects.
 """
 

@@ -25,7 +25,7 @@ def _one(point: str, tests: str, chosen: str, *edits: Edit) -> Gone:
 _ORIGIN = "and not self._is_same_origin(origin, host)"
 _READ_CLEAN = """        redacted_data, redaction_counts = redactor.clean_value(result.data)
         redacted_data = self.hidden_values.conceal_value(redacted_data)
-        text = tool.render_text(redacted_data)
+        text = self._redact_text(result.text) if result.text else tool.render_text(redacted_data)
         text = self._qualify_none_found(result, text)
         redacted = redactor.clean(Untrusted(text))"""
 _READ_RAW = """        from interlock.core.redaction import Cleaned

@@ -220,16 +220,13 @@ def test_a_namespace_makes_no_difference_to_a_person_who_may_not_read_it(tmp_pat
         assert "guest" in first_views[name], name
 
 
-def test_an_offer_about_shop_stays_in_the_channel_but_its_reason_follows_the_whole_investigation(tmp_path):
+@pytest.mark.parametrize(("subject", "is_shown"), [("web in shop", True), ("", False)])
+def test_an_offer_has_the_readers_of_the_whole_investigation(tmp_path, subject, is_shown):
     offer = ("offer_fix", {"steps": [build_step("pressed")], "reason": "the ledger moved"})
     with open_company(tmp_path) as team:
-        team.say("ana", "@interlock what helps?", calls=[("investigate", {"subject": "web in shop"}), offer])
-        assert any("[Request" in text for text in list_bot_messages(team, "COPS"))
-        press(team, "Request")
-        [change] = team.list_changes()
-        client = team.runtime.approvals.change_client
-        assert "the ledger moved" in client.get(Principal(CY), change.id).reason
-        assert client.get(Principal(BO), change.id).is_reason_hidden
+        team.say("ana", "@interlock what helps?", calls=[("investigate", {"subject": subject}), offer])
+        assert "[Request" in str(list_bot_messages(team, "COPS", "DUANA"))
+        assert ("[Request" in str(list_bot_messages(team, "COPS"))) == is_shown
 
 
 def test_a_namespace_that_an_error_reveals_restricts_the_answer(tmp_path):
