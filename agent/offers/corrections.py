@@ -41,16 +41,21 @@ def link_corrected_drafts(
 
 
 def is_correction(change: Change, earlier_change: Change) -> bool:
-    """Return whether a change sets a field of an open or running one again, by the same actions."""
+    """Return whether a change sets a field of an open or running one again, by the same actions.
+
+    Once that one is approved, correcting one of its steps is enough, because nobody would look at it again.
+    """
     if (
         change.args == earlier_change.args
         or change.cluster != earlier_change.cluster
         or not (earlier_change.is_open or earlier_change.is_running)
     ):
         return False
-    return _list_actions(change) == _list_actions(earlier_change) and overwrites_change(
-        change, earlier_change
-    )
+    actions = _list_actions(change)
+    earlier_actions = _list_actions(earlier_change)
+    is_approved = earlier_change.is_running or earlier_change.state == "APPROVED"
+    corrects_step = is_approved and set(actions) <= set(earlier_actions)
+    return (actions == earlier_actions or corrects_step) and overwrites_change(change, earlier_change)
 
 
 def _list_actions(change: Change) -> list[str]:

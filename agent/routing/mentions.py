@@ -1,6 +1,6 @@
 """Finds the configured clusters that a text names. It cannot tell what the text wants of them.
 
-`cluster NAME` and `NAME cluster` name a cluster. A bare name does only if several clusters are configured, and only
+`cluster NAME` and `NAME cluster` name a place. A bare name does only if several clusters are configured, and only
 after `in`, `on`, `at` or `from`, or at the start of the text before `:` or `,`. An alias or a label's value can take
 the place of the name.
 """
@@ -13,26 +13,42 @@ from collections.abc import Sequence
 from interlock.agent.question.model import Question, read_stored_question
 from interlock.core.clusters.directory import ClusterDirectory
 from interlock.core.store.conversations import Turn
+from interlock.core.text.linear_regex import contains_whole_name
 from interlock.tools.diagnose.inputs.names import extract_possible_object_names
 
 OPTIONAL_QUOTE = "[`'\"]?"
 _NOT_COMPOUND_TERM = r"(?!\s+(?:role|issuer|roles|autoscaler|ip|name|dns|domain|admin)\b)"
 
 
+def list_placed_clusters(question: Question, directory: ClusterDirectory) -> tuple[str, ...]:
+    """Return the clusters that the question names as a place, or else the one that its attachments name."""
+    _, selectors = extract_cluster_mentions(question.text, directory)
+    if selectors:
+        return select_mentioned_clusters(selectors, directory)
+    quoted_cluster = find_cluster_in_quotes(question, directory.names)
+    return (quoted_cluster,) if quoted_cluster else ()
+
+
 def list_mentioned_clusters(
     question: Question, previous_turns: Sequence[Turn], directory: ClusterDirectory
 ) -> tuple[str, ...]:
-    """Return the clusters that the question names, or else its attachments, or else earlier questions.
+    """Return the clusters whose names stand anywhere in the question, or else in earlier questions.
 
     Earlier questions count back to the last turn that had a cluster of its own.
     """
-    _, selectors = extract_cluster_mentions(question.text, directory)
-    if not selectors and (quoted_cluster := find_cluster_in_quotes(question, directory.names)):
-        return (quoted_cluster,)
+    clusters = _find_cluster_words(question.text, directory) or list_placed_clusters(question, directory)
     for earlier_question in map(read_stored_question, reversed(previous_turns)):
-        if selectors or earlier_question.cluster:
+        if clusters or earlier_question.cluster:
             break
-        _, selectors = extract_cluster_mentions(earlier_question.text, directory)
+        clusters = _find_cluster_words(earlier_question.text, directory)
+    return clusters
+
+
+def _find_cluster_words(text: str, directory: ClusterDirectory) -> tuple[str, ...]:
+    lowercase_text = text.lower()
+    selectors = [
+        selector for selector in directory.selectors if contains_whole_name(lowercase_text, selector)
+    ]
     return select_mentioned_clusters(selectors, directory)
 
 

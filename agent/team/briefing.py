@@ -48,6 +48,8 @@ class TeamBriefing:
     evidence: EvidenceList
     report_limit: Callable[[str], None]
     provider: str
+    count_model_calls: Callable[[], int]
+    _last_loading_round: int = field(default=-1, init=False)
     _question_text: str = field(default="", init=False)
     _loaded_lengths: dict[str, int] = field(default_factory=dict, init=False)
     _lock: threading.Lock = field(default_factory=threading.Lock, init=False)
@@ -107,8 +109,13 @@ class TeamBriefing:
                 return ""
             for text in view_json(guidance.data).get_children("texts"):
                 self._loaded_lengths[text.get_text("title")] = len(text.get_text("text"))
+                self._last_loading_round = self.count_model_calls()
         self.origins.add_evidence_origins(guidance)
         return format_guidance_for_prompt(self.evidence.assign_display_id(guidance), guidance)
+
+    def has_unread_instructions(self) -> bool:
+        """Return whether a text was loaded after the model's last reply."""
+        return self._last_loading_round == self.count_model_calls()
 
     def attach_guidance_to_answer(self, answer: Answer) -> Answer:
         """Return the answer with the team's instructions and skills added to its evidence.

@@ -21,7 +21,7 @@ from interlock.tools.registry import ToolRunner
 
 
 def describe_unchecked_clusters(
-    target: TargetCluster, tool_runner: ToolRunner, evidence_list: EvidenceList
+    target: TargetCluster, tool_runner: ToolRunner, evidence_list: EvidenceList, default_cluster: str
 ) -> list[str]:
     """Return the answer's limits about each cluster that did not answer and, if the user named no cluster,
     those that were not queried. Return none if there is only one cluster.
@@ -33,7 +33,7 @@ def describe_unchecked_clusters(
         for name, reason in tool_runner.unreachable_clusters.items()
     ]
     if skipped_clusters := _list_skipped_clusters(target, tool_runner, evidence_list):
-        is_default_only = _list_queried_clusters(target, evidence_list) == {target.cluster}
+        is_default_only = _list_queried_clusters(target, evidence_list) == {default_cluster}
         default_note = "the default was asked, " if is_default_only else ""
         limits.append(
             format_unread(f"cluster {', '.join(skipped_clusters)} ({default_note}name one to ask it)")

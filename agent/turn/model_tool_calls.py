@@ -35,7 +35,7 @@ def call_tool_for_model(turn: ActiveTurn, name: str, args: Mapping[str, JsonValu
 
 def _require_certain_cluster(turn: ActiveTurn) -> str:
     """Return the cluster of a change that names none. Among several, the default is never assumed."""
-    clusters = {*turn.named_clusters, *list_read_clusters(turn)}
+    clusters = {*turn.named_clusters, *turn.mentioned_clusters, *list_read_clusters(turn)}
     if turn.target.cluster and clusters != {turn.given_cluster}:
         raise BadInput("a change needs its `cluster`, because there are several", hint="call again with it")
     return turn.tool_runner.resolve_cluster_name("")
@@ -46,5 +46,8 @@ def _require_instructions(turn: ActiveTurn, cluster: str, request: JsonView) -> 
     if turn.briefing is None:
         return
     possible_namespaces = set(iter_json_strings(dict(request.raw)))
-    if instructions := turn.briefing.load_instructions(cluster, possible_namespaces, ""):
-        raise BadInput(f"nothing was done. Read this, and call again if the change still fits.{instructions}")
+    instructions = turn.briefing.load_instructions(cluster, possible_namespaces, "")
+    if turn.briefing.has_unread_instructions():
+        raise BadInput(
+            f"nothing was done. Read the team's new instructions, and call again if the change still fits.{instructions}"
+        )

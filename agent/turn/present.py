@@ -76,7 +76,9 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     if is_built_in_chosen or (turn.limit_messages and turn.mode == BUILT_IN_MODEL):
         turn_limits.append("the built-in model answered: fixed checks ran and sources are quoted")
     turn_limits += (
-        cluster_coverage.describe_unchecked_clusters(turn.target, turn.tool_runner, turn.evidence)
+        cluster_coverage.describe_unchecked_clusters(
+            turn.target, turn.tool_runner, turn.evidence, turn.runtime.clusters.default
+        )
         + turn.unread_notices
     )
     if exceeded_reason := turn.tool_runner.time_limits.exceeded_reason:
@@ -252,6 +254,7 @@ def _report_cluster_coverage(turn: ActiveTurn, reply: CheckedReply) -> CheckedRe
         is_model_reply
         and not is_about_no_cluster
         and turn.single_cluster
+        and turn.single_cluster not in turn.tool_runner.unreachable_clusters
         and not cluster_coverage.has_read_other_clusters(turn.target, turn.evidence, turn.route.lookup)
     ):
         reply = cluster_coverage.name_cluster_in_model_reply(reply, turn.single_cluster)

@@ -28,7 +28,7 @@ from interlock.agent.question.quotes import (
     list_attachments,
 )
 from interlock.agent.routing.fleet_routing import FleetRoute
-from interlock.agent.routing.mentions import list_mentioned_clusters
+from interlock.agent.routing.mentions import list_mentioned_clusters, list_placed_clusters
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.spend import Spend
@@ -121,7 +121,8 @@ class ActiveTurn:
         is_cluster_given = bool(question.alert or (question.cluster and not question.is_cluster_default))
         self.given_cluster = self.target.cluster if is_cluster_given else ""
         """The cluster of a flag or an alert."""
-        self.named_clusters = tuple(filter(None, [self.given_cluster, *self.mentioned_clusters]))
+        placed_clusters = list_placed_clusters(question, clusters.directory) if models else ()
+        self.named_clusters = tuple(filter(None, [self.given_cluster, *placed_clusters]))
         self.origin_tracker = OriginTracker(
             runtime, self.target.cluster or clusters.default, self.named_clusters
         )
@@ -138,6 +139,7 @@ class ActiveTurn:
                 self.evidence,
                 self.limit_messages.append,
                 provider=models[0].provider,
+                count_model_calls=lambda: spend.get_usage().model_calls,
             )
             self.extra_tools |= self.briefing.build_past_incident_tools()
         self.notes = NoteSession(runtime, question, self.origin_tracker, [model.provider for model in models])

@@ -180,7 +180,7 @@ def test_a_question_that_names_a_barred_cluster_is_kept_from_the_model(company, 
 
 
 def test_a_cluster_that_was_named_but_not_read_still_counts_in_the_follow_up(company, runtime):
-    ask(runtime, "how do I restart api in prod-eu?")
+    ask(runtime, "switch to prod-eu")
     company.text = "```sh\nkubectl delete ns shop\n```"
     *_, event = runtime.ask("and delete its namespace?", continued=True)
     assert "--context CHOOSE_A_CLUSTER" in event.answer["answer"]
@@ -209,6 +209,8 @@ def test_a_change_needs_its_cluster_and_the_instructions_for_its_namespace(compa
             )
             assert ask(runtime, "scale api to 2 in prod-eu")["requests"] == []
             assert reply in company.prompts[-1]
+        company.calls = (ToolCall.of("kubernetes_list", kind="pods", namespace="shop"), *company.calls)
+        assert ask(runtime, "scale api to 2 in prod-eu")["requests"] == []
 
 
 def test_a_kind_is_called_absent_only_after_the_cluster_was_asked_again(company, runtime):

@@ -14,9 +14,10 @@ def find_secret_cell_paths(node: Mapping[str, object]) -> Iterator[SecretPath]:
     columns = node.get("columns")
     if not isinstance(columns, list):
         return
+    names = [column.get("name") if isinstance(column, dict) else column for column in columns]
     secret_names = {
         index: name
-        for index, name in enumerate(columns)
+        for index, name in enumerate(names)
         if isinstance(name, str) and rate_secret_likelihood(name) is SecretLikelihood.SURE
     }
     if not secret_names:

@@ -133,14 +133,15 @@ def build_two_step_request(note):
     return tool, request | {"action": "steps", "args": {"steps": steps}}
 
 
-def test_a_correction_during_the_first_step_stops_the_second(team):
+@pytest.mark.parametrize("build_correction", [build_two_step_request, build_note_request])
+def test_a_correction_during_the_first_step_stops_the_second(team, build_correction):
     team.kube.add("shop", "api")
     team.say("ana", "@interlock mark both", calls=[build_two_step_request("50")])
     team.kube.answers.clear()
     with ThreadPoolExecutor() as pool:
         pool.submit(execute_change, team, team.list_changes()[0])
         assert team.kube.arrived.wait(30)
-        team.say("ana", "@interlock no, 5", calls=[build_two_step_request("5")])
+        team.say("ana", "@interlock no, 5", calls=[build_correction("5")])
         team.kube.answers.set()
     wait_for_text(team, "Stopped by")
     assert len(team.kube.real_writes) == 1
