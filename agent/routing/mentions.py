@@ -13,7 +13,6 @@ from collections.abc import Sequence
 from interlock.agent.question.model import Question, read_stored_question
 from interlock.core.clusters.directory import ClusterDirectory
 from interlock.core.store.conversations import Turn
-from interlock.core.text.linear_regex import contains_whole_name
 from interlock.tools.diagnose.inputs.names import extract_possible_object_names
 
 OPTIONAL_QUOTE = "[`'\"]?"
@@ -45,11 +44,12 @@ def list_mentioned_clusters(
 
 
 def _find_cluster_words(text: str, directory: ClusterDirectory) -> tuple[str, ...]:
-    lowercase_text = text.lower()
-    selectors = [
-        selector for selector in directory.selectors if contains_whole_name(lowercase_text, selector)
-    ]
-    return select_mentioned_clusters(selectors, directory)
+    if len(directory.names) < 2:
+        return ()
+    longest_first = sorted(directory.selectors, key=len, reverse=True)
+    alternatives = "|".join(map(re.escape, longest_first))
+    selectors = re.findall(rf"(?<![a-z0-9])(?:{alternatives})(?![a-z0-9])", text.lower())
+    return directory.select_clusters(selectors) if selectors else ()
 
 
 def extract_cluster_mentions(text: str, directory: ClusterDirectory) -> tuple[str, tuple[str, ...]]:

@@ -145,9 +145,12 @@ def test_an_investigation_finds_the_cluster_and_the_follow_up_keeps_it(company, 
     assert "till team" in company.prompts[-1]
 
 
-def test_a_command_does_not_get_the_default_cluster_if_the_question_names_another(company, runtime):
+@pytest.mark.parametrize(
+    "text", ["how do I restart api in prod-eu?", "_prod-eu_ hangs", "a PROD-EU-only bug"]
+)
+def test_a_command_does_not_get_the_default_cluster_if_the_question_names_another(company, runtime, text):
     company.text = "```sh\nkubectl rollout restart deploy/api -n shop\n```"
-    assert "--context CHOOSE_A_CLUSTER" in ask(runtime, "how do I restart api in prod-eu?")["answer"]
+    assert "--context CHOOSE_A_CLUSTER" in ask(runtime, text)["answer"]
 
 
 @pytest.mark.parametrize(

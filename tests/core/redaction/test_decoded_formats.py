@@ -136,6 +136,7 @@ def test_a_header_uncovers_nothing_in_the_line_below(delimiter, tail):
         " user | NAME\n-----+-----\n ana | VALUE\n(1 row)",
         "+---+---+\n| user | NAME |\n+---+---+\n| ana | VALUE |\n+---+---+\n",
         '{"columns":["user","NAME"],"rows":[[],["ana","VALUE"]]}',
+        '{"columns":[{"name":"user"},{"name":"NAME"}],"rows":[["ana","VALUE"]]}',
     ],
 )
 @pytest.mark.parametrize(
