@@ -39,7 +39,8 @@ class Seat:
         self.sizes.append(len(json.dumps(request, ensure_ascii=False, separators=(",", ":")).encode()))
         self.repairs += read_content(request["messages"][-1]).startswith(REPAIR_PROMPT.partition("\n")[0])
         checks_folder = self._folder.parent / "checks"
-        if checks_folder.is_dir() and read_content(request["messages"][0]) == REVIEW_SYSTEM_PROMPT:
+        is_review = read_content(request["messages"][0]) == REVIEW_SYSTEM_PROMPT
+        if is_review and self._has_seen_tools and checks_folder.is_dir():
             check_folder = tempfile.mkdtemp(prefix=f"{self._folder.name}-", dir=checks_folder)
             return Seat(Path(check_folder), self._stopping).ask(request)
         text = "\n\n".join(self._describe_news(request))
