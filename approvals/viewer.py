@@ -156,6 +156,9 @@ class ChangeViewer(ChangeReader):
             change = change.hide_decision_reasons()
         return replace(change, card=shared_view.card)
 
+    add_request_target = select_shared_view
+    """The name that version 0.5.0 released."""
+
     def is_eligible_approver(self, principal: Principal, change: Change) -> bool:
         """Return whether the principal should be asked to decide on the change.
 

@@ -151,6 +151,7 @@ def test_a_change_is_the_documented_object_at_every_stage(change_client: Desk, r
             "night_approval",
             "cap_delay",
             "owner_notice",
+            "reason_hidden",
         }
         assert {*document, *optional_fields} == {*schema["properties"]}
     card = schema["properties"]["card"]["oneOf"][1]

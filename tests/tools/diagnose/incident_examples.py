@@ -25,7 +25,7 @@ def served(*lines: str, ready: int = 1) -> Dump:
     """A workload in good health whose log holds these lines, and a firing alert about its errors."""
     d = two_nodes().well(APP, NS, H, "aaaaa")
     d.deployment(APP, NS, 1, ready)
-    d.log(NS, POD, *((8 - 2 * place, line) for place, line in enumerate(lines)))
+    d.log(NS, POD, *((max(8 - 2 * place, 0), line) for place, line in enumerate(lines)))
     return d.alert("HighErrorRate", NS, APP, "cart error rate is 30%")
 
 
