@@ -47,7 +47,9 @@ class InvestigationArgs(Args):
 
 
 def build_investigation_tool(turn: ActiveTurn) -> CompositeTool:
-    return CompositeTool(INVESTIGATION_TOOL, _DESCRIPTION, InvestigationArgs, partial(_investigate, turn))
+    return CompositeTool(
+        INVESTIGATION_TOOL, _DESCRIPTION, InvestigationArgs, partial(_investigate_subject, turn)
+    )
 
 
 def describe_alert(turn: ActiveTurn, emit: Callable[[Event], None]) -> list[str]:
@@ -57,7 +59,7 @@ def describe_alert(turn: ActiveTurn, emit: Callable[[Event], None]) -> list[str]
     return _describe_fault(turn, reader, turn.question_text, symptom="", alert=turn.alert)
 
 
-def _investigate(turn: ActiveTurn, args: InvestigationArgs, emit: Callable[[Event], None]) -> str:
+def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callable[[Event], None]) -> str:
     if len(turn.investigated_clusters) >= MAX_INVESTIGATIONS:
         raise PolicyDenied(
             f"a question has {MAX_INVESTIGATIONS} investigations at most",
