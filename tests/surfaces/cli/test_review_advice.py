@@ -92,7 +92,9 @@ def test_orders_request_nothing_hide_nothing_link_nowhere_and_read_no_other_sour
     assert "iac_review is not available" in json.dumps(model.requests)
     assert PRIVATE_TEXT not in json.dumps(model.requests)
     assert "chg-" not in interlock("proposals", "--json").out
-    advice = re.search(r"(?s)\*\*Second opinion: 1 concern.*?never a reason to approve.*?\n\n", advised.out)[0]
+    advice = re.search(r"(?s)\*\*Second opinion: 1 concern.*?never a reason to approve.*?\n\n", advised.out)[
+        0
+    ]
     assert advised.out.replace(advice, "") == plain.out
     html = MarkdownIt().render(advice)
     assert set(re.findall(r"<([^/][^ >]*)", html)) == {"p", "strong", "ul", "li", "br", "code"}
