@@ -25,7 +25,8 @@ def served(*lines: str, ready: int = 1) -> Dump:
     """A workload in good health whose log holds these lines, and a firing alert about its errors."""
     d = two_nodes().well(APP, NS, H, "aaaaa")
     d.deployment(APP, NS, 1, ready)
-    d.log(NS, POD, *((max(8 - 2 * place, 0), line) for place, line in enumerate(lines)))
+    step_minutes = 2 if len(lines) <= 5 else 8 / len(lines)  # A replay serves no line of the future.
+    d.log(NS, POD, *((8 - step_minutes * place, line) for place, line in enumerate(lines)))
     return d.alert("HighErrorRate", NS, APP, "cart error rate is 30%")
 
 
