@@ -9,9 +9,9 @@ from __future__ import annotations
 import asyncio
 import threading
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future
-from contextlib import AbstractContextManager, closing, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
 from contextvars import ContextVar
 from typing import TypeVar
 
@@ -28,6 +28,7 @@ class SlotPool:
 
     def __init__(self, capacity: int) -> None:
         self.capacity = capacity
+        self.on_free: Callable[[], None] = lambda: None
         self._free_count = capacity
         self._waiters: deque[Future[None]] = deque()
         self._lock = threading.Lock()
@@ -100,6 +101,7 @@ class SlotPool:
                 self._waiters.popleft().set_result(None)
             else:
                 self._free_count += 1
+                self.on_free()
 
     def _enqueue_slot_request(self, *, at_front: bool = False) -> Future[None]:
         waiter: Future[None] = Future()
@@ -122,11 +124,59 @@ class SlotPool:
             return True
 
 
+class WorkSlots:
+    """The limits of one kind of work: `at_once` may compute, and `max_waiting` more may wait for a model.
+
+    The work also counts against the limits of `within`.
+    """
+
+    def __init__(self, at_once: int, max_waiting: int = 0, *, within: WorkSlots | None = None) -> None:
+        self.pool = SlotPool(at_once)
+        self._threads = SlotPool(at_once + max_waiting)
+        self._levels: list[WorkSlots] = [self, *within._levels] if within else [self]
+        self.outermost = self._levels[-1]
+        self._pools: list[SlotPool] = [
+            pool for level in self._levels for pool in (level._threads, level.pool)
+        ]
+
+    @property
+    def free_count(self) -> int:
+        return min(pool.free_count for pool in self._pools)
+
+    def reserve_slot(self, *, spare_count: int = 0) -> bool:
+        """Take a slot without waiting. `spare_count` slots stay unused, but one is always usable."""
+        shared_pool = self.outermost.pool
+        if not self.free_count or shared_pool.free_count <= min(spare_count, shared_pool.capacity - 1):
+            return False
+        with ExitStack() as rollback:
+            for pool in self._pools:
+                if not pool.acquire_slot(0):
+                    return False
+                rollback.callback(pool.release_slot)
+            rollback.pop_all()
+        return True
+
+    def cancel_reservation(self) -> None:
+        for pool in self._pools:
+            pool.release_slot()
+
+    @contextmanager
+    def hold_reserved_slot(self) -> Iterator[None]:
+        """Do the same as `SlotPool.hold_slot`, with the slot that `reserve_slot` took."""
+        with ExitStack() as stack:
+            for level in self._levels:
+                stack.callback(level._threads.release_slot)
+                slot = stack.enter_context(closing(_HeldSlot(level.pool, is_acquired=True)))
+                stack.enter_context(slot.use_in_context())
+            yield
+
+
 class _HeldSlot:
     """A question's claim on a slot. One thread may close it while another still waits for the model."""
 
-    def __init__(self, pool: SlotPool) -> None:
-        pool.wait_for_slot()
+    def __init__(self, pool: SlotPool, *, is_acquired: bool = False) -> None:
+        if not is_acquired:
+            pool.wait_for_slot()
         self._pool = pool
         self._lock = threading.Lock()
         self._is_held = True

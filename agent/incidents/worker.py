@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from datetime import timedelta
 
 from interlock.agent.incidents.correlation import AlertCorrelator
@@ -17,15 +17,17 @@ from interlock.agent.incidents.intake import INCIDENT_JOB_KIND
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage, LeaseLost
+from interlock.core.cancellation import Stop, get_current_stop_signal
 from interlock.core.errors import InterlockError, NotFound, StoreFailed, Unreachable
-from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
-from interlock.core.slots import SlotPool
+from interlock.core.messaging.leased_jobs import Job, JobQueue
+from interlock.core.messaging.work_kinds import TriageKind
+from interlock.core.messaging.work_queue import MeasureQuestion, WorkQueue
+from interlock.core.slots import WorkSlots
 
 WORK_SLOTS = 2
-WORKER_THREADS = 12
+MAX_WAITING_TRIAGES = 10
 """A triage gives up its slot while it waits for a model, so that a slow model delays no other incident."""
-LEASE_DURATION = timedelta(seconds=20)
-POLL_SECONDS = 2.0
+LEASE_DURATION = timedelta(seconds=30)
 MAX_ATTEMPTS = 6
 PROGRESS_NOTICE_SECONDS = 10.0
 """Seconds after which the thread is told that a triage is in progress. A faster triage posts only its result.
@@ -33,7 +35,7 @@ PROGRESS_NOTICE_SECONDS = 10.0
 
 
 class IncidentWorker:
-    """Background threads that lease and run incident jobs.
+    """Leases and runs incident jobs.
 
     Other processes on the same database share these jobs.
     """
@@ -52,22 +54,13 @@ class IncidentWorker:
         self._thread = thread
         self._correlator = correlator
         self._progress_notice_seconds = progress_notice_seconds
-        self._work_slots = SlotPool(WORK_SLOTS)
-        self._loop = JobLoop(
-            "incidents", self.run_next_due_job, thread_count=WORKER_THREADS, pause_seconds=POLL_SECONDS
-        )
+        self._measure_question: MeasureQuestion = nullcontext
 
-    def start(self) -> None:
-        """Start the worker threads."""
-        self._loop.start()
-
-    def stop(self) -> None:
-        """Stop the worker now. Jobs in progress are released for another process or the next start."""
-        self._loop.stop()
-
-    def wake_up(self) -> None:
-        """Wake the worker threads because there is new work."""
-        self._loop.wake_workers()
+    def join_queue(self, queue: WorkQueue) -> None:
+        """Let the queue start the jobs that are due."""
+        self._measure_question = queue.measure_question
+        slots = WorkSlots(WORK_SLOTS, MAX_WAITING_TRIAGES)
+        queue.register_triage(TriageKind(INCIDENT_JOB_KIND, self.run_next_due_job, slots))
 
     def run_next_due_job(self, worker_name: str = "once") -> bool:
         """Process one incident that is due. Return whether there was one."""
@@ -78,10 +71,10 @@ class IncidentWorker:
 
         def run_incident_job() -> None:
             # another process took over, or the incident was merged or removed by retention.
-            with suppress(LeaseLost, NotFound), self._work_slots.hold_slot():
+            with suppress(LeaseLost, NotFound):
                 self._process_incident_job(job, jobs)
 
-        jobs.run_leased_job(job, run_incident_job, LEASE_DURATION, self._loop.stop_signal)
+        jobs.run_leased_job(job, run_incident_job, LEASE_DURATION, get_current_stop_signal() or Stop())
         return True
 
     def _process_incident_job(self, job: Job, jobs: JobQueue) -> None:
@@ -93,7 +86,7 @@ class IncidentWorker:
         is_waiting = incident.triages and self._correlator and self._correlator.has_pending_alerts(incident)
         if self._triage.is_triage_due(incident) and not is_waiting and job.attempts < MAX_ATTEMPTS:
             try:
-                with self._announce_slow_triage(incident_id):
+                with self._measure_question("triage"), self._announce_slow_triage(incident_id):
                     self._triage.run(incident, lambda connection: jobs.has_lease(connection, job))
             except Unreachable:
                 self._update_chat_thread(incident_id)

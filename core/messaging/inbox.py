@@ -5,16 +5,18 @@ worker dies, its lease expires and another worker takes over, so processing may 
 that. Rows with the same `lane` value form a queue and are processed one at a time, in order. An urgent
 row passes those that wait, but none that a worker has.
 
+Rows of different lanes start in the order of `turn_at`. Each open question of an asker moves their next one back.
+
 The body is cleared when the work is done. The key is stored for as long as the sender may deliver it again.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import cache
-from typing import Any
+from typing import Any, NamedTuple
 
 from pydantic import JsonValue
 from sqlalchemy import (
@@ -24,6 +26,8 @@ from sqlalchemy import (
     Select,
     Update,
     bindparam,
+    case,
+    func,
     insert,
     or_,
     select,
@@ -33,13 +37,44 @@ from sqlalchemy.exc import IntegrityError
 
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import Clock, format_stored_time
-from interlock.core.errors import StoreFailed
+from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.store import Store
 from interlock.core.store.tables import inbox
 
 DEFAULT_LEASE_DURATION = timedelta(seconds=30)
+MAX_PLACE = 200
+_TURN_LENGTH = timedelta(minutes=2)
+_NOTICE_DELAY = timedelta(seconds=0.5)
+"""Until then, a replica with a free slot may not have seen the row."""
 _URGENT_DUE_AT = "1970-01-01T00:00:00.000000+00:00"
 """This due time marks a delivery as urgent, until a worker releases it."""
+
+
+class QueueFull(InterlockError):
+    """A question is refused because `MAX_PLACE` others would start before it."""
+
+    def __init__(self) -> None:
+        super().__init__(
+            f"too many questions are waiting: the limit is {MAX_PLACE}", hint="ask again in a few minutes"
+        )
+
+
+class QueueEntry(NamedTuple):
+    """The state of an unfinished delivery, as one worker sees it."""
+
+    id: int
+    key: str
+    lane: str
+    kind: str
+    is_ready: bool
+    is_running: bool
+    is_behind: bool
+    is_urgent: bool
+    is_stopped: bool
+    is_home: bool
+    is_throttled: bool
+    has_expired_lease: bool
+    needs_notice: bool
 
 
 @dataclass(frozen=True)
@@ -53,6 +88,8 @@ class NewDelivery:
     kind: str
     body: Mapping[str, JsonValue]
     lane: str = ""
+    asker: str = ""
+    head_start: timedelta = timedelta()
 
 
 @dataclass(frozen=True)
@@ -67,24 +104,38 @@ class Delivery:
     attempts: int
 
 
-def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -> None:
-    """Insert a delivery in the caller's transaction. Its key must be new."""
+def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -> str:
+    """Insert a delivery in the caller's transaction, and return its `turn_at`. Its key must be new."""
+    turn_at = format_stored_time(_find_next_turn(connection, delivery, now))
     connection.execute(
         insert(inbox).values(
             key=delivery.key,
             lane=delivery.lane or delivery.key,
             kind=delivery.kind,
             body=dict(delivery.body),
+            asker=delivery.asker or None,
+            turn_at=turn_at,
             attempts=0,
             received_at=format_stored_time(now),
             due_at=format_stored_time(now),
         )
     )
+    return turn_at
+
+
+def _find_next_turn(connection: Connection, delivery: NewDelivery, now: datetime) -> datetime:
+    """A further message in the asker's lane shares its turn, because it often corrects their question."""
+    if not delivery.asker:
+        return now - delivery.head_start
+    is_open = inbox.c.finished_at.is_(None) & (inbox.c.asker == delivery.asker)
+    query = select(func.max(inbox.c.turn_at)).where(is_open, inbox.c.lane != delivery.lane)
+    last_turn_at = connection.execute(query).scalar()
+    return max(now, datetime.fromisoformat(last_turn_at) + _TURN_LENGTH) if last_turn_at else now
 
 
 @cache
-def _build_next_delivery_query() -> Select[*tuple[Any, ...]]:
-    """Idle workers run this query every second, and building it costs more than running it."""
+def _build_entry_conditions() -> dict[str, ColumnElement[bool]]:
+    """Return the flags of a `QueueEntry` in SQL. Building them costs more than running them."""
     is_unleased = or_(inbox.c.leased_until.is_(None), inbox.c.leased_until <= bindparam("now"))
     earlier = inbox.alias("before")
     is_urgent = inbox.c.due_at == _URGENT_DUE_AT
@@ -95,13 +146,34 @@ def _build_next_delivery_query() -> Select[*tuple[Any, ...]]:
     earlier_in_lane = select(earlier.c.id).where(
         earlier.c.lane == inbox.c.lane, earlier.c.finished_at.is_(None), is_behind
     )
+    is_home = inbox.c.home.is_not_distinct_from(bindparam("worker")) & inbox.c.owner.is_(None)
+    is_stopped = inbox.c.stop_asked_by.is_not(None)
+    is_running = inbox.c.owner.is_not(None) & ~is_unleased & (inbox.c.attempts > 0)
+    is_due = inbox.c.due_at <= bindparam("now")
+    is_new = is_unleased & (inbox.c.attempts == 0) & inbox.c.announced_at.is_(None) & ~is_stopped
+    return {
+        "is_ready": is_due & (is_unleased | is_home) & (is_stopped | ~earlier_in_lane.exists()),
+        "is_running": is_running,
+        "is_behind": earlier_in_lane.exists(),
+        "is_urgent": is_urgent,
+        "is_stopped": is_stopped,
+        "is_home": is_home,
+        "is_throttled": is_running & (func.coalesce(inbox.c.throttled_until, "") > bindparam("now")),
+        "has_expired_lease": inbox.c.leased_until.is_not(None) & is_unleased,
+        "needs_notice": is_new & (inbox.c.received_at <= bindparam("notice_before")),
+    }
+
+
+@cache
+def _build_entries_query() -> Select[*tuple[Any, ...]]:
+    conditions = _build_entry_conditions()
+    columns = {**dict(inbox.c.items()), **conditions}
     return (
-        select(inbox)
-        .where(inbox.c.finished_at.is_(None), inbox.c.kind.in_(bindparam("kinds", expanding=True)))
-        .where(inbox.c.id.not_in(bindparam("running_ids", expanding=True)))
-        .where(inbox.c.due_at <= bindparam("now"), is_unleased, ~earlier_in_lane.exists())
-        .order_by(is_urgent.desc(), inbox.c.id)
-        .limit(1)
+        select(*(columns[name].label(name) for name in QueueEntry._fields))
+        .where(inbox.c.finished_at.is_(None))
+        .order_by(
+            conditions["is_urgent"].desc(), func.coalesce(inbox.c.turn_at, inbox.c.received_at), inbox.c.id
+        )
     )
 
 
@@ -146,27 +218,51 @@ class Inbox:
             return self.store_new_deliveries(deliveries)
         return len(new_deliveries)
 
-    def lease_next_delivery(
-        self, kinds: Collection[str], running_ids: Collection[int] = ()
-    ) -> Delivery | None:
-        """Lease the oldest unfinished delivery of these kinds that is due and not leased.
+    def admit_delivery(
+        self,
+        delivery: NewDelivery,
+        rival_kinds: Collection[str],
+        *,
+        is_home: bool,
+        beside: Callable[[Connection], object],
+    ) -> bool:
+        """Store a delivery unless its key is known. Raises QueueFull if too many of `rival_kinds` come before it.
 
-        A delivery is skipped while an earlier one with the same `lane` is unfinished. Return None if there is
-        none to lease. The caller still works on `running_ids`, even if it renewed their leases too late.
+        With `is_home`, the row has a lease but no owner while it waits, so that only this worker can start it.
         """
-        next_delivery_query = _build_next_delivery_query()
-        parameters = {
-            "now": format_stored_time(self._clock.now()),
-            "kinds": list(kinds),
-            "running_ids": list(running_ids),
-        }
+        is_own_row = inbox.c.key == delivery.key
+        is_rival = inbox.c.finished_at.is_(None) & inbox.c.owner.is_(None) & inbox.c.kind.in_(rival_kinds)
+        try:
+            with self._store.write() as connection:
+                turn_at = add_delivery(connection, delivery, self._clock.now())
+                place_query = select(func.count()).where(is_rival, inbox.c.turn_at <= turn_at)
+                if connection.execute(place_query).scalar_one() > MAX_PLACE:
+                    raise QueueFull
+                if is_home:
+                    own_update = update(inbox).where(is_own_row)
+                    connection.execute(
+                        own_update.values(home=self._worker_id, leased_until=self._format_lease_end())
+                    )
+                beside(connection)
+        except StoreFailed as error:
+            if not isinstance(error.__cause__, IntegrityError):
+                raise
+            return False
+        return True
+
+    def list_queue_entries(self) -> list[QueueEntry]:
+        """Return the unfinished deliveries in the order in which they should start."""
         with self._store.read() as connection:
-            # Check with a read first. On SQLite a write would make every idle worker wait for the others.
-            if connection.execute(next_delivery_query, parameters).first() is None:
-                return None
+            rows = connection.execute(_build_entries_query(), self._build_entry_parameters()).all()
+        return [QueueEntry(*row) for row in rows]
+
+    def lease_delivery(self, delivery_id: int, *, to_announce: bool = False) -> Delivery | None:
+        """Lease a delivery, or return None if it is no longer ready. An announcement counts as no attempt."""
+        condition = _build_entry_conditions()["needs_notice" if to_announce else "is_ready"]
+        query = select(inbox).where(inbox.c.id == delivery_id, inbox.c.finished_at.is_(None), condition)
         with self._store.write() as connection:
             row = connection.execute(
-                next_delivery_query.with_for_update(skip_locked=True), parameters
+                query.with_for_update(skip_locked=True), self._build_entry_parameters()
             ).first()
             if row is None:
                 return None
@@ -175,11 +271,23 @@ class Inbox:
                 .where(inbox.c.id == row.id)
                 .values(
                     owner=self._worker_id,
-                    leased_until=format_stored_time(self._clock.now() + self._lease_duration),
-                    attempts=row.attempts + 1,
+                    leased_until=self._format_lease_end(),
+                    attempts=row.attempts if to_announce else row.attempts + 1,
+                    announced_at=format_stored_time(self._clock.now()),
                 )
             )
         return _convert_row_to_delivery(row)
+
+    def end_announcement(self, delivery: Delivery) -> None:
+        self._update_owned_delivery(delivery, owner=None, leased_until=None)
+
+    def mark_delivery_throttled(self, delivery: Delivery, until: str) -> None:
+        self._update_owned_delivery(delivery, throttled_until=until)
+
+    def release_home_deliveries(self) -> None:
+        """Let any worker start the deliveries that waited for this one."""
+        with self._store.write() as connection:
+            connection.execute(self._build_home_update().values(home=None, leased_until=None))
 
     def mark_deliveries_urgent(self, delivery_ids: Collection[int]) -> None:
         """Let these deliveries go first. One that waits for a retry keeps its delay."""
@@ -195,7 +303,7 @@ class Inbox:
         A delivery that the worker silently abandoned is not in `delivery_ids`. Its lease expires and it is
         processed again.
         """
-        lease_end = format_stored_time(self._clock.now() + self._lease_duration)
+        lease_end = self._format_lease_end()
         ownership_conditions = (
             inbox.c.id.in_(delivery_ids),
             inbox.c.owner == self._worker_id,
@@ -203,14 +311,8 @@ class Inbox:
         )
         with self._store.write() as connection:
             connection.execute(update(inbox).where(*ownership_conditions).values(leased_until=lease_end))
+            connection.execute(self._build_home_update().values(leased_until=lease_end))
             return frozenset(connection.execute(select(inbox.c.id).where(*ownership_conditions)).scalars())
-
-    def list_delivery_ids_to_stop(self) -> frozenset[int]:
-        """Return the ids of this worker's deliveries for which someone requested a stop."""
-        ownership_conditions = inbox.c.owner == self._worker_id, inbox.c.finished_at.is_(None)
-        with self._store.read() as connection:
-            query = select(inbox.c.id).where(*ownership_conditions, inbox.c.stop_asked_by.is_not(None))
-            return frozenset(connection.execute(query).scalars())
 
     def finish_delivery(self, delivery: Delivery) -> None:
         """Mark a delivery as done and clear its body. Its key stays stored."""
@@ -241,16 +343,17 @@ class Inbox:
                 connection.execute(own_update.values(attempts=0, received_at=now))
                 connection.execute(self._build_finish_statement().where(inbox.c.id == absorbed.id))
 
-    def release_delivery(self, delivery: Delivery, *, retry_delay: timedelta = timedelta()) -> None:
-        """Release the lease, so that any worker can process the delivery again after `retry_delay`."""
-        with self._store.write() as connection:
-            connection.execute(
-                update(inbox)
-                .where(*self._build_ownership_conditions(delivery))
-                .values(
-                    due_at=format_stored_time(self._clock.now() + retry_delay), leased_until=None, owner=None
-                )
-            )
+    def release_delivery(
+        self, delivery: Delivery, *, retry_delay: timedelta = timedelta(), counts_attempt: bool = True
+    ) -> None:
+        """Release the lease, so that the delivery is processed again after `retry_delay`."""
+        self._update_owned_delivery(
+            delivery,
+            due_at=format_stored_time(self._clock.now() + retry_delay),
+            leased_until=case((inbox.c.home == self._worker_id, self._format_lease_end())),
+            owner=None,
+            attempts=inbox.c.attempts if counts_attempt else delivery.attempts,
+        )
 
     def request_delivery_stop(self, key: str, requester: str) -> bool:
         """Request that the processing of a delivery stops.
@@ -274,10 +377,28 @@ class Inbox:
             rows = connection.execute(select(inbox.c.id).where(inbox.c.finished_at.is_(None))).all()
         return len(rows)
 
+    def _format_lease_end(self) -> str:
+        return format_stored_time(self._clock.now() + self._lease_duration)
+
+    def _build_entry_parameters(self) -> dict[str, str]:
+        now = self._clock.now()
+        notice_before = format_stored_time(now - _NOTICE_DELAY)
+        return {"now": format_stored_time(now), "notice_before": notice_before, "worker": self._worker_id}
+
+    def _build_home_update(self) -> Update:
+        is_waiting = inbox.c.finished_at.is_(None) & inbox.c.owner.is_(None)
+        return update(inbox).where(is_waiting, inbox.c.home == self._worker_id)
+
+    def _update_owned_delivery(self, delivery: Delivery, **values: object) -> None:
+        with self._store.write() as connection:
+            connection.execute(
+                update(inbox).where(*self._build_ownership_conditions(delivery)).values(**values)
+            )
+
     def _build_finish_statement(self) -> Update:
         now = format_stored_time(self._clock.now())
         return update(inbox).values(
-            finished_at=now, leased_until=None, owner=None, stop_asked_by=None, body={}
+            finished_at=now, leased_until=None, owner=None, stop_asked_by=None, asker=None, body={}
         )
 
     def _build_ownership_conditions(self, delivery: Delivery) -> tuple[ColumnElement[bool], ...]:

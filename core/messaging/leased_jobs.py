@@ -21,7 +21,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, or_, select, text, true, update
+from sqlalchemy import Connection, func, or_, select, text, true, update
 from sqlalchemy.exc import IntegrityError
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
@@ -32,6 +32,7 @@ from interlock.core.store.tables import job
 
 DEFAULT_LEASE_DURATION = timedelta(minutes=5)
 _FIRST_RETRY_SECONDS, _MAX_RETRY_SECONDS = 15, 900
+_RENEWALS_PER_LEASE = 10
 _log = logging.getLogger(__name__)
 _SCHEDULE_JOB_SQL = text(
     "INSERT INTO job (name, due_at, attempts, payload) VALUES (:name, :due, 0, '{}') "
@@ -132,6 +133,14 @@ class JobQueue:
             )
         return Job(row.name, row.payload, row.attempts, row.due_at) if update_result.rowcount == 1 else None
 
+    def count_due_jobs(self, kind: str) -> int:
+        """Count the jobs named `kind:...` that wait for a worker."""
+        now = format_stored_time(self._clock.now())
+        is_due = (job.c.due_at <= now) & (func.coalesce(job.c.leased_until, "") <= now)
+        query = select(func.count()).where(is_due, job.c.name.startswith(f"{kind}:", autoescape=True))
+        with self._store.read() as connection:
+            return connection.execute(query).scalar_one()
+
     def has_lease(self, connection: Connection, leased_job: Job) -> bool:
         """Return whether this worker still holds the job's lease.
 
@@ -144,17 +153,18 @@ class JobQueue:
 
     @contextmanager
     def keep_lease_alive(self, leased_job: Job, lease_duration: timedelta) -> Iterator[None]:
-        """Renew the job's lease while the block runs.
+        """Renew the job's lease on a reserved connection while the block runs.
 
         This allows a short lease, so that another worker soon takes over the job of a dead worker.
         """
         block_ended = threading.Event()
+        leases = JobQueue(self._store.reserved, self._clock, self._worker_id)
 
         def renew_lease_periodically() -> None:
-            while not block_ended.wait(lease_duration.total_seconds() / 4):
+            while not block_ended.wait(lease_duration.total_seconds() / _RENEWALS_PER_LEASE):
                 lease_end = format_stored_time(self._clock.now() + lease_duration)
                 with suppress(StoreFailed):
-                    self._update_owned_job(leased_job, leased_until=lease_end)
+                    leases._update_owned_job(leased_job, leased_until=lease_end)
 
         thread = threading.Thread(
             target=renew_lease_periodically, name=f"lease of {leased_job.name}", daemon=True

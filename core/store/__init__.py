@@ -14,6 +14,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cached_property
 from pathlib import Path
 
 from sqlalchemy import URL, Connection, Engine, create_engine, event, make_url, text
@@ -84,6 +85,13 @@ class Store:
         """Whether the database is on a server, which several replicas may use."""
         return hasattr(self, "engine") and self.engine.dialect.name != "sqlite"
 
+    @cached_property
+    def reserved(self) -> Store:
+        """The same database with a pool of its own, for leases. SQLite has one writer anyway."""
+        if not self.is_shared:
+            return self
+        return Store(_create_database_engine(self.engine.url.render_as_string(hide_password=False)))
+
     def ping(self, wait_seconds: float = 0) -> None:
         """Check that the database server is reachable, retrying for up to `wait_seconds`.
 
@@ -100,6 +108,8 @@ class Store:
     def close(self) -> None:
         """Close the pooled connections."""
         self.engine.dispose()
+        if "reserved" in vars(self):
+            self.reserved.engine.dispose()
 
     def _connect_with_retries(self, wait_seconds: float) -> Connection:
         while True:

@@ -51,6 +51,9 @@ def erase_person_references(connection: Connection, principal_ids: Collection[st
         body["user"].as_string().in_(slack_user_ids), body["author"].as_string().in_(slack_user_ids)
     )
     connection.execute(delete(inbox).where(inbox.c.finished_at.is_(None), is_from_person))
+    is_asked_by_person = inbox.c.asker.in_([*principal_ids, *slack_user_ids])
+    connection.execute(delete(inbox).where(inbox.c.finished_at.is_(None), is_asked_by_person))
+    connection.execute(update(inbox).where(is_asked_by_person).values(asker=None))
     connection.execute(
         update(inbox).where(inbox.c.stop_asked_by.in_(slack_user_ids)).values(stop_asked_by=None)
     )

@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0025"
+HEAD_REVISION = "r0026"
 metadata = MetaData()
 
 evidence = Table(
@@ -308,6 +308,11 @@ inbox = Table(
     Column("leased_until", String(40)),
     Column("stop_asked_by", String(256)),
     Column("finished_at", String(40)),
+    Column("asker", String(256)),
+    Column("turn_at", String(40)),
+    Column("home", String(128)),
+    Column("announced_at", String(40)),
+    Column("throttled_until", String(40)),
     Index("inbox_lane", "lane", "id"),
     Index("inbox_waiting", "finished_at", "kind", "id"),
 )

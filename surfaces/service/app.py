@@ -26,6 +26,7 @@ from interlock.core.audit import configuration
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
 from interlock.core.identity.settings import IdentitySettings
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.policy.access import audit_access_lists
 from interlock.core.policy.active_policy import build_scim_directory
 from interlock.core.policy.settings import PolicySettings
@@ -100,6 +101,7 @@ class HttpService:
     asgi_app: App
     authenticator: Authenticator
     background: BackgroundJobs
+    queue: WorkQueue
 
 
 def create_app(
@@ -149,12 +151,13 @@ def create_app(
         if poster
         else _create_incident_worker(runtime, incidents)
     )
+    queue = WorkQueue(store, clock, measure_question=metrics.measure_question)
+    incident_worker.join_queue(queue)
     workers: list[_BackgroundWorker] = [
         background,
         embedding,
         SourceRefresh(runtime.knowledge),
         ClusterWatches(runtime),
-        incident_worker,
         *_create_follow_up_workers(runtime),
     ]
 
@@ -165,17 +168,12 @@ def create_app(
             background_worker.start()
         if approvals and approvals.worker:
             approvals.worker.start()
+        queue.start()
         if slack:
             slack.start()
         async with mcp_mount.run_session_manager():
             yield
-        store.wait_seconds = 0
-        if slack:
-            await run_in_threadpool(slack.shut_down)
-        if approvals:
-            await run_in_threadpool(approvals.close)
-        for background_worker in reversed(workers):
-            await run_in_threadpool(background_worker.stop)
+        await run_in_threadpool(_stop_background_work, runtime, queue, slack, workers)
         if traces:
             await run_in_threadpool(traces.close)
 
@@ -197,7 +195,7 @@ def create_app(
     metrics.register_slot_gauges(rate_limiter.slots, rate_limiter.work_slots)
     questions = QuestionRunner(runtime, rate_limiter, metrics, settings.link_hosts)
     app.include_router(Api(runtime, authenticator, questions).build_router())
-    app.include_router(AlertsApi(incidents, authenticator, incident_worker.wake_up).build_router())
+    app.include_router(AlertsApi(incidents, authenticator, queue.wake_dispatcher).build_router())
     app.include_router(PlansApi(runtime, authenticator).build_router())
     app.include_router(ChangesApi(backends, auth).build_router())
     chat = ChatContext(
@@ -220,9 +218,23 @@ def create_app(
         question_limiter=rate_limiter,
         register=register,
     )
-    slack = _mount_slack_if_configured(app, runtime)
+    slack = _mount_slack_if_configured(app, runtime, queue)
     asgi_app = RequestLog(wrap_in_security_middleware(OutageGate(app, store), settings), metrics)
-    return HttpService(app, asgi_app, authenticator, background)
+    return HttpService(app, asgi_app, authenticator, background, queue)
+
+
+def _stop_background_work(
+    runtime: Runtime, queue: WorkQueue, slack: BackgroundSlackService | None, workers: list[_BackgroundWorker]
+) -> None:
+    queue.wait_for_drain()
+    runtime.store.wait_seconds = 0
+    queue.stop()
+    if slack:
+        slack.shut_down()
+    if runtime.approvals:
+        runtime.approvals.close()
+    for background_worker in reversed(workers):
+        background_worker.stop()
 
 
 def _add_page_routes(
@@ -302,7 +314,9 @@ def _create_incident_worker(runtime: Runtime, incidents: IncidentClient) -> Inci
     )
 
 
-def _mount_slack_if_configured(app: FastAPI, runtime: Runtime) -> BackgroundSlackService | None:
+def _mount_slack_if_configured(
+    app: FastAPI, runtime: Runtime, queue: WorkQueue
+) -> BackgroundSlackService | None:
     """Mount the Slack surface on the app if Slack is configured, or return None.
 
     The Slack libraries are imported only if they are needed.
@@ -311,7 +325,7 @@ def _mount_slack_if_configured(app: FastAPI, runtime: Runtime) -> BackgroundSlac
         return None
     from interlock.surfaces.slack.mount import mount_slack
 
-    return mount_slack(app, runtime)
+    return mount_slack(app, runtime, queue)
 
 
 def _record_settings_in_audit_log(runtime: Runtime, settings: ServeSettings) -> None:

@@ -30,6 +30,7 @@ from slack_sdk.signature import SignatureVerifier
 
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.surfaces.slack.manifest import EVENTS_PATH
 from interlock.surfaces.slack.service import SlackService, open_slack_service
 from interlock.surfaces.slack.settings import SlackSettings
@@ -46,7 +47,8 @@ class BackgroundSlackService:
     While Slack is unreachable, the HTTP service keeps running and the connection is retried.
     """
 
-    def __init__(self, runtime: Runtime) -> None:
+    def __init__(self, runtime: Runtime, queue: WorkQueue | None = None) -> None:
+        self._queue = queue
         self._runtime = runtime
         self._shutdown_requested = threading.Event()
         self._thread = threading.Thread(target=self._start_service_with_retries, name="slack.start")
@@ -67,7 +69,7 @@ class BackgroundSlackService:
     def _start_service_with_retries(self) -> None:
         while not self._shutdown_requested.is_set():
             try:
-                service = open_slack_service(self._runtime)
+                service = open_slack_service(self._runtime, queue=self._queue)
                 service.start()
             except Unreachable as error:
                 _log.warning("%s; trying again", error.message)
@@ -113,13 +115,13 @@ class SlackSignatureVerifier:
         self._accepted_at_by_signature.pop(signature, None)
 
 
-def mount_slack(app: FastAPI, runtime: Runtime) -> BackgroundSlackService:
+def mount_slack(app: FastAPI, runtime: Runtime, queue: WorkQueue | None = None) -> BackgroundSlackService:
     """Add the `/slack/events` route if a signing secret is configured.
 
     The caller must start the returned service.
     """
     settings = runtime.settings.get_section(SlackSettings)
-    background_slack = BackgroundSlackService(runtime)
+    background_slack = BackgroundSlackService(runtime, queue)
     if settings.signing_secret is None:
         return background_slack
     verifier = SlackSignatureVerifier(settings.signing_secret.get_secret_value())

@@ -20,6 +20,7 @@ from interlock.core.identity.settings import IdentitySettings
 from interlock.core.messaging.inbox import Inbox
 from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.policy.active_policy import build_scim_directory
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.answerer import Answerer
@@ -62,19 +63,15 @@ class SlackService:
     reader_refresh: ReaderRefresh | None = None
 
     def start(self) -> None:
-        """Start the workers on the waiting deliveries, then start listening.
+        """Start listening, then start the work on the waiting deliveries.
 
         Raises BadInput or Unreachable if the listener cannot connect to Slack.
         """
+        if self.listener:
+            self.listener.start()
         self.workers.start(
             self.answerer, self.press_handler.handle_press, self.deliver_change_notifications, self.watches
         )
-        if self.listener:
-            try:
-                self.listener.start()
-            except BaseException:
-                self.workers.shut_down()
-                raise
         if self.reader_refresh:
             self.reader_refresh.start()
 
@@ -87,7 +84,9 @@ class SlackService:
         self.workers.shut_down()
 
 
-def open_slack_service(runtime: Runtime, watch_clock: Clock | None = None) -> SlackService:
+def open_slack_service(
+    runtime: Runtime, watch_clock: Clock | None = None, *, queue: WorkQueue | None = None
+) -> SlackService:
     """Fetch the bot's identity from Slack and assemble the service.
 
     `watch_clock` decides when watches are due; the default is the system clock. Raises BadInput if a token is
@@ -108,7 +107,10 @@ def open_slack_service(runtime: Runtime, watch_clock: Clock | None = None) -> Sl
     threads = ThreadStore(store, clock)
     discussions = DiscussionReader(api, people, runtime.redactor.clean_text)
     workers = ThreadWorkers(
-        store, question_worker_count=settings.questions_at_once, max_waiting=runtime.max_waiting_questions
+        store,
+        question_worker_count=settings.questions_at_once,
+        max_waiting=runtime.max_waiting_questions,
+        queue=queue,
     )
     interruptions = Interruptions(
         workers.inbox, has_language_model=runtime.has_language_model, hears_replies=settings.hear_replies

@@ -7,6 +7,7 @@ from datetime import timedelta
 from interlock.core.clock import FixedClock
 from interlock.core.messaging.inbox import DEFAULT_LEASE_DURATION, Inbox, NewDelivery
 from interlock.core.store import Store
+from tests.support.inbox import lease_next_delivery
 
 
 def test_what_a_worker_gave_up_is_begun_again_while_it_works_on_something_else(
@@ -16,14 +17,14 @@ def test_what_a_worker_gave_up_is_begun_again_while_it_works_on_something_else(
     assert (
         inbox.store_new_deliveries([NewDelivery(key, "question", {}) for key in ("given up", "at work")]) == 2
     )
-    given_up, at_work = inbox.lease_next_delivery(["question"]), inbox.lease_next_delivery(["question"])
+    given_up, at_work = lease_next_delivery(inbox, ["question"]), lease_next_delivery(inbox, ["question"])
     assert given_up and at_work
     soon = FixedClock(clock.at + DEFAULT_LEASE_DURATION / 2)
     assert Inbox(store, soon, "one").renew_leases([at_work.id]) == {at_work.id}
     later = Inbox(store, FixedClock(clock.at + DEFAULT_LEASE_DURATION + timedelta(seconds=1)), "two")
-    again = later.lease_next_delivery(["question"])
+    again = lease_next_delivery(later, ["question"])
     assert again and again.key == "given up"
-    assert later.lease_next_delivery(["question"]) is None
+    assert lease_next_delivery(later, ["question"]) is None
 
 
 def test_what_arrives_together_is_taken_in_once_and_what_is_known_stops_nothing_else(
@@ -34,12 +35,3 @@ def test_what_arrives_together_is_taken_in_once_and_what_is_known_stops_nothing_
     assert inbox.store_new_deliveries([first, second, first]) == 2
     assert inbox.store_new_deliveries([second, third]) == 1
     assert inbox.count_unfinished_deliveries() == 3
-
-
-def test_a_process_that_renews_too_late_does_not_begin_its_own_work_again(store, clock):
-    inbox = Inbox(store, clock, "busy")
-    inbox.store_new_deliveries([NewDelivery("slow", "question", {})])
-    delivery = inbox.lease_next_delivery(["question"])
-    late_inbox = Inbox(store, FixedClock(clock.at + 2 * DEFAULT_LEASE_DURATION), "busy")
-    assert late_inbox.lease_next_delivery(["question"], [delivery.id]) is None
-    assert late_inbox.lease_next_delivery(["question"]).id == delivery.id

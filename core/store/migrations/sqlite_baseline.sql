@@ -1,4 +1,4 @@
--- The schema that the migrations up to r0025 create on SQLite, one statement per line.
+-- The schema that the migrations up to r0026 create on SQLite, one statement per line.
 -- A new database starts from it. Add each new migration here too, or every first start loads Alembic.
 CREATE TABLE alembic_version ( version_num VARCHAR(32) NOT NULL, CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num) );
 CREATE TABLE evidence ( id VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, tool VARCHAR(128) NOT NULL, taken_at VARCHAR(40) NOT NULL, body JSON NOT NULL, handle VARCHAR(40), full_text TEXT, compressed BLOB, PRIMARY KEY (id), UNIQUE (handle) );
@@ -34,7 +34,7 @@ CREATE TABLE incident_alert ( fingerprint VARCHAR(64) NOT NULL, starts_at VARCHA
 CREATE INDEX incident_alert_incident ON incident_alert (incident);
 CREATE TABLE incident_event ( id INTEGER NOT NULL, incident VARCHAR(16) NOT NULL, at VARCHAR(40) NOT NULL, kind VARCHAR(20) NOT NULL, principal VARCHAR(256) NOT NULL, text TEXT NOT NULL, PRIMARY KEY (id) );
 CREATE INDEX incident_event_incident ON incident_event (incident, id);
-CREATE TABLE inbox ( id INTEGER NOT NULL, "key" VARCHAR(200) NOT NULL, lane VARCHAR(200) NOT NULL, kind VARCHAR(64) NOT NULL, body JSON NOT NULL, received_at VARCHAR(40) NOT NULL, due_at VARCHAR(40) NOT NULL, attempts INTEGER NOT NULL, owner VARCHAR(128), leased_until VARCHAR(40), stop_asked_by VARCHAR(256), finished_at VARCHAR(40), PRIMARY KEY (id), UNIQUE ("key") );
+CREATE TABLE inbox ( id INTEGER NOT NULL, "key" VARCHAR(200) NOT NULL, lane VARCHAR(200) NOT NULL, kind VARCHAR(64) NOT NULL, body JSON NOT NULL, received_at VARCHAR(40) NOT NULL, due_at VARCHAR(40) NOT NULL, attempts INTEGER NOT NULL, owner VARCHAR(128), leased_until VARCHAR(40), stop_asked_by VARCHAR(256), finished_at VARCHAR(40), asker VARCHAR(256), turn_at VARCHAR(40), home VARCHAR(128), announced_at VARCHAR(40), throttled_until VARCHAR(40), PRIMARY KEY (id), UNIQUE ("key") );
 CREATE INDEX inbox_lane ON inbox (lane, id);
 CREATE INDEX inbox_waiting ON inbox (finished_at, kind, id);
 CREATE TABLE posted ( "key" VARCHAR(200) NOT NULL, channel VARCHAR(64) NOT NULL, root VARCHAR(64) NOT NULL, message VARCHAR(64), at VARCHAR(40) NOT NULL, PRIMARY KEY ("key") );
@@ -63,4 +63,4 @@ CREATE INDEX signin_name_name ON signin_name (name);
 CREATE TABLE firing_alert ( fingerprint VARCHAR(64) NOT NULL, cluster TEXT NOT NULL, namespace TEXT NOT NULL, name TEXT NOT NULL, received_at VARCHAR(40) NOT NULL, PRIMARY KEY (fingerprint) );
 CREATE TABLE night_approval ( change VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, alias VARCHAR(256) NOT NULL, at VARCHAR(40) NOT NULL, review_due_at VARCHAR(40) NOT NULL, review JSON, PRIMARY KEY (change) );
 CREATE TABLE change_lock ( name VARCHAR(64) NOT NULL, change VARCHAR(32) NOT NULL, use_count INTEGER NOT NULL, PRIMARY KEY (name) );
-INSERT INTO alembic_version VALUES ('r0025');
+INSERT INTO alembic_version VALUES ('r0026');

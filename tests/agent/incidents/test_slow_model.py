@@ -12,6 +12,7 @@ from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.triage import IncidentTriage
 from interlock.agent.incidents.worker import WORK_SLOTS, IncidentWorker
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.fixes.conftest import opened
 from tests.agent.incidents.conftest import Chat, alert, webhook
@@ -33,17 +34,19 @@ def test_more_triages_than_slots_wait_for_the_model_and_count_toward_the_hourly_
         client = IncidentClient(runtime)
         triage = IncidentTriage(runtime, client.incidents, client.settings)
         worker = IncidentWorker(client.incidents, triage, None)
-        worker.start()
+        queue = WorkQueue(runtime.store, client.incidents.clock)
+        worker.join_queue(queue)
+        queue.start()
         try:
             for number in range(allowed_count):
                 send_alert(client, number)
-                worker.wake_up()
+                queue.wake_dispatcher()
                 requests.get(timeout=60)
             last_id = send_alert(client, allowed_count)
             triage.run(client.incidents.get(last_id), lambda _: True)
         finally:
             release.set()
-            worker.stop()
+            queue.stop()
         assert "alerts.triages_per_hour" in client.incidents.get(last_id).problem
 
 

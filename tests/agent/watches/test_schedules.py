@@ -21,6 +21,7 @@ from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.messaging.inbox import Inbox
 from interlock.core.store import Store
 from interlock.core.store.retention import Retention
+from tests.support.inbox import lease_next_delivery
 
 BERLIN = "Europe/Berlin"
 SPRING, AUTUMN = datetime(2027, 3, 27, tzinfo=UTC), datetime(2027, 10, 30, tzinfo=UTC)
@@ -146,7 +147,7 @@ def test_two_replicas_hand_out_each_run_once(either_store: Store) -> None:
         for _ in range(2 * 24):
             calendar.at += timedelta(hours=1)
             list(pool.map(WatchStore.enqueue_due_runs, replicas))
-            while run := inbox.lease_next_delivery([WATCH_RUN_KIND]):
+            while run := lease_next_delivery(inbox, [WATCH_RUN_KIND]):
                 runs[run.body["watch"]] += 1
                 inbox.finish_delivery(run)
     assert runs == {f"w{n}": 2 for n in range(10)}

@@ -39,6 +39,7 @@ from tests.approvals.gate.machine_hands import Hands, Opener
 from tests.approvals.gate.machine_model import Case
 from tests.approvals.gate.machine_watch import ENDS, Frame, Twist
 from tests.approvals.gate.world import PEOPLE
+from tests.support.inbox import lease_next_delivery
 
 ANA_IN_SLACK = "slack:T1/ANA"
 
@@ -275,7 +276,7 @@ class Machine(Hands):
         inbox = Inbox(stage.store, stage.clock, "chat")
         body = {"channel": "C", "root": "1", "user": "ANA"}
         inbox.store_new_deliveries([NewDelivery(str(self.tally["steps"]), QUESTION_KIND, body)])
-        delivery = inbox.lease_next_delivery([QUESTION_KIND])
+        delivery = lease_next_delivery(inbox, [QUESTION_KIND])
         case.is_held = case.is_in_thread and not (case.released_at and stage.clock.now() <= case.released_at)
         with stage.frame(Frame("release", person=releaser)):
             stage.change_client.release_hold(releaser, case.id)

@@ -26,7 +26,7 @@ def test_three_questions_wait_together_on_one_slot(tmp_path):
     with closing(open_default_sqlite_store(migrated(tmp_path / "state"))) as store:
         workers = ThreadWorkers(store, question_worker_count=1, max_waiting=2)
         workers.inbox.store_new_deliveries([NewDelivery(key, QUESTION_KIND, {}) for key in "abc"])
-        workers.start(SimpleNamespace(answer_question=wait_for_model), wait_for_model)
+        workers.start(SimpleNamespace(answer_question=wait_for_model, report_stopped=None), wait_for_model)
         try:
             all_waiting.wait()
         finally:

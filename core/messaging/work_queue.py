@@ -1,0 +1,378 @@
+"""Admits the work of all surfaces. Each process has one queue, and the processes share its rows.
+
+A dispatcher reads the unfinished rows, leases those for which it has a slot, and starts a thread for each. Another
+thread renews the leases. Both use reserved connections, so running work cannot make them wait for the pool.
+
+Guarantees: triage starts first but leaves people a slot. People take turns. While a model's provider throttles
+a running question, no replica starts another, unless it is urgent.
+"""
+
+from __future__ import annotations
+
+import itertools
+import logging
+import secrets
+import socket
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext, suppress
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from datetime import timedelta
+from functools import partial
+
+from sqlalchemy import Connection
+
+from interlock.core.cancellation import Stop, use_stop_signal
+from interlock.core.clock import Clock, format_stored_time
+from interlock.core.context_variables import set_for_block
+from interlock.core.errors import StoreFailed
+from interlock.core.messaging.inbox import Delivery, Inbox, NewDelivery, QueueEntry
+from interlock.core.messaging.leased_jobs import JobQueue
+from interlock.core.messaging.work_kinds import (
+    OutcomeWrite,
+    TriageKind,
+    WorkKind,
+    attempt_announcement,
+    attempt_delivery,
+)
+from interlock.core.slots import WorkSlots
+from interlock.core.store import Store
+
+POLL_SECONDS = 0.5
+_MIN_PAUSE_SECONDS = 0.02
+_RENEWAL_SECONDS = 3.0
+_TAKEOVER_DELAY = timedelta(seconds=10)
+"""After an outage of the database, living owners get this long to renew their expired leases."""
+_NOTICES_AT_ONCE = 4
+_log = logging.getLogger("interlock.chat")
+_CURRENT_RUN: ContextVar[tuple[WorkQueue, _Run] | None] = ContextVar("run", default=None)
+
+MeasureQuestion = Callable[[str], AbstractContextManager[object]]
+
+
+@dataclass(eq=False)
+class _Run:
+    """Work that has a thread. A triage has no delivery. A lower `number` is older."""
+
+    number: int
+    slots: WorkSlots
+    delivery: Delivery | None = None
+    is_question: bool = True
+    is_urgent: bool = False
+    throttled_until: str = ""
+    stop: Stop = field(default_factory=Stop)
+
+
+def _start_thread(work: Callable[[], None]) -> None:
+    threading.Thread(target=work, name="queue.work").start()
+
+
+class WorkQueue:
+    """The queue of one process. Kinds may be registered while it runs."""
+
+    def __init__(
+        self,
+        store: Store,
+        clock: Clock,
+        *,
+        measure_question: MeasureQuestion = nullcontext,
+        start_work: Callable[[Callable[[], None]], None] = _start_thread,
+    ) -> None:
+        self._worker_id = f"{socket.gethostname()}:{secrets.token_hex(6)}"
+        self.inbox = Inbox(store, clock, self._worker_id)
+        self.measure_question = measure_question
+        self._leases = Inbox(store.reserved, clock, self._worker_id)
+        self._jobs = JobQueue(store.reserved, clock, self._worker_id)
+        self._clock = clock
+        self._start_work = start_work
+        self._kinds: dict[str, WorkKind] = {}
+        self._triage: TriageKind | None = None
+        self._triage_numbers = itertools.count()
+        self._waiting_triage_count = 0
+        self._notice_slots = WorkSlots(_NOTICES_AT_ONCE)
+        self._stop_slots = WorkSlots(_NOTICES_AT_ONCE)
+        self._entries: list[QueueEntry] = []
+        self._place_by_key: dict[str, int] = {}
+        self._runs: frozenset[_Run] = frozenset()
+        self._runs_changed = threading.Condition()
+        self._takeover_at = clock.now()
+        self._drain_deadline: float | None = None
+        self._wakeup = threading.Event()
+        self._stopping = threading.Event()
+        self._ended = threading.Event()
+        self._dispatcher = threading.Thread(target=self._dispatch_until_stopped, name="queue.dispatch")
+        self._renewer = threading.Thread(target=self._renew_until_ended, name="queue.leases", daemon=True)
+
+    def register_kind(self, kind: WorkKind) -> None:
+        kind.slots.pool.on_free = self._wake_if_work_waits
+        self._kinds = {**self._kinds, kind.name: kind}
+        self.wake_dispatcher()
+
+    def register_triage(self, triage: TriageKind) -> None:
+        triage.slots.pool.on_free = self._wake_if_work_waits
+        self._triage = triage
+
+    def start(self) -> None:
+        self._dispatcher.start()
+        self._renewer.start()
+
+    @property
+    def is_draining(self) -> bool:
+        return self._drain_deadline is not None
+
+    def begin_drain(self, seconds: float) -> None:
+        """Leave new questions to other processes, and give running work this long. Safe in a signal handler."""
+        self._drain_deadline = time.monotonic() + seconds
+
+    def wait_for_drain(self) -> None:
+        """Wait until no work runs or the drain's time is over. Without a drain, return at once."""
+        with self._runs_changed:
+            while self._runs and time.monotonic() < (self._drain_deadline or 0):
+                self._runs_changed.wait(POLL_SECONDS)
+
+    def stop(self) -> None:
+        """Cancel the running work, and release its rows to other processes."""
+        self._stopping.set()
+        self.wake_dispatcher()
+        if self._dispatcher.is_alive():
+            self._dispatcher.join()
+        for run in self._runs:
+            run.stop.set()
+        with self._runs_changed:
+            self._runs_changed.wait_for(lambda: not self._runs)
+        self._ended.set()
+        if self._renewer.is_alive():
+            self._renewer.join()
+        with suppress(StoreFailed):
+            self._leases.release_home_deliveries()
+
+    def wake_dispatcher(self) -> None:
+        self._wakeup.set()
+
+    def enqueue(
+        self,
+        delivery: NewDelivery,
+        *,
+        run_here: bool = False,
+        beside: Callable[[Connection], object] = lambda _: None,
+    ) -> bool:
+        """Store a question, and call `beside` in that transaction. Return False if its key is known.
+
+        With `run_here`, no other process starts it while this one lives. Raises QueueFull past the limit.
+        """
+        slots = self._kinds[delivery.kind].slots.outermost
+        rival_kinds = [kind.name for kind in self._kinds.values() if kind.slots.outermost is slots]
+        is_new = self.inbox.admit_delivery(delivery, rival_kinds, is_home=run_here, beside=beside)
+        self.wake_dispatcher()
+        return is_new
+
+    def request_delivery_stop(self, key: str, stopped_by: str) -> bool:
+        """Stop a waiting or running delivery in any process. Return False if it is already finished."""
+        was_requested = self.inbox.request_delivery_stop(key, stopped_by)
+        for run in self._runs:
+            if was_requested and run.delivery and run.delivery.key == key:
+                run.stop.set()
+        self.wake_dispatcher()
+        return was_requested
+
+    def get_place(self, key: str) -> int:
+        """Return a question's place at the last poll: 1 if it is next, and 0 if it does not wait."""
+        return self._place_by_key.get(key, 0)
+
+    def has_later_deliveries(self, delivery: Delivery) -> bool:
+        """Return whether the last poll saw a later row in the delivery's lane, or in a lane below it."""
+        return any(entry.id > delivery.id and entry.lane.startswith(delivery.lane) for entry in self._entries)
+
+    def count_running_questions(self) -> int:
+        return sum(run.is_question for run in self._runs)
+
+    def count_waiting_questions(self) -> int:
+        """Count those of all processes, without the questions that wait for an earlier one of their lane."""
+        first_keys = {entry.key for entry in self._entries if not entry.is_behind}
+        return len(first_keys & self._place_by_key.keys()) + self._waiting_triage_count
+
+    def count_free_slots(self) -> int:
+        question_slots = {kind.slots.outermost for kind in self._kinds.values() if kind.is_question}
+        return sum(slots.free_count for slots in question_slots)
+
+    def dispatch_work(self) -> None:
+        """Poll once, and start all that can start."""
+        try:
+            runs = self._runs
+            self._entries = self._leases.list_queue_entries()
+            stopped_ids = {entry.id for entry in self._entries if entry.is_stopped}
+            for run in runs:
+                if run.delivery and run.delivery.id in stopped_ids:
+                    run.stop.set()
+            self._start_triages()
+            self._start_deliveries({run.delivery.id for run in runs if run.delivery})
+        except StoreFailed:
+            self._takeover_at = self._clock.now() + _TAKEOVER_DELAY
+
+    def renew_leases(self) -> None:
+        """Extend this process's leases, and cancel the work whose lease another process has taken."""
+        run_by_id = {run.delivery.id: run for run in self._runs if run.delivery}
+        if run_by_id or any(entry.is_home for entry in self._entries):
+            with suppress(StoreFailed):
+                for lost_id in run_by_id.keys() - self._leases.renew_leases(run_by_id):
+                    run_by_id[lost_id].stop.set()
+
+    def _start_triages(self) -> None:
+        triage = self._triage
+        if triage is None or self._clock.now() < self._takeover_at:
+            return
+        due_count = self._jobs.count_due_jobs(triage.name)
+        can_start = not self.is_draining and not self._list_throttled_numbers(of_triages=True)
+        while due_count and can_start and triage.slots.reserve_slot():
+            run = _Run(next(self._triage_numbers), triage.slots)
+            self._start_run(run, partial(triage.run_next_job, f"{self._worker_id}:{run.number}"))
+            due_count -= 1
+        self._waiting_triage_count = due_count
+
+    def _start_deliveries(self, running_ids: set[int]) -> None:
+        is_throttled = bool(self._list_throttled_numbers(of_triages=False))
+        waiting_counts = Counter[WorkSlots]()
+        full_slots: set[WorkSlots] = set()
+        place_by_key = {}
+        for entry in self._entries:
+            kind = self._kinds.get(entry.kind)
+            if kind is None or entry.is_running:
+                continue
+            is_idle = entry.id not in running_ids
+            slots = self._stop_slots if entry.is_stopped else kind.slots
+            if (
+                is_idle
+                and slots not in full_slots
+                and self._may_start(entry, kind, is_throttled=is_throttled)
+            ):
+                if slots.reserve_slot(spare_count=self._count_triage_share(entry, kind)):
+                    self._start_delivery(entry, kind, slots)
+                    continue
+                full_slots.add(slots)  # A slot that becomes free during this pass is not for a later row.
+            if kind.is_question:
+                place_by_key[entry.key] = waiting_counts[kind.slots.outermost] + 1
+                waiting_counts[kind.slots.outermost] += not entry.is_behind
+                if (
+                    is_idle
+                    and kind.announce_place
+                    and entry.needs_notice
+                    and self._notice_slots.reserve_slot()
+                ):
+                    self._start_delivery(entry, kind, self._notice_slots, place=place_by_key[entry.key])
+        self._place_by_key = place_by_key
+
+    def _may_start(self, entry: QueueEntry, kind: WorkKind, *, is_throttled: bool) -> bool:
+        if not entry.is_ready or (entry.has_expired_lease and self._clock.now() < self._takeover_at):
+            return False
+        if entry.is_stopped:
+            return True
+        if self.is_draining and not (entry.is_home or kind.starts_while_draining):
+            return False
+        return entry.is_urgent or not (is_throttled and kind.is_question)
+
+    def _count_triage_share(self, entry: QueueEntry, kind: WorkKind) -> int:
+        """Each triage that computes takes the processor time of one question."""
+        if self._triage is None or entry.is_urgent or not kind.is_question:
+            return 0
+        return self._triage.slots.pool.capacity - self._triage.slots.pool.free_count
+
+    def _start_delivery(self, entry: QueueEntry, kind: WorkKind, slots: WorkSlots, *, place: int = 0) -> None:
+        """Lease the row and start its thread in a reserved slot. With `place`, only tell the asker."""
+        delivery = None
+        try:
+            delivery = self._leases.lease_delivery(entry.id, to_announce=bool(place))
+        finally:
+            if delivery is None:
+                slots.cancel_reservation()
+        if delivery is None:
+            return
+        is_question = kind.is_question and slots is kind.slots
+        run = _Run(entry.id, slots, delivery, is_question=is_question, is_urgent=entry.is_urgent)
+        if entry.is_stopped:
+            run.stop.set()
+        attempt = partial(attempt_announcement, place=place) if place else attempt_delivery
+        self._start_run(run, lambda: self._store_outcome(attempt(kind, delivery, self.inbox)))
+
+    def _store_outcome(self, write_outcome: OutcomeWrite) -> None:
+        """Outlast an outage of the database, so that finished work is not done again."""
+        while True:
+            with suppress(StoreFailed):
+                write_outcome()
+                return
+            if self._stopping.wait(POLL_SECONDS):
+                return
+
+    def _start_run(self, run: _Run, work: Callable[[], object]) -> None:
+        def run_work() -> None:
+            try:
+                with (
+                    run.slots.hold_reserved_slot(),
+                    use_stop_signal(run.stop),
+                    set_for_block(_CURRENT_RUN, (self, run)),
+                    suppress(StoreFailed),
+                ):
+                    work()
+            finally:
+                self._forget_run(run)
+
+        with self._runs_changed:
+            self._runs |= {run}
+        try:
+            self._start_work(run_work)
+        except RuntimeError:  # The system allows no more threads. The lease expires.
+            run.slots.cancel_reservation()
+            self._forget_run(run)
+            raise
+
+    def _forget_run(self, run: _Run) -> None:
+        with self._runs_changed:
+            self._runs -= {run}
+            self._runs_changed.notify_all()
+        self.wake_dispatcher()
+
+    def _list_throttled_numbers(self, *, of_triages: bool) -> list[int]:
+        """Triages and people's questions never wait for each other, so that neither gets the whole quota."""
+        if not of_triages:
+            return [entry.id for entry in self._entries if entry.is_throttled]
+        now = format_stored_time(self._clock.now())
+        return [run.number for run in self._runs if not run.delivery and run.throttled_until > now]
+
+    def _wake_if_work_waits(self) -> None:
+        if self._waiting_triage_count or self._place_by_key:
+            self.wake_dispatcher()
+
+    def _dispatch_until_stopped(self) -> None:
+        while not self._stopping.wait(_MIN_PAUSE_SECONDS):
+            self._wakeup.clear()
+            try:
+                self.dispatch_work()
+            except Exception as error:  # Without this thread, the process would answer nobody.
+                _log.error("the queue failed with %s", type(error).__name__)
+            self._wakeup.wait(POLL_SECONDS)
+
+    def _renew_until_ended(self) -> None:
+        while not self._ended.wait(_RENEWAL_SECONDS):
+            self.renew_leases()
+
+    @staticmethod
+    def claim_provider(seconds: float) -> None:
+        """Make younger questions leave the model's provider to the current one, until it ends or the time is over."""
+        if current_run := _CURRENT_RUN.get():
+            queue, run = current_run
+            run.throttled_until = format_stored_time(queue._clock.now() + timedelta(seconds=seconds))
+            if run.delivery and run.is_question:
+                with suppress(StoreFailed):
+                    queue.inbox.mark_delivery_throttled(run.delivery, run.throttled_until)
+                queue.wake_dispatcher()
+
+    @staticmethod
+    def is_provider_claimed() -> bool:
+        """Return whether the current question must let an older one call the model first."""
+        if not (current_run := _CURRENT_RUN.get()):
+            return False
+        queue, run = current_run
+        numbers = queue._list_throttled_numbers(of_triages=run.delivery is None)
+        return run.is_question and not run.is_urgent and any(number < run.number for number in numbers)
