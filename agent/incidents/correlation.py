@@ -28,7 +28,7 @@ from interlock.agent.incidents.incident import Incident, IncidentAlert
 from interlock.agent.incidents.intake import INCIDENT_JOB_KIND
 from interlock.agent.incidents.regrouping import AlertMover
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.incidents.store import IncidentStore, lock_incident_intake
+from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.triage import LeaseLost
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import Job, JobQueue
@@ -76,8 +76,7 @@ class AlertCorrelator:
             has_unexamined_alerts = self._examine_alerts(
                 self.runtime.clusters.resolve_alias(incident.cluster), neighbours
             )
-            with self.incidents.store.write() as connection:
-                lock_incident_intake(connection)
+            with self.incidents.lock_alerts() as connection:
                 if not jobs.has_lease(connection, job):
                     raise LeaseLost(f"another process handles {incident.id}")
                 changed_ids = self._move_alerts(connection, incident)

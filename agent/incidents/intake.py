@@ -40,7 +40,6 @@ from interlock.agent.incidents.rules import (
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import (
     IncidentStore,
-    lock_incident_intake,
     parse_stored_time,
 )
 from interlock.core.clock import format_stored_time
@@ -97,8 +96,7 @@ class AlertIntake:
         Raises StoreFailed if nothing could be stored. The sender should then try again.
         """
         now = self._incidents.clock.now()
-        with self._incidents.store.write() as connection:
-            lock_incident_intake(connection)
+        with self._incidents.lock_alerts() as connection:
             delivery = _Delivery(self._incidents, connection, self._settings, now)
             delivery.load_known_alerts_and_incidents(alerts)
             for alert in sorted(

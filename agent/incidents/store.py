@@ -6,12 +6,12 @@ It reads one incident or a list, and updates single fields. The `intake` module 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import AbstractContextManager
 from datetime import datetime
 from typing import Any
 
 from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, Row, func, insert, select, update
-from sqlalchemy import text as sql_text
 
 from interlock.agent.alerts.alert import AlertStatus
 from interlock.agent.incidents.incident import (
@@ -51,6 +51,10 @@ class IncidentStore:
     def __init__(self, store: Store, clock: Clock) -> None:
         self.store = store
         self.clock = clock
+
+    def lock_alerts(self) -> AbstractContextManager[Connection]:
+        """Open the one transaction that may assign alerts to incidents now."""
+        return self.store.write_exclusively(_INTAKE_LOCK_KEY)
 
     def get(self, id: str) -> Incident:
         """Return one incident with its timeline and up to `MAX_LOADED_ALERTS` of its alerts.
@@ -105,8 +109,7 @@ class IncidentStore:
         return connection.execute(query.order_by(incident.c.opened_at).limit(limit)).scalars().all()
 
     def save_alert_causes(self, causes: Sequence[tuple[IncidentAlert, AlertCause]]) -> None:
-        with self.store.write() as connection:
-            lock_incident_intake(connection)
+        with self.lock_alerts() as connection:
             for alert, cause in causes:
                 statement = update(incident_alert).where(build_alert_condition(alert))
                 connection.execute(
@@ -175,12 +178,6 @@ class IncidentStore:
                 incident=incident_id, at=at, kind=kind, principal=truncated_principal, text=text
             )
         )
-
-
-def lock_incident_intake(connection: Connection) -> None:
-    """Wait until no other transaction assigns alerts to incidents. SQLite has only one writer anyway."""
-    if connection.dialect.name == "postgresql":
-        connection.execute(sql_text("SELECT pg_advisory_xact_lock(:key)"), {"key": _INTAKE_LOCK_KEY})
 
 
 def build_alert_condition(alert: IncidentAlert) -> ColumnElement[bool]:

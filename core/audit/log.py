@@ -13,6 +13,8 @@ checkpoint can still be removed unnoticed; `Verification.sealed` says how many r
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import islice
 from typing import TYPE_CHECKING, cast
 
 from pydantic import JsonValue
@@ -33,6 +35,7 @@ from interlock.core.audit.spool import Spool, SpoolEntry, compute_spool_batch_id
 from interlock.core.clock import Clock
 from interlock.core.errors import StoreFailed
 from interlock.core.store import Store
+from interlock.core.store.group_commit import GroupCommitter
 from interlock.core.store.tables import audit, cursor
 
 if TYPE_CHECKING:
@@ -42,6 +45,14 @@ _PAGE_SIZE = 2_000
 _WRITER_LOCK_ID = 0x696E7465  # the PostgreSQL advisory lock that serializes writers
 _SELECT_LAST_ROW = select(audit.c.seq, audit.c.hash).order_by(audit.c.seq.desc()).limit(1)
 _INSERT_ROW = insert(audit)
+AuditEntry = tuple[str, Mapping[str, JsonValue]]
+"""The kind and the body of a record that is not written yet."""
+
+
+@dataclass(frozen=True)
+class _AppendRequest:
+    entries: Sequence[AuditEntry]
+    beside: Callable[[Connection], None]
 
 
 class AuditLog:
@@ -62,6 +73,7 @@ class AuditLog:
         self._spool = spool
         self._pseudonyms = Pseudonyms()
         self._observers: list[Callable[[Record], None]] = []
+        self._committer = GroupCommitter(store, self._write_requests)
 
     @property
     def store(self) -> Store:
@@ -82,15 +94,22 @@ class AuditLog:
         """Write one record, which is durable before this method returns.
 
         `body` must already be free of secrets. `beside` can write other data in the same transaction.
+        Concurrent callers share that transaction, so `beside` may run in another thread, and again after a
+        rollback. It must use only the connection that it gets.
 
         Raises StoreFailed if the record could not be written. A change must not happen without its record.
         """
+        return self.append_all([(kind, body)], beside=beside)[0]
+
+    def append_all(
+        self, entries: Sequence[AuditEntry], *, beside: Callable[[Connection], None] = lambda _: None
+    ) -> list[Record]:
+        """Write several records as `append` does: in their order, and all or none."""
         self._flush_spool()
-        with self._store.write() as connection:
-            beside(connection)
-            record = self.append_in(connection, kind, body)
-        self.written(record)
-        return record
+        records = self._committer.commit_request(_AppendRequest(entries, beside))
+        for record in records:
+            self.written(record)
+        return records
 
     def written(self, record: Record) -> None:
         """Create a checkpoint if one is due after `record`, and pass the record to the observers.
@@ -110,10 +129,15 @@ class AuditLog:
         Use this only for reads. An operation that changes something must use `append`, so that it is refused
         if its record cannot be written.
         """
+        return self.note_all([(kind, body)])
+
+    def note_all(self, entries: Sequence[AuditEntry]) -> bool:
+        """Write the records of several reads as `note` does, in one transaction. Return False if one is lost."""
         try:
-            self.append(kind, body)
+            self.append_all(entries)
         except StoreFailed:
-            return self._try_spool_record(kind, body)
+            spooled_count = sum(self._try_spool_record(kind, body) for kind, body in entries)
+            return spooled_count == len(entries)
         return True
 
     def append_in(
@@ -122,26 +146,49 @@ class AuditLog:
         """Write one record in the caller's transaction, so that it commits or rolls back with the operation
         that it describes.
         """
+        return self._insert_records(connection, [(kind, body)], at)[0]
+
+    def _write_requests(
+        self, connection: Connection, requests: Sequence[_AppendRequest]
+    ) -> list[list[Record]]:
+        # The other data comes first, so that the lock of the chain is held briefly.
+        for request in requests:
+            request.beside(connection)
+        entries = [entry for request in requests for entry in request.entries]
+        records = iter(self._insert_records(connection, entries))
+        return [list(islice(records, len(request.entries))) for request in requests]
+
+    def _insert_records(
+        self, connection: Connection, entries: Sequence[AuditEntry], at: str = ""
+    ) -> list[Record]:
+        if not entries:
+            return []
         at = at or self._clock.now().isoformat()
         if connection.dialect.name == "postgresql":
             connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _WRITER_LOCK_ID})
         last_row = connection.execute(_SELECT_LAST_ROW).first()
         seq, previous_hash = (last_row.seq + 1, last_row.hash) if last_row else (1, GENESIS)
-        masked_body = self._pseudonyms.pseudonymize_body(body, connection)
-        content = encode_record_content(seq, at, kind, masked_body)
-        record_hash = link(previous_hash, content)
-        connection.execute(
-            _INSERT_ROW,
-            {
-                "seq": seq,
-                "at": at,
-                "kind": kind,
-                "body": content,
-                "previous": previous_hash,
-                "hash": record_hash,
-            },
-        )
-        return Record(seq, at, kind, masked_body, previous_hash, record_hash)
+        masked_bodies = self._pseudonyms.pseudonymize_bodies([body for _, body in entries], connection)
+        records = []
+        rows = []
+        for (kind, _), masked_body in zip(entries, masked_bodies, strict=True):
+            content = encode_record_content(seq, at, kind, masked_body)
+            record_hash = link(previous_hash, content)
+            records.append(Record(seq, at, kind, masked_body, previous_hash, record_hash))
+            rows.append(
+                {
+                    "seq": seq,
+                    "at": at,
+                    "kind": kind,
+                    "body": content,
+                    "previous": previous_hash,
+                    "hash": record_hash,
+                }
+            )
+            seq += 1
+            previous_hash = record_hash
+        connection.execute(_INSERT_ROW, rows)
+        return records
 
     def tail(self, count: int = 20) -> list[Record]:
         """Return the newest `count` records, oldest first."""

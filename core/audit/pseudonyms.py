@@ -8,7 +8,7 @@ computed from it.
 from __future__ import annotations
 
 import secrets
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 
 from pydantic import JsonValue
 from sqlalchemy import Connection, bindparam, delete, insert, select
@@ -19,21 +19,21 @@ PRINCIPAL_FIELDS = frozenset({"principal", "principals", "requesters", "approver
 """The fields of a record's body that hold a principal's id or a list of such ids."""
 _PSEUDONYM_PREFIX = "person_"
 _SELECT_PSEUDONYM = select(person.c.pseudonym).where(person.c.principal == bindparam("principal"))
+_SELECT_PEOPLE = select(person).where(person.c.principal.in_(bindparam("principals", expanding=True)))
 
 
 class Pseudonyms:
     """Looks up or creates pseudonyms, in the transaction of the audit record that needs them."""
 
-    def pseudonymize_body(
-        self, body: Mapping[str, JsonValue], connection: Connection
-    ) -> dict[str, JsonValue]:
-        """Return `body` with the ids in its `PRINCIPAL_FIELDS`, at any depth, replaced by pseudonyms."""
-        return {
-            key: self._pseudonymize_principal_field(value, connection)
-            if key in PRINCIPAL_FIELDS
-            else self._pseudonymize_nested_fields(value, connection)
-            for key, value in body.items()
-        }
+    def pseudonymize_bodies(
+        self, bodies: Sequence[Mapping[str, JsonValue]], connection: Connection
+    ) -> list[dict[str, JsonValue]]:
+        """Return the bodies with the ids in their `PRINCIPAL_FIELDS`, at any depth, replaced by pseudonyms."""
+        principals: set[str] = set()
+        for body in bodies:
+            _map_principals(body, principals.add)
+        pseudonyms = _get_or_create_pseudonyms(principals, connection) if principals else {}
+        return [_map_principals(body, pseudonyms.get) for body in bodies]
 
     def forget_principal(self, principal: str, connection: Connection) -> str | None:
         """Delete the link between a principal and its pseudonym.
@@ -48,29 +48,30 @@ class Pseudonyms:
         """Return the name behind each pseudonym, for every person who has not been forgotten."""
         return {row.pseudonym: row.principal for row in connection.execute(select(person))}
 
-    def _pseudonymize_nested_fields(self, value: JsonValue, connection: Connection) -> JsonValue:
+
+def _map_principals(
+    body: Mapping[str, JsonValue], convert: Callable[[str], JsonValue]
+) -> dict[str, JsonValue]:
+    def map_value(key: str, value: JsonValue) -> JsonValue:
         if isinstance(value, dict):
-            return self.pseudonymize_body(value, connection)
+            return _map_principals(value, convert)
         if isinstance(value, list):
-            return [self._pseudonymize_nested_fields(element, connection) for element in value]
+            return [map_value(key, element) for element in value]
+        if key in PRINCIPAL_FIELDS and value and isinstance(value, str):
+            return value if value.startswith(_PSEUDONYM_PREFIX) else convert(value)
         return value
 
-    def _pseudonymize_principal_field(self, value: JsonValue, connection: Connection) -> JsonValue:
-        if isinstance(value, str):
-            return self._get_or_create_pseudonym(value, connection)
-        if isinstance(value, list):
-            return [self._pseudonymize_principal_field(element, connection) for element in value]
-        return self._pseudonymize_nested_fields(value, connection)
+    return {key: map_value(key, value) for key, value in body.items()}
 
-    def _get_or_create_pseudonym(self, principal: str, connection: Connection) -> str:
-        if not principal or principal.startswith(_PSEUDONYM_PREFIX):
-            return principal
-        # Not cached, because another process may have forgotten this person in the meantime.
-        pseudonym = connection.execute(_SELECT_PSEUDONYM, {"principal": principal}).scalar()
-        if pseudonym is None:
-            pseudonym = _PSEUDONYM_PREFIX + secrets.token_hex(8)
-            connection.execute(insert(person).values(pseudonym=pseudonym, principal=principal))
-        return str(pseudonym)
+
+def _get_or_create_pseudonyms(principals: set[str], connection: Connection) -> dict[str, str]:
+    # Not cached, because another process may have forgotten a person in the meantime.
+    rows = connection.execute(_SELECT_PEOPLE, {"principals": list(principals)})
+    pseudonyms = {row.principal: row.pseudonym for row in rows}
+    for principal in principals - pseudonyms.keys():
+        pseudonyms[principal] = _PSEUDONYM_PREFIX + secrets.token_hex(8)
+        connection.execute(insert(person).values(pseudonym=pseudonyms[principal], principal=principal))
+    return pseudonyms
 
 
 def replace_pseudonyms_with_names(

@@ -35,6 +35,7 @@ MIGRATION_LOCK_KEY = 0x696E7466  # the advisory lock that lets only one process 
 _POSTGRES_SCHEMES = ("postgresql", "postgres")
 _POSTGRES_TIMEOUTS = {"connect_timeout": "5", "tcp_user_timeout": "15000"}
 _WRITER_QUEUE_SECONDS = 10
+_EXCLUSIVE_QUEUE_SECONDS = 60
 _RETRY_DELAY_SECONDS = 0.25
 _DOCTOR_HINT = "see `interlock doctor`"
 
@@ -53,6 +54,7 @@ class Store:
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
         self._writer_lock = threading.RLock()
+        self._exclusive_locks: dict[int, threading.Lock] = {}
 
     @contextmanager
     def write(self) -> Iterator[Connection]:
@@ -70,6 +72,23 @@ class Store:
         finally:
             if has_lock:
                 self._writer_lock.release()
+
+    @contextmanager
+    def write_exclusively(self, lock_key: int) -> Iterator[Connection]:
+        """Open a write transaction that no other with this key overlaps, in any process.
+
+        The writers of this process queue before they take a connection, so they leave the pool to others.
+        """
+        lock = self._exclusive_locks.setdefault(lock_key, threading.Lock())
+        if not lock.acquire(timeout=_EXCLUSIVE_QUEUE_SECONDS):
+            raise StoreFailed("our own database is too slow: a write did not get its turn", hint=_DOCTOR_HINT)
+        try:
+            with self.write() as connection:
+                if connection.dialect.name == "postgresql":
+                    connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": lock_key})
+                yield connection
+        finally:
+            lock.release()
 
     @contextmanager
     def read(self) -> Iterator[Connection]:
