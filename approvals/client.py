@@ -137,6 +137,7 @@ class ChangeClient(ChangeViewer):
         break_glass: bool = False,
         co_author_ids: Sequence[str] = (),
         alias_ids: Sequence[str] = (),
+        change_id: str = "",
     ) -> Change:
         """Submit a request for a change on behalf of `principal`, and return the change.
 
@@ -147,7 +148,7 @@ class ChangeClient(ChangeViewer):
         contributed to that conversation; none of them may approve. `automated` means that no person asked;
         requests from services always count as automated. `break_glass` bypasses a freeze if the policy allows
         that. `alias_ids` are the principal's own other ids. `co_author_ids` are those of the co-requesters who
-        typed this request; they may withdraw it too.
+        typed this request; they may withdraw it too. `change_id` replaces a random id, and is accepted only once.
 
         Raises UnknownName or BadInput if the action or its arguments are invalid, or the reason is empty.
         Raises PolicyDenied if the policy refuses, changes are halted, or the requester has `MAX_OPEN_CHANGES`
@@ -211,7 +212,7 @@ class ChangeClient(ChangeViewer):
                 dict.fromkeys(principal_id for principal_id in all_ids if principal_id not in requester_ids)
             ),
         )
-        change_id = f"chg-{secrets.token_hex(6)}"
+        change_id = change_id or f"chg-{secrets.token_hex(6)}"
         self._change_store.add_request(
             change_id,
             change_request,
@@ -225,9 +226,20 @@ class ChangeClient(ChangeViewer):
             change = self._preview(change_id)
         except TransitionNotAllowed:
             change = self.get_redacted_change(change_id)  # The worker previewed the request first.
+        return self._build_requester_view(principal, change)
+
+    def get_requested_change(self, principal: Principal, change_id: str) -> Change:
+        """Return a change as `request_change` does. The caller must know that the principal requested it."""
+        try:
+            return self.get(principal, change_id)
+        except PolicyDenied:
+            change = self.get_redacted_change(change_id)
+            return self._build_requester_view(principal, replace(change, card=None))
+
+    def _build_requester_view(self, principal: Principal, change: Change) -> Change:
         change = self.add_waiting_details(change, shows_names=is_private_view(principal))
         change = self.reveal_reason(change, [principal])
-        return select_change_view(effective_policy.policy, principal, change)
+        return select_change_view(self._get_policy().policy, principal, change)
 
     def _redact_reason(self, reason: str) -> str:
         redacted_reason = self._redactor.clean_text(reason.strip()[:MAX_REASON_LENGTH]).strip()

@@ -64,6 +64,8 @@ class Submission:
     conflicting_ids: Sequence[str] = ()
     started_ids: Sequence[str] = ()
     """Those of `replaced_ids` that had started."""
+    is_substitute: bool = False
+    """Whether `change` is what an earlier attempt at the question requested, and differs from this request."""
 
 
 def request_offered_change(
@@ -154,6 +156,7 @@ def submit_request(
     co_requester_ids: Sequence[str],
     co_author_ids: Sequence[str] = (),
     alias_ids: Sequence[str] = (),
+    change_id: str = "",
 ) -> Submission:
     """Request a change as the record's reader, and withdraw their open requests that it corrects.
 
@@ -184,6 +187,7 @@ def submit_request(
             co_requester_ids=co_requester_ids,
             co_author_ids=co_author_ids,
             alias_ids=alias_ids,
+            change_id=change_id,
         )
         known_ids = {earlier.id for earlier in record.changes}
         is_new = change.conversation == record.conversation and change.id not in known_ids

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from hashlib import sha256
 from typing import TYPE_CHECKING
 
 from pydantic import Field, JsonValue
@@ -87,6 +88,8 @@ class Question:
     """Reads the chat channel, if a language model asks for it."""
     source_calls: tuple[CallRecord, ...] = ()
     """What a model had read when it worded `text`. The answer inherits their readers."""
+    retry_key: str = ""
+    """What all attempts at a question without a `key` have in common."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:
@@ -97,6 +100,15 @@ class Question:
     @property
     def asks_for_summary(self) -> bool:
         return bool(self.discussion or self.summarized_conversations)
+
+    def compute_effect_digest(self, kind: str, position: int) -> str:
+        """Return a name for a side effect that is the same in each attempt, or '' if there is only one attempt.
+
+        The text counts, because a question that has absorbed a later message asks for something else.
+        """
+        key = self.key or self.retry_key
+        identity = json.dumps([key, self.principal.id, self.text, kind, position])
+        return sha256(identity.encode()).hexdigest() if key else ""
 
 
 class StoredQuestion(StrictModel):

@@ -12,6 +12,7 @@ change comes back as an event in the conversation.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import chain
@@ -25,10 +26,11 @@ from interlock.agent.incidents.record import load_incident_record
 from interlock.agent.offers.drafts import DRAFT_ACTION
 from interlock.agent.offers.fix_tool import build_checked_offers
 from interlock.agent.offers.requests import Submission, find_offered_symptom, submit_request
+from interlock.agent.turn.earlier_attempts import EarlierAttempts
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.core.clock import SystemClock
-from interlock.core.errors import NotFound, PolicyDenied, StoreFailed
+from interlock.core.errors import InterlockError, NotFound, PolicyDenied, StoreFailed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import view_json
@@ -76,6 +78,7 @@ class ChangeRequester:
     author: str
     threads: ThreadStore
     list_read_calls: Callable[[str], Sequence[CallRecord]]
+    earlier_attempts: EarlierAttempts
     contributors: Sequence[str] = ()
     requested_changes: list[Change] = field(default_factory=list)
     reported_count: int = 0
@@ -107,15 +110,33 @@ class ChangeRequester:
             raise PolicyDenied(
                 "a person requests a draft with its button", rule="draft-audience", hint="call iac_draft"
             )
+        if action == "pull-request":  # Every reader of the repository would see these texts.
+            args = {name: value for name, value in args.items() if name not in ("cause", "evidence")}
+        reason = f"[written by {self.author}]{f' [named by {runbook}]' if runbook else ''} {reason}"
+        request = Offer(label="", action=action, args=args, reason=reason)
+        with self.earlier_attempts.lock:
+            self.adopt_earlier_changes()
+            if self.earlier_attempts.changes:
+                return _select_earlier_submission(self.earlier_attempts.changes, request)
+            try:
+                submission = self._submit_new_request(request, is_fix=is_fix)
+            except InterlockError as error:
+                if not isinstance(error, StoreFailed):  # Otherwise, another attempt may have taken the id.
+                    self.earlier_attempts.pass_own_request()
+                raise
+            self.earlier_attempts.pass_own_request()
+            return submission
+
+    def adopt_earlier_changes(self) -> None:
+        """Count the requests of earlier attempts at this question as this attempt's own."""
+        self.requested_changes += self.earlier_attempts.load_changes()
+
+    def _submit_new_request(self, request: Offer, *, is_fix: bool | None) -> Submission:
         if len(self.requested_changes) >= MAX_CHANGES_PER_QUESTION:
             raise PolicyDenied(
                 f"a question asks for {MAX_CHANGES_PER_QUESTION} changes at most",
                 rule="requests-per-question",
             )
-        if action == "pull-request":  # Every reader of the repository would see these texts.
-            args = {name: value for name, value in args.items() if name not in ("cause", "evidence")}
-        reason = f"[written by {self.author}]{f' [named by {runbook}]' if runbook else ''} {reason}"
-        request = Offer(label="", action=action, args=args, reason=reason)
         if self.list_requester_ids:
             speakers = tuple(sorted(self.list_requester_ids(request)))
         else:
@@ -130,10 +151,11 @@ class ChangeRequester:
             self.runtime,
             record,
             request,
-            read_calls=self.list_read_calls(reason),
+            read_calls=self.list_read_calls(request.reason),
             symptom=symptom,
             co_requester_ids=(*self.contributors, *speakers),
             co_author_ids=self.contributors,
+            change_id=self.earlier_attempts.next_change_id,
         )
         self.requested_changes.append(submission.change)
         return submission
@@ -187,7 +209,7 @@ def create_change_requester(
     principal = runtime.people.resolve_principal(question.principal).principal
     contributors = (question.principal.id, *question.fed_by)
     threads = ThreadStore(runtime.store, runtime.clock)
-    return ChangeRequester(
+    requester = ChangeRequester(
         runtime,
         evidence,
         runtime.approvals.change_client,
@@ -196,9 +218,21 @@ def create_change_requester(
         author=author,
         threads=threads,
         list_read_calls=list_read_calls,
+        earlier_attempts=EarlierAttempts(runtime.approvals.change_client, question, principal),
         contributors=contributors,
         can_request=question.can_request_changes,
     )
+    with suppress(InterlockError):  # Each request looks again, and fails if it cannot.
+        requester.adopt_earlier_changes()
+    return requester
+
+
+def _select_earlier_submission(changes: Sequence[Change], request: Offer) -> Submission:
+    """Code cannot tell a further wish from the same wish in other words, so a retry requests nothing new."""
+    for change in changes:
+        if change.matches_request(request.action, request.args):
+            return Submission(change, is_new=False)
+    return Submission(changes[-1], is_new=False, is_substitute=True)
 
 
 class RequestArgs(Args):
@@ -281,7 +315,12 @@ def build_change_request_tool(
 
 
 def _describe_earlier_requests(submission: Submission) -> Iterator[str]:
-    if not submission.is_new:
+    if submission.is_substitute:
+        yield (
+            "This call requested nothing: an interrupted attempt at this question had requested the change below."
+            " Say so. For any further change, the person must ask again."
+        )
+    elif not submission.is_new:
         yield "This change was requested already."
     for change_id in submission.replaced_ids:
         if change_id in submission.started_ids:

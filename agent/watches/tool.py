@@ -11,7 +11,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from hashlib import sha256
+from itertools import count
+from secrets import token_hex
 from typing import TYPE_CHECKING, Annotated, Literal, Protocol
 from zoneinfo import ZoneInfo
 
@@ -99,6 +100,7 @@ class WatchTool(Tool[WatchArgs]):
         self._runtime, self._question, self._subscriber = runtime, question, subscriber
         self._owner = question.principal.id
         self._collected_evidence: list[Evidence] = []
+        self._watch_positions = count()
 
     def run(self, args: WatchArgs, context: Context) -> Result:
         """Perform the requested watch operation and report the result."""
@@ -136,9 +138,9 @@ class WatchTool(Tool[WatchArgs]):
         )
         if observation.state != "waiting":
             return [observation.text, "There is nothing to wait for."]
-        watch_id = self._store_new_watch(cluster, until=until).watch.id
+        watch = self._store_new_watch(cluster, until=until).watch
         return [
-            f"I will tell you here {until}, within {format_duration(CONDITION_TIMEOUT)} (watch {watch_id}).",
+            f"I will tell you here {watch.until}, within {format_duration(CONDITION_TIMEOUT)} (watch {watch.id}).",
             f"Now: {observation.text}",
         ]
 
@@ -151,8 +153,9 @@ class WatchTool(Tool[WatchArgs]):
         cluster = context.resolve_cluster_name(args.cluster) if args.cluster else ""
         questions = [*map(self._runtime.redactor.clean_text, args.questions)]
         source_calls = self._list_question_sources(args.questions)
-        self._turn.uncited_calls += source_calls
         stored_watch = self._store_new_watch(cluster, source_calls, schedule=schedule, questions=questions)
+        self._turn.uncited_calls += stored_watch.watch.source_calls
+        schedule = stored_watch.watch.schedule or schedule
         first_run_time = stored_watch.due_at.astimezone(ZoneInfo(schedule.zone))
         return [
             f"Watch {stored_watch.watch.id} asks {describe_watch(stored_watch.watch)}",
@@ -192,7 +195,7 @@ class WatchTool(Tool[WatchArgs]):
         else:
             watch = self._store_new_watch(cluster, merge=merge).watch
         return [
-            f"I follow {merge} into cluster {cluster}, and will report here once (watch {watch.id}).",
+            f"I follow {watch.merge} into cluster {watch.cluster}, and will report here once (watch {watch.id}).",
             f"Now: it is {pull.state}. Nothing has been judged yet.",
         ]
 
@@ -201,12 +204,12 @@ class WatchTool(Tool[WatchArgs]):
     ) -> StoredWatch:
         """Store a new watch and write it to the audit log.
 
-        The id is derived from the question's delivery, so a question that is retried does not add a second
-        watch.
+        A retried question finds its watch by the id, however the model words it. One that has absorbed a
+        later message finds an equal watch in its thread.
         """
         now = SystemClock().now()
-        identity = (self._question.key or now, self._owner, cluster, trigger_fields)
-        watch_id = "w" + sha256(repr(identity).encode()).hexdigest()[:7]
+        digest = self._question.compute_effect_digest(" ".join(trigger_fields), next(self._watch_positions))
+        watch_id = "w" + (digest or token_hex())[:7]
         fields = {
             "id": watch_id,
             "owner": self._owner,
@@ -214,7 +217,13 @@ class WatchTool(Tool[WatchArgs]):
             "created": now,
             "source_calls": source_calls,
         }
-        stored_watch = self._store.add(Watch.model_validate({**fields, "cluster": cluster, **trigger_fields}))
+        new_watch = Watch.model_validate({**fields, "cluster": cluster, **trigger_fields})
+        compared_fields = {"subscriber", "cluster", *trigger_fields}
+        wanted_values = new_watch.model_dump(include=compared_fields)
+        for stored_watch in self._store.list_watches_by_owner(self._owner):
+            if stored_watch.watch.model_dump(include=compared_fields) == wanted_values:
+                return stored_watch
+        stored_watch = self._store.add(new_watch)
         self._runtime.audit.note("watch.created", {"principal": self._owner, "watch": watch_id})
         return stored_watch
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -268,3 +268,57 @@ def test_the_card_says_that_a_folder_of_code_was_not_there(opened: Any, tmp_path
             Principal("person:ana"), "annotate", ARGS, reason="x"
         )
         assert "the code could not be read: a source was not searched" in asked.card.render_text()
+
+
+def script_requests(values: list[str]) -> Script:
+    """Each attempt requests the next of these values."""
+
+    def request_next_value(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
+        if not tools or any(isinstance(message, ToolMessage) for message in messages):
+            return Says("Note: done")
+        args = ANNOTATE | {"annotations": {"note": values.pop(0)}}
+        return Says(calls=(("request_change", CALL[1] | {"args": args}),))
+
+    return request_next_value
+
+
+def interrupt_after_request(runtime: Runtime, question: Question) -> str:
+    with closing(runtime.ask(question)) as events:
+        return next(event.change for event in events if isinstance(event, ProposalEvent))
+
+
+@pytest.mark.parametrize(
+    ("verdict", "second_value", "key_field"),
+    [
+        ("", "other", "key"),
+        ("deny", "after", "key"),
+        ("approve", "other", "key"),
+        ("deny", "other", "retry_key"),
+    ],
+)
+def test_a_retry_requests_nothing_new_whatever_became_of_the_first_request(
+    opened, verdict, second_value, key_field
+):
+    with opened(script_requests(["after", second_value])) as runtime:
+        client = runtime.approvals.change_client
+        question = Question("set the note", runtime.principal, "cv_1", **{key_field: "message-1"})
+        change = client.get_redacted_change(interrupt_after_request(runtime, question))
+        if verdict:
+            bo = Approver(ResolvedPrincipal(Principal(BO), True, "oidc:bo"), datetime.now(UTC), "", "web")
+            runtime.approvals.workflow.submit_decision(bo, change.id, change.digest, verdict, "seen")
+        if verdict == "approve":
+            runtime.approvals.worker.run_single_pass()
+            assert client.get_redacted_change(change.id).outcome.changed
+        answer, _ = followed(runtime.ask(question))
+        assert [request["id"] for request in answer["requests"]] == [change.id]
+        assert len(client.list_visible_changes(runtime.principal)) == 1
+
+
+def test_a_question_that_absorbed_a_correction_requests_the_new_value(opened):
+    with opened(script_requests(["after", "other"])) as runtime:
+        first_id = interrupt_after_request(runtime, Question("set it", runtime.principal, "cv_1", key="m"))
+        answer, _ = followed(
+            runtime.ask(Question("set it\nno, to other", runtime.principal, "cv_1", key="m"))
+        )
+        (request,) = answer["requests"]
+        assert request["id"] != first_id
