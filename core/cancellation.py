@@ -221,8 +221,13 @@ def raise_if_stopped() -> None:
 
 
 @contextmanager
-def stop_when(should_stop: Callable[[], bool], *, poll_seconds: float) -> Iterator[None]:
-    """Cancel the block's work once `should_stop` holds. It is asked at intervals and by `poll_for_stop`."""
+def stop_when(
+    should_stop: Callable[[], bool], *, poll_seconds: float, is_poll_needed: Callable[[], bool] = lambda: True
+) -> Iterator[None]:
+    """Cancel the block's work once `should_stop` holds.
+
+    It is asked by `poll_for_stop`, and at intervals while the cheaper `is_poll_needed` holds.
+    """
     outer_stop = get_current_stop_signal() or Stop()
     stop = Stop()
     block_ended = threading.Event()
@@ -236,7 +241,8 @@ def stop_when(should_stop: Callable[[], bool], *, poll_seconds: float) -> Iterat
     def poll_periodically() -> None:
         while not block_ended.wait(poll_seconds):
             with suppress(Stopped, InterlockError):
-                poll_once()
+                if is_poll_needed():
+                    poll_once()
 
     poller = threading.Thread(target=poll_periodically, name="stop poll", daemon=True)
     poller.start()

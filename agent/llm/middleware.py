@@ -20,7 +20,7 @@ from interlock.agent.llm.provider_options import ProviderOptions
 from interlock.agent.llm.refused_defaults import note_refused_default
 from interlock.agent.llm.streaming import ModelHandler
 from interlock.agent.llm.tool_list import ToolLookup
-from interlock.agent.llm.waiting import RetrySchedule, wait_for_retry
+from interlock.agent.llm.waiting import RetrySchedule, wait_for_older_questions, wait_for_retry
 from interlock.core.cancellation import Stopped
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError
@@ -71,6 +71,9 @@ class Retry(AgentMiddleware):
         name = calls.fallbacks.name
         schedule = RetrySchedule(calls.context.limits.retries, calls.outlasts_throttling)
         while True:
+            if calls.outlasts_throttling:
+                get_remaining_seconds = calls.context.spend.get_remaining_model_seconds
+                wait_for_older_questions(get_remaining_seconds, name, request.runtime.stream_writer)
             model = calls.open_current_model()
             try:
                 return handler(request.override(model=model))
@@ -84,4 +87,5 @@ class Retry(AgentMiddleware):
                 wait_seconds = schedule.plan_next_wait(failure, parse_retry_delay(error))
                 if wait_seconds is None or wait_seconds >= calls.max_wait_seconds:
                     raise
+            schedule.claim_provider(failure, wait_seconds)
             wait_for_retry(wait_seconds, name, failure, request.runtime.stream_writer)

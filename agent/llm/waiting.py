@@ -11,12 +11,16 @@ from interlock.agent.llm.failures import Failure
 from interlock.core.cancellation import sleep_unless_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.events import Event, StatusEvent
+from interlock.core.messaging.work_queue import POLL_SECONDS, WorkQueue
 from interlock.core.slots import release_slots_while_waiting
 
 FIRST_RETRY_DELAY_SECONDS = 0.5
 MAX_THROTTLED_DELAY_SECONDS = 15.0
 QUOTA_PERIOD_SECONDS = 60.0
 """Providers count requests and tokens by the minute."""
+_MAX_DOUBLINGS = 10
+_MIN_CLAIM_SECONDS = 3.0
+_MAX_CLAIM_SECONDS = 30.0
 STATUS_INTERVAL_SECONDS = 10.0
 _FIRST_STATUS_INTERVAL_SECONDS = 4.0
 """The status of a wait is repeated, because Slack drops an update that closely follows another."""
@@ -26,7 +30,8 @@ _FIRST_STATUS_INTERVAL_SECONDS = 4.0
 class RetrySchedule:
     """The waits between the attempts of one call.
 
-    With `outlasts_throttling`, a rate limit or an overload is retried beyond `max_retries`, for a whole minute.
+    With `outlasts_throttling`, an overload is retried beyond `max_retries` for a minute, and a rate limit until
+    the caller's deadline.
     """
 
     max_retries: int
@@ -36,17 +41,39 @@ class RetrySchedule:
 
     def plan_next_wait(self, failure: Failure, retry_after: float | None) -> float | None:
         """Return the seconds before the next attempt, or None if there is no further attempt."""
-        backoff_seconds = FIRST_RETRY_DELAY_SECONDS * 2.0**self._retries
+        backoff_seconds = FIRST_RETRY_DELAY_SECONDS * 2.0 ** min(self._retries, _MAX_DOUBLINGS)
         is_throttled = failure in (Failure.RATE_LIMIT, Failure.OVERLOADED) and self.outlasts_throttling
         if failure.is_transient and self._retries < self.max_retries:
             wait_seconds = backoff_seconds if retry_after is None else retry_after
-        elif is_throttled and self._waited_seconds <= QUOTA_PERIOD_SECONDS:
+        elif is_throttled and (failure is Failure.RATE_LIMIT or self._waited_seconds <= QUOTA_PERIOD_SECONDS):
             wait_seconds = max(retry_after or 0.0, min(backoff_seconds, MAX_THROTTLED_DELAY_SECONDS))
         else:
             return None
         self._retries += 1
         self._waited_seconds += wait_seconds
         return wait_seconds
+
+    def claim_provider(self, failure: Failure, wait_seconds: float) -> None:
+        """Keep younger questions from the quota during a wait, and for longer the scarcer the quota is.
+
+        If a call is still refused after two quota periods, they are not the cause.
+        """
+        is_promising = self._waited_seconds - wait_seconds <= 2 * QUOTA_PERIOD_SECONDS
+        if failure is Failure.RATE_LIMIT and self.outlasts_throttling and is_promising:
+            claim_seconds = min(_MIN_CLAIM_SECONDS + self._waited_seconds, _MAX_CLAIM_SECONDS)
+            WorkQueue.claim_provider(wait_seconds + claim_seconds)
+
+
+def wait_for_older_questions(
+    get_remaining_seconds: Callable[[], float], model_name: str, emit: Callable[[Event], None]
+) -> None:
+    """Wait while an older question needs the provider's quota. In its last minute, a question tries anyway."""
+    if not WorkQueue.is_provider_claimed():
+        return
+    emit(StatusEvent(text=f"waiting for earlier questions to {model_name}: {Failure.RATE_LIMIT.reason}"))
+    with release_slots_while_waiting():
+        while WorkQueue.is_provider_claimed() and get_remaining_seconds() > QUOTA_PERIOD_SECONDS:
+            sleep_unless_stopped(POLL_SECONDS)
 
 
 def wait_for_retry(seconds: float, model_name: str, failure: Failure, emit: Callable[[Event], None]) -> None:

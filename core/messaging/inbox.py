@@ -44,6 +44,7 @@ from interlock.core.store.tables import inbox
 DEFAULT_LEASE_DURATION = timedelta(seconds=30)
 MAX_PLACE = 200
 _TURN_LENGTH = timedelta(minutes=2)
+_OVERDUE_AGE = timedelta(minutes=10)
 _NOTICE_DELAY = timedelta(seconds=0.5)
 """Until then, a replica with a free slot may not have seen the row."""
 _URGENT_DUE_AT = "1970-01-01T00:00:00.000000+00:00"
@@ -73,6 +74,7 @@ class QueueEntry(NamedTuple):
     is_stopped: bool
     is_home: bool
     is_throttled: bool
+    is_overdue: bool
     has_expired_lease: bool
     needs_notice: bool
 
@@ -124,7 +126,7 @@ def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -
 
 
 def _find_next_turn(connection: Connection, delivery: NewDelivery, now: datetime) -> datetime:
-    """A further message in the asker's lane shares its turn, because it often corrects their question."""
+    """A further message in the asker's lane is not moved back, because it often corrects their question."""
     if not delivery.asker:
         return now - delivery.head_start
     is_open = inbox.c.finished_at.is_(None) & (inbox.c.asker == delivery.asker)
@@ -159,6 +161,7 @@ def _build_entry_conditions() -> dict[str, ColumnElement[bool]]:
         "is_stopped": is_stopped,
         "is_home": is_home,
         "is_throttled": is_running & (func.coalesce(inbox.c.throttled_until, "") > bindparam("now")),
+        "is_overdue": inbox.c.received_at <= bindparam("overdue_before"),
         "has_expired_lease": inbox.c.leased_until.is_not(None) & is_unleased,
         "needs_notice": is_new & (inbox.c.received_at <= bindparam("notice_before")),
     }
@@ -382,8 +385,12 @@ class Inbox:
 
     def _build_entry_parameters(self) -> dict[str, str]:
         now = self._clock.now()
-        notice_before = format_stored_time(now - _NOTICE_DELAY)
-        return {"now": format_stored_time(now), "notice_before": notice_before, "worker": self._worker_id}
+        return {
+            "now": format_stored_time(now),
+            "notice_before": format_stored_time(now - _NOTICE_DELAY),
+            "overdue_before": format_stored_time(now - _OVERDUE_AGE),
+            "worker": self._worker_id,
+        }
 
     def _build_home_update(self) -> Update:
         is_waiting = inbox.c.finished_at.is_(None) & inbox.c.owner.is_(None)

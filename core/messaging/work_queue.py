@@ -4,7 +4,7 @@ A dispatcher reads the unfinished rows, leases those for which it has a slot, an
 thread renews the leases. Both use reserved connections, so running work cannot make them wait for the pool.
 
 Guarantees: triage starts first but leaves people a slot. People take turns. While a model's provider throttles
-a running question, no replica starts another, unless it is urgent.
+a running question, no replica starts another, unless it is urgent or overdue.
 """
 
 from __future__ import annotations
@@ -46,6 +46,8 @@ _MIN_PAUSE_SECONDS = 0.02
 _RENEWAL_SECONDS = 3.0
 _TAKEOVER_DELAY = timedelta(seconds=10)
 """After an outage of the database, living owners get this long to renew their expired leases."""
+_ADMISSION_DELAY = timedelta(seconds=3)
+"""When a throttled question ends, the running ones get this long to try the provider before new ones start."""
 _NOTICES_AT_ONCE = 4
 _log = logging.getLogger("interlock.chat")
 _CURRENT_RUN: ContextVar[tuple[WorkQueue, _Run] | None] = ContextVar("run", default=None)
@@ -98,7 +100,7 @@ class WorkQueue:
         self._place_by_key: dict[str, int] = {}
         self._runs: frozenset[_Run] = frozenset()
         self._runs_changed = threading.Condition()
-        self._takeover_at = clock.now()
+        self._takeover_at = self._admission_at = clock.now()
         self._drain_deadline: float | None = None
         self._wakeup = threading.Event()
         self._stopping = threading.Event()
@@ -225,15 +227,16 @@ class WorkQueue:
         if triage is None or self._clock.now() < self._takeover_at:
             return
         due_count = self._jobs.count_due_jobs(triage.name)
-        can_start = not self.is_draining and not self._list_throttled_numbers(of_triages=True)
-        while due_count and can_start and triage.slots.reserve_slot():
+        while due_count and not self.is_draining and triage.slots.reserve_slot():
             run = _Run(next(self._triage_numbers), triage.slots)
             self._start_run(run, partial(triage.run_next_job, f"{self._worker_id}:{run.number}"))
             due_count -= 1
         self._waiting_triage_count = due_count
 
     def _start_deliveries(self, running_ids: set[int]) -> None:
-        is_throttled = bool(self._list_throttled_numbers(of_triages=False))
+        if self._list_throttled_numbers(of_triages=False):
+            self._admission_at = self._clock.now() + _ADMISSION_DELAY
+        is_throttled = self._clock.now() < self._admission_at
         waiting_counts = Counter[WorkSlots]()
         full_slots: set[WorkSlots] = set()
         place_by_key = {}
@@ -271,7 +274,7 @@ class WorkQueue:
             return True
         if self.is_draining and not (entry.is_home or kind.starts_while_draining):
             return False
-        return entry.is_urgent or not (is_throttled and kind.is_question)
+        return entry.is_urgent or entry.is_overdue or not (is_throttled and kind.is_question)
 
     def _count_triage_share(self, entry: QueueEntry, kind: WorkKind) -> int:
         """Each triage that computes takes the processor time of one question."""

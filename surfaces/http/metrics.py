@@ -13,6 +13,8 @@ from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, Proc
 from pydantic import JsonValue
 
 from interlock.core.audit import Record
+from interlock.core.cancellation import Stopped
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.slots import SlotPool
 
 
@@ -132,12 +134,13 @@ class ServiceMetrics:
     def measure_question(self, kind: str) -> Iterator[None]:
         """Count one question and record its duration."""
         started, outcome = time.monotonic(), "failed"
-        self._running_questions.inc()
         try:
             yield
             outcome = "answered"
+        except Stopped:
+            outcome = "stopped"
+            raise
         finally:
-            self._running_questions.dec()
             self._questions.labels(kind, outcome).inc()
             self._question_seconds.labels(kind).observe(time.monotonic() - started)
 
@@ -151,6 +154,12 @@ class ServiceMetrics:
         """Report the numbers of free slots and waiting questions. They are read again on each scrape."""
         self._free_slots.set_function(lambda: min(slots.free_count, work_slots.free_count))
         self._waiting_questions.set_function(lambda: slots.waiting_count + work_slots.waiting_count)
+
+    def register_queue_gauges(self, queue: WorkQueue) -> None:
+        """Report the questions of all surfaces. The numbers are read again on each scrape."""
+        self._running_questions.set_function(queue.count_running_questions)
+        self._waiting_questions.set_function(queue.count_waiting_questions)
+        self._free_slots.set_function(queue.count_free_slots)
 
     def count_job_run(self, name: str, outcome: str) -> None:
         """Count one run of a background job."""

@@ -34,6 +34,8 @@ from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
 from interlock.core.messaging.events import Event
 from interlock.core.messaging.inbox import Delivery
 from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.messaging.work_queue import MeasureQuestion
+from interlock.core.slots import give_up_slots
 from interlock.core.store.conversations import Turn, generate_conversation_id
 from interlock.surfaces.answers import format_answer_notices, split_brief_into_lines
 from interlock.surfaces.slack.api import NotPosted
@@ -129,7 +131,9 @@ class Answerer:
         reader: ThreadReader,
         discussions: DiscussionReader,
         interruptions: Interruptions,
+        measure_question: MeasureQuestion,
     ) -> None:
+        self._measure_question = measure_question
         self._interruptions = interruptions
         self._replies = ReplyFilter(runtime, threads, reader, poster)
         self._stopper = RequestStopper(runtime, poster, channels)
@@ -197,15 +201,10 @@ class Answerer:
             )
         if question.via == VIA_REPLY and not self._threads.find_conversation_id(question.thread):
             return  # nobody has asked the bot anything in this thread
-        if self._poster.find_posted_message(f"{question.key}:{VIA_REPLY}:answer"):
-            return  # this reply was already answered, and was then edited to mention the bot
-        try:
-            person = self._people.resolve_person(question.user)
-            question = self._resolve_answer_thread(question, person)
-        except PolicyDenied as denial:
-            if not question.is_plain_reply:
-                self._audit_and_send_refusal(question, denial)
+        if not (admission := self.admit_question(question)):
+            ThreadProgress(self._poster, question.thread, question.key).delete_status_message()
             return
+        question, person = admission
         if is_stop:
             self._answer_stop(delivery, question, person, has_stopped_run=has_stopped_run)
         elif question.via == VIA_REPLY and not self._should_answer_reply(delivery, question, person):
@@ -214,6 +213,22 @@ class Answerer:
             self._answer_in_thread(delivery, question, person)
         else:
             self._send_ephemeral_reply(question, EMPTY_QUESTION_MESSAGE)
+
+    def admit_question(self, question: ThreadQuestion) -> tuple[ThreadQuestion, SlackPerson] | None:
+        """Return the question with the thread for its answer, and its asker. Return None if it gets no answer."""
+        if self._poster.find_posted_message(f"{question.key}:{VIA_REPLY}:answer"):
+            return None  # this reply was already answered, and was then edited to mention the bot
+        try:
+            person = self._people.resolve_person(question.user)
+            return self._resolve_answer_thread(question, person), person
+        except PolicyDenied as denial:
+            if not question.is_plain_reply:
+                self._audit_and_send_refusal(question, denial)
+            return None
+
+    def audit_refusal(self, question: ThreadQuestion, rule: str) -> None:
+        principal_id = self._people.get_slack_alias(question.user)
+        self._runtime.audit.note("slack.refused", {"principal": principal_id, "rule": rule})
 
     def report_stopped(self, delivery: Delivery, stopped_by: str) -> None:
         """Post in the thread that a user stopped the work."""
@@ -386,6 +401,7 @@ class Answerer:
             if is_summary and not turn.answer.get("requests") and len(self._list_joint_threads(thread)) == 1:
                 self._threads.restore_speakers(conversation, earlier_speaker_ids)
             self._post_answer(question, person, thread, turn, is_summary=is_summary)
+        give_up_slots()  # Slack may make a deletion wait for a minute.
         progress.delete_status_message()
         if held_ids := self._settle_holds(delivery, is_read=self._is_read(turn)):
             self._send_ephemeral_reply(question, STILL_HELD_MESSAGE.format(changes=", ".join(held_ids)))
@@ -466,10 +482,11 @@ class Answerer:
             subscriber=self._build_watch_subscriber(thread_question, conversation),
         )
         answer: Mapping[str, JsonValue] = {}
-        for event in self._runtime.ask(question):
-            raise_if_stopped()
-            on_event(event)
-            answer = event.answer if event.type == "answer" else answer
+        with self._measure_question("triage" if thread_question.via == VIA_ALERT else "ask"):
+            for event in self._runtime.ask(question):
+                raise_if_stopped()
+                on_event(event)
+                answer = event.answer if event.type == "answer" else answer
         return self._runtime.conversations.find_turn_by_delivery_key(thread_question.key) or Turn(
             conversation, thread_question.text, dict(answer)
         )
@@ -591,9 +608,7 @@ class Answerer:
 
         A user who did not address the bot gets no message.
         """
-        self._runtime.audit.note(
-            "slack.refused", {"principal": self._people.get_slack_alias(question.user), "rule": denial.rule}
-        )
+        self.audit_refusal(question, denial.rule)
         if question.via == VIA_REPLY:
             return
         reason = denial.message.removesuffix(f" (rule: {denial.rule})")

@@ -6,6 +6,7 @@ All other payloads are ignored. Secrets are redacted from the text here, before 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from datetime import timedelta
 from hashlib import sha256
 
 from pydantic import JsonValue
@@ -49,6 +50,7 @@ TYPED_VIAS = ("mention", "direct", VIA_REPLY)
 TriagedApps = Mapping[str, Sequence[str]]
 _HUMAN_SUBTYPES = frozenset({"", "file_share", "thread_broadcast", "me_message"})
 _APP_SUBTYPES = frozenset({"", "bot_message"})
+_ALERT_HEAD_START = timedelta(minutes=10)
 _ALERTS_LANE = "slack:alerts"
 """The inbox lane that all posts of other apps share.
 
@@ -161,7 +163,7 @@ def _parse_user_message_event(
 def _build_typed_delivery(key: str, body: Mapping[str, JsonValue], lane: str = "") -> NewDelivery:
     if is_stop_request(str(body["text"])) and not body.get("mentions_others"):
         return NewDelivery(key, STOP_KIND, body, f"{lane or key}:stop")
-    return NewDelivery(key, QUESTION_KIND, body, lane)
+    return NewDelivery(key, QUESTION_KIND, body, lane, asker=str(body["user"]))
 
 
 def _parse_app_post(
@@ -196,7 +198,8 @@ def _parse_app_post(
         VIA_ALERT,
         _redact_and_serialize_pieces(extract_message_pieces(post, "message"), redact),
     )
-    return NewDelivery(format_alert_post_key(channel, post.get_text("ts")), QUESTION_KIND, body, _ALERTS_LANE)
+    key = format_alert_post_key(channel, post.get_text("ts"))
+    return NewDelivery(key, QUESTION_KIND, body, _ALERTS_LANE, head_start=_ALERT_HEAD_START)
 
 
 def _parse_triage_shortcut(payload: JsonView, redact: Callable[[str], str]) -> NewDelivery:
@@ -210,6 +213,7 @@ def _parse_triage_shortcut(payload: JsonView, redact: Callable[[str], str]) -> N
         QUESTION_KIND,
         body,
         format_thread_lane(channel, body["root"]),
+        asker=str(body["user"]),
     )
 
 
@@ -267,7 +271,11 @@ def _parse_button_press(payload: JsonView, redact: Callable[[str], str]) -> NewD
         )
         body |= {"root": root, "text": text, "via": RUNBOOK_ACTION}
         return NewDelivery(
-            f"slack:press:{press_digest[:32]}", QUESTION_KIND, body, format_thread_lane(body["channel"], root)
+            f"slack:press:{press_digest[:32]}",
+            QUESTION_KIND,
+            body,
+            format_thread_lane(body["channel"], root),
+            asker=str(body["user"]),
         )
     # Presses that request a change run one at a time, so that a double click finds the first click's change.
     requests_change = action_id.startswith((OFFER_ACTION_PREFIX, UNDO_ACTION, AGAIN_ACTION))

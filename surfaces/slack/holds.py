@@ -5,10 +5,22 @@ The executor finds a hold by itself, so nothing here keeps a change from running
 
 from __future__ import annotations
 
+from interlock.agent.runtime import Runtime
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.holds import NO_DELIVERY, read_holding_messages
 from interlock.approvals.state.store import ChangeStore
-from interlock.core.messaging.inbox import Inbox
+from interlock.core.messaging.inbox import Delivery, Inbox
+
+_UNFINISHED_STATES = frozenset({"PROPOSED", "APPROVED", "CLAIMED"})
+
+
+def is_holding_change(runtime: Runtime, delivery: Delivery) -> bool:
+    if runtime.approvals is None:
+        return False
+    change_store = runtime.approvals.change_store
+    rows = change_store.list_changes_in_states(_UNFINISHED_STATES)
+    messages = (message for row in rows for message in read_holding_messages(change_store, row))
+    return any(message.delivery_id == delivery.id for message in messages)
 
 
 class HoldTracker:
@@ -24,7 +36,7 @@ class HoldTracker:
         if not self._shown_ids and not self._inbox.count_unfinished_deliveries():
             return
         shown_ids = set()
-        for row in self._change_store.list_changes_in_states({"PROPOSED", "APPROVED", "CLAIMED"}):
+        for row in self._change_store.list_changes_in_states(_UNFINISHED_STATES):
             if messages := read_holding_messages(self._change_store, row):
                 if delivery_ids := {message.delivery_id for message in messages} - {NO_DELIVERY}:
                     self._inbox.mark_deliveries_urgent(delivery_ids)

@@ -14,7 +14,8 @@ from interlock.agent.question.interruptions import can_join_message, join_messag
 from interlock.core.cancellation import Stopped, stop_when
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.inbox import Delivery, Inbox, NewDelivery
+from interlock.core.messaging.inbox import Delivery, NewDelivery
+from interlock.core.messaging.work_queue import POLL_SECONDS, WorkQueue
 from interlock.surfaces.slack.deliveries import (
     QUESTION_KIND,
     STOP_KIND,
@@ -24,7 +25,6 @@ from interlock.surfaces.slack.deliveries import (
 )
 from interlock.surfaces.slack.thread_question import ThreadQuestion
 
-_POLL_SECONDS = 0.5
 _EDIT_LABEL = "[edits an earlier message, which now reads]"
 _OLDER_EDIT_LABEL = (
     "[edits an older message. Later messages came after it and still stand,"
@@ -35,8 +35,9 @@ _OLDER_EDIT_LABEL = (
 class Interruptions:
     """Without a language model, only "stop" interrupts."""
 
-    def __init__(self, inbox: Inbox, *, has_language_model: bool, hears_replies: bool) -> None:
-        self._inbox = inbox
+    def __init__(self, queue: WorkQueue, *, has_language_model: bool, hears_replies: bool) -> None:
+        self._queue = queue
+        self._inbox = queue.inbox
         self._has_language_model = has_language_model
         self._hears_replies = hears_replies
 
@@ -51,7 +52,11 @@ class Interruptions:
         if self._is_interrupted(delivery):
             self._absorb_later_messages(delivery, is_aside)
             raise Stopped
-        with stop_when(lambda: self._is_interrupted(delivery), poll_seconds=_POLL_SECONDS):
+        with stop_when(
+            lambda: self._is_interrupted(delivery),
+            poll_seconds=POLL_SECONDS,
+            is_poll_needed=lambda: self._queue.has_later_deliveries(delivery),
+        ):
             yield
 
     def stop_earlier_work(self, stop_message: Delivery, threads: Sequence[Thread]) -> bool:
@@ -79,7 +84,9 @@ class Interruptions:
             return False
         original = JsonView(edit.body).get_child("edits")
         body = {**edit.body, "message": original.get_text("message"), "edits": None}
-        question = NewDelivery(original.get_text("key"), QUESTION_KIND, body, edit.lane)
+        question = NewDelivery(
+            original.get_text("key"), QUESTION_KIND, body, edit.lane, asker=str(body["user"])
+        )
         return bool(self._inbox.store_new_deliveries([question]))
 
     def queue_as_question(self, stop_message: Delivery, thread: Thread) -> None:

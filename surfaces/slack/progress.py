@@ -37,10 +37,10 @@ class ThreadProgress:
         self._updated_at = 0.0
         self._tool_call_count = 0
 
-    def post_status_message(self) -> None:
+    def post_status_message(self, status: str = "Looking…") -> None:
         """Post the status message. After a restart, the existing message is reused."""
         self._status_message = self._poster.post_content_once(
-            self._thread, self._build_status_content("Looking…"), key=f"{self._key}:status"
+            self._thread, self._build_status_content(status), key=f"{self._key}:status"
         )
         self._updated_at = time.monotonic()
 

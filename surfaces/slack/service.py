@@ -37,6 +37,7 @@ from interlock.surfaces.slack.reader_refresh import ReaderRefresh
 from interlock.surfaces.slack.settings import SlackSettings
 from interlock.surfaces.slack.socket_listener import ListenerTask, SocketListener
 from interlock.surfaces.slack.thread_reader import ThreadReader
+from interlock.surfaces.slack.waiting import WaitingNotices
 from interlock.surfaces.slack.watch_runner import WatchRunner
 from interlock.surfaces.slack.workers import ThreadWorkers
 
@@ -59,6 +60,7 @@ class SlackService:
     press_handler: ButtonPressHandler
     deliver_change_notifications: Callable[[], None]
     listener: SocketListener | None
+    waiting_notices: WaitingNotices
     watches: WatchRunner | None = None
     reader_refresh: ReaderRefresh | None = None
 
@@ -70,7 +72,11 @@ class SlackService:
         if self.listener:
             self.listener.start()
         self.workers.start(
-            self.answerer, self.press_handler.handle_press, self.deliver_change_notifications, self.watches
+            self.answerer,
+            self.press_handler.handle_press,
+            self.deliver_change_notifications,
+            self.watches,
+            self.waiting_notices.announce_place,
         )
         if self.reader_refresh:
             self.reader_refresh.start()
@@ -113,7 +119,7 @@ def open_slack_service(
         queue=queue,
     )
     interruptions = Interruptions(
-        workers.inbox, has_language_model=runtime.has_language_model, hears_replies=settings.hear_replies
+        workers.queue, has_language_model=runtime.has_language_model, hears_replies=settings.hear_replies
     )
     answerer = Answerer(
         runtime,
@@ -124,6 +130,7 @@ def open_slack_service(
         reader=ThreadReader(api, people, bot_user_id),
         discussions=discussions,
         interruptions=interruptions,
+        measure_question=workers.queue.measure_question,
     )
     deliver_change_notifications = _build_change_notification_callback(
         runtime, poster, channels, threads, workers.inbox
@@ -144,6 +151,7 @@ def open_slack_service(
         press_handler,
         deliver_change_notifications,
         listener,
+        WaitingNotices(runtime, workers.inbox, poster, threads, answerer),
         watches,
         reader_refresh,
     )

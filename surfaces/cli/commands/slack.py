@@ -60,6 +60,11 @@ def slack(context: click.Context, source: RuntimeOptions) -> int:
         click.echo(f"answering in {service.workspace} as @{service.bot_name}; Ctrl-C ends it", err=True)
         try:
             stop_requested.wait()
+            drain_seconds = runtime.settings.get_section(ServeSettings).drain_seconds
+            if drain_seconds is None:
+                drain_seconds = int(runtime.limits.max_seconds) + 10
+            service.workers.queue.begin_drain(drain_seconds)
+            service.workers.queue.wait_for_drain()
         except KeyboardInterrupt:
             return INTERRUPTED_EXIT_CODE
         finally:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from contextvars import copy_context
+from itertools import islice
 
 import pytest
 from langchain_core.messages import AIMessage
@@ -42,20 +43,20 @@ def ask_after_replies(opened, provider, first_replies, *, entry=None, **agent_se
 
 def list_waits(failure, retry_after=None, *, outlasts_throttling=True):
     schedule = RetrySchedule(max_retries=2, outlasts_throttling=outlasts_throttling)
-    return list(iter(lambda: schedule.plan_next_wait(failure, retry_after), None))
+    return list(islice(iter(lambda: schedule.plan_next_wait(failure, retry_after), None), 2000))
 
 
 @pytest.mark.parametrize("retry_after", [None, 0, 1, 45])
-def test_a_rate_limit_is_retried_until_a_minute_has_passed(retry_after):
-    waits = list_waits(Failure.RATE_LIMIT, retry_after)
+def test_an_overload_is_retried_for_a_minute_and_a_rate_limit_until_the_deadline(retry_after):
+    assert sum(list_waits(Failure.RATE_LIMIT, retry_after)) > 3600
+    waits = list_waits(Failure.OVERLOADED, retry_after)
     assert sum(waits[:-1]) <= 60 < sum(waits)
     assert len(waits) <= 10
     assert min(waits) >= (retry_after or 0)
 
 
 @pytest.mark.parametrize(("provider", "status"), [("anthropic", 529), ("openai", 503)])
-def test_an_overload_is_retried_as_long_as_a_rate_limit(opened, provider, status):
-    assert list_waits(Failure.OVERLOADED) == list_waits(Failure.RATE_LIMIT)
+def test_an_overload_is_retried_more_than_twice(opened, provider, status):
     answer, _, _ = ask_after_replies(opened, provider, [Answer(fault=status)] * 3)
     assert answer["mode"].startswith(provider)
 

@@ -196,6 +196,7 @@ def open_team(
     switches=None,
     quorum=None,
     approvals=None,
+    has_one_slot=False,
 ):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
@@ -220,6 +221,9 @@ def open_team(
         settings["identity"] = {"people": {f"person:{name}": [f"{name}@example.com"] for name in NAMES}}
         settings["slack"] = settings_for(slack, slack=slack_settings)["slack"]
         settings["agent"] = {"repair": False, "retries": 0, "read_pictures": True, "advice": bool(advise)}
+        if has_one_slot:
+            settings["slack"]["questions_at_once"] = 1
+            settings["agent"]["questions_waiting"] = 0
         runtime_context = open_runtime(
             Settings(settings),
             principal=Principal(ANA),
