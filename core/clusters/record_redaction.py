@@ -19,6 +19,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.sanitize import SECRET_PLACEHOLDER
+from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.gc_pause import pause_garbage_collection
 from interlock.core.redaction import Redactor
@@ -33,6 +34,8 @@ _GENERATED_VALUE_PATTERN = re.compile(
     r"|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|containerd://[0-9a-f]{64}"
 )
 """Times, versions, IP addresses and ids. They are most of the texts, and none is a secret by its form."""
+_CLEAN_RECORDS: ContentCache[bool] = ContentCache(max_bytes=16 << 20)
+"""The records in which nothing was found. Others are redacted each time, so that each call learns their secrets."""
 _MIN_COPIED_LENGTH = 6
 """In a built-in kind's cell, such as `1/1`, a shorter text is equal to a secret only by chance."""
 
@@ -82,6 +85,23 @@ def get_text_fields(resource: str) -> TextFields:
 
 def redact_records(records: Sequence[Record], text_fields: TextFields, redactor: Redactor) -> list[Record]:
     """Return the redacted records, which share their unchanged parts with the given ones."""
+    detection_key = redactor.detection_key
+    keys = [detection_key + compute_content_key(encode_compact_json(dict(record))) for record in records]
+    new_indexes = [index for index, key in enumerate(keys) if not _CLEAN_RECORDS.get_value(key)]
+    new_records = _redact_by_template([records[index] for index in new_indexes], text_fields, redactor)
+    redacted_records = list(records)
+    for index, redacted_record in zip(new_indexes, new_records, strict=True):
+        redacted_records[index] = redacted_record
+        if redacted_record is records[index]:
+            _CLEAN_RECORDS.store_value(keys[index], value=True, estimated_bytes=0)
+    return redacted_records
+
+
+def _redact_by_template(
+    records: Sequence[Record], text_fields: TextFields, redactor: Redactor
+) -> list[Record]:
+    if not records:
+        return []
     with pause_garbage_collection():
         groups = _group_by_template(records, text_fields, set())
         scalars = _list_scalars([group.fields for group in groups])

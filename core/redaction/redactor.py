@@ -193,6 +193,12 @@ class Redactor:
         settings_digest = hashlib.blake2b(self._settings.encode(), key=self._marker_key, digest_size=8)
         return f"{compute_redaction_rules_digest()}-{settings_digest.hexdigest()}"
 
+    @property
+    def detection_key(self) -> bytes:
+        """Equal for the redactors of this process that find the same secrets, whatever their markers."""
+        options = (self._hides_whole_connection_strings, self._typed_bytes, self._earlier_spellings)
+        return compute_content_key(self._settings_key + repr(options).encode())
+
     def iter_personal_values(self, text: str) -> Iterator[tuple[str, str]]:
         """Yield the marker and the value of each e-mail address and IBAN. None is a part of a secret."""
         visible_text = strip_control_characters(text).text

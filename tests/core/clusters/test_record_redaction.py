@@ -97,6 +97,17 @@ def test_a_record_is_redacted_as_it_is_alone(resource, draw_record, seed):
 
 
 @pytest.mark.parametrize("seed", range(3))
+def test_an_earlier_redaction_changes_no_later_one(seed):
+    generator = random.Random(seed)
+    records = [draw_record(generator) for draw_record in (draw_pod, draw_event) * 20]
+    redactors = [REDACTOR, REDACTOR.copy_with_pii(()), REDACTOR.copy_with_known_secrets(["--verbose"])]
+    for redactor in generator.sample(redactors * 2, 6):
+        generator.choice(records)["metadata"]["name"] = generator.choice(RARE_TEXTS)
+        redacted_records = redact_records(records, get_text_fields("pods"), redactor)
+        assert redacted_records == [redactor.clean_value(record)[0] for record in records]
+
+
+@pytest.mark.parametrize("seed", range(3))
 def test_a_group_of_texts_is_redacted_as_it_is_alone(seed):
     generator = random.Random(seed)
     groups = [generator.sample((*RARE_TEXTS, "a: b", "c: d"), generator.randrange(4)) for _ in range(60)]
