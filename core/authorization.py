@@ -80,6 +80,7 @@ class LocalReadPolicy:
     """
 
     by_namespace = False
+    read_rules_json = ""
 
     def rule(self, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
         """Allow people and alert triage to read and send data. Refuse everything else."""

@@ -56,6 +56,11 @@ class HiddenValues:
         self._typed_values: dict[str, str] = {}
         self._markers_by_spelling: dict[str, str] = {}
 
+    @property
+    def has_used_typed_value(self) -> bool:
+        """Whether a call has been given a value that only this asker typed."""
+        return bool(self._markers_by_spelling)
+
     def add_typed_text(self, text: str) -> dict[str, str]:
         """Note the personal values that the asker typed. Return them by marker, with one spelling a line."""
         spellings_by_marker: dict[str, dict[str, None]] = {}

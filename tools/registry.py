@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from pydantic import BaseModel, JsonValue, ValidationError
 
 from interlock.core.authorization import EVERY_NAMESPACE
+from interlock.core.call_order import apply_in_call_order, get_current_branch
 from interlock.core.clock import Clock
 from interlock.core.clusters.access_denials import AccessDenials, wrap_reader_to_record_denials
 from interlock.core.clusters.directory import build_unknown_cluster_error
@@ -60,13 +61,12 @@ from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.absence import build_absence_result
 from interlock.tools.argument_uses import ArgumentUse
+from interlock.tools.call_trace import CallTrace
 from interlock.tools.read_redaction import ReadRedaction, RedactingBackend
 from interlock.tools.summaries import load_tool_summaries
 from interlock.tools.tool import Args, RestrictedBackend, Result, Tool, WorkspaceResolver
 
 if TYPE_CHECKING:  # listing the tools does not need the database
-    from sqlalchemy import Connection
-
     from interlock.core.audit import AuditLog
     from interlock.core.redaction import Redactor
     from interlock.core.store.evidence import EvidenceStore
@@ -344,6 +344,32 @@ class ToolRunner:
             raise result.error
         return evidence
 
+    def trace_call(self, name: str, args: Mapping[str, JsonValue]) -> CallTrace:
+        """Call a tool like `call_tool`, and return all that the call added to the question."""
+        trace = CallTrace()
+        branch = get_current_branch()
+
+        def collect_evidence(evidence: Evidence) -> None:
+            self._dependencies.on_evidence(evidence)
+            apply_in_call_order(lambda: trace.evidence.append(evidence), owner=branch)
+
+        runner = copy(self)
+        runner._dependencies = replace(self._dependencies, on_evidence=collect_evidence)
+        runner.object_names = trace.object_names
+        runner.failed_calls = trace.failed_calls
+        try:
+            runner.call_tool(name, args)
+        finally:
+            self.adopt_trace(replace(trace, evidence=[]))
+        return trace
+
+    def adopt_trace(self, trace: CallTrace) -> None:
+        """Add a call to the question. Its evidence must be the principal's own, stored and audited."""
+        self.object_names.add_names(trace.object_names)
+        self.failed_calls.extend(trace.failed_calls)
+        for evidence in trace.evidence:
+            self._dependencies.on_evidence(evidence)
+
     def _redact_and_audit_error(self, tool: Tool[Any], error: InterlockError) -> None:
         error.message = self._redact_text(error.message)
         error.hint = self._redact_text(error.hint) if error.hint else None
@@ -572,15 +598,8 @@ class ToolRunner:
 
         Return the evidence and whether it was stored.
         """
-        stored_evidence: list[Evidence] = []
-
-        def insert_evidence(connection: Connection) -> None:
-            stored_evidence.append(
-                self._dependencies.evidence.save_evidence(
-                    connection, evidence, text if is_truncated else None
-                )
-            )
-
+        full_text = text if is_truncated else None
+        stored_evidence, insert_evidence = self._dependencies.evidence.prepare_insert(evidence, full_text)
         outcome: dict[str, JsonValue] = {
             "evidence": evidence.id,
             "sha256": hashlib.sha256(text.encode()).hexdigest(),
@@ -593,7 +612,7 @@ class ToolRunner:
         except StoreFailed:
             self.write_audit_event("tool.outcome", tool, outcome)
             return evidence, False
-        return stored_evidence[0], True
+        return stored_evidence, True
 
     def _enforce_policy_decision(self, request: AuthzRequest, decision: AuthzDecision) -> None:
         if not decision.allowed:

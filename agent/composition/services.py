@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 from interlock.agent.backends.wiring import open_terraform_workspaces
 from interlock.agent.clusters.connections import REPLAY_CLUSTER, Clusters
 from interlock.agent.settings import AgentSettings
+from interlock.agent.sharing.cache import SharedCalls
 from interlock.agent.source_contract.interface import QuestionScope, SourceInterface
 from interlock.agent.source_contract.registry import SourceModule
 from interlock.core.audit import AuditLog
@@ -158,6 +159,11 @@ class Services:
     def evidence(self) -> EvidenceStore:
         """The store of evidence, from which authorized users can read it again."""
         return EvidenceStore(self.store)
+
+    @cached_property
+    def shared_calls(self) -> SharedCalls:
+        """The recent calls that people with equal rights may share."""
+        return SharedCalls()
 
     @cached_property
     def conversations(self) -> Conversations:

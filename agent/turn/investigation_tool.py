@@ -8,6 +8,7 @@ from functools import partial
 from pydantic import Field, JsonValue
 
 from interlock.agent.backends.metrics import has_monitors
+from interlock.agent.context.calls import ToolCaller
 from interlock.agent.context.reader import Reader
 from interlock.agent.llm.offered_tools import list_unavailable_tools
 from interlock.agent.llm.tools import CompositeTool
@@ -15,6 +16,7 @@ from interlock.agent.spend import Spend
 from interlock.agent.turn.clusters import locate_subject
 from interlock.agent.turn.notes import recall_notes_for_model
 from interlock.agent.turn.state import ActiveTurn
+from interlock.core.clock import format_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.events import Event
 from interlock.core.policy.egress import Origins
@@ -27,6 +29,10 @@ _DESCRIPTION = (
     "Begin here for a fault, or to learn whether something is healthy. Runs fixed checks, and returns recent changes, "
     "what differs from before and between replicas, log lines, dependencies and settings. These are leads: some are "
     "old noise or victims."
+)
+_SHARED_READS_PROMPT = (
+    "Some of these facts were read earlier, from {time} on. If the asker has just changed something, or the facts do not show their symptom, "
+    "investigate again: that reads anew."
 )
 
 
@@ -60,6 +66,8 @@ def describe_alert(turn: ActiveTurn, emit: Callable[[Event], None]) -> list[str]
 
 
 def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callable[[Event], None]) -> str:
+    from interlock.agent.turn.shared_reads import open_shared_reads
+
     if len(turn.investigated_clusters) >= MAX_INVESTIGATIONS:
         raise PolicyDenied(
             f"a question has {MAX_INVESTIGATIONS} investigations at most",
@@ -72,9 +80,14 @@ def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callab
         turn.route = locate_subject(turn, subject, args.cluster)
         blocks = turn.format_evidence_blocks(filter(None, [turn.route.lookup]))
         cluster = turn.tool_runner.resolve_cluster_name(turn.route.target.cluster)
-        reader = _open_reader(turn, cluster, emit)
+        shared_reads = open_shared_reads(turn, cluster)
+        reader = _open_reader(turn, cluster, emit, shared_reads.call_tool if shared_reads else None)
         symptom = redact(args.symptom) or turn.question_text
         blocks += _describe_fault(turn, reader, subject, symptom=symptom, alert=None)
+    if shared_reads and shared_reads.read_at < turn.prompt_time:
+        notice = f"uses reads from {shared_reads.read_at:%H:%M:%S} UTC; ask again for fresh ones"
+        turn.notices.append(notice)
+        blocks.append(_SHARED_READS_PROMPT.format(time=format_time(shared_reads.read_at)))
     text = "\n\n".join([*blocks, *recall_notes_for_model(turn, subject)])
     if turn.briefing is None:
         return text
@@ -84,10 +97,12 @@ def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callab
     return text + turn.briefing.load_instructions(cluster, namespaces, text)
 
 
-def _open_reader(turn: ActiveTurn, cluster: str, emit: Callable[[Event], None]) -> Reader:
+def _open_reader(
+    turn: ActiveTurn, cluster: str, emit: Callable[[Event], None], call_tool: ToolCaller | None = None
+) -> Reader:
     turn.investigated_clusters.append(cluster)
     turn.origin_tracker.add_origins(Origins(frozenset({cluster} - {""})))
-    reader = turn.create_context_reader(emit, Spend(turn.runtime.limits), cluster)
+    reader = turn.create_context_reader(emit, Spend(turn.runtime.limits), cluster, call_tool)
     reader.calls.call_id_prefix = f"investigation_{len(turn.investigated_clusters)}"
     runner = turn.tool_runner.copy_for_cluster(cluster)
     reader.calls.unavailable_tools = list_unavailable_tools(turn.runtime.sources, runner)

@@ -13,7 +13,7 @@ from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.finding import Finding
 from interlock.agent.commands.contexts import ClusterContexts
-from interlock.agent.context.calls import CompletedCall, QuestionCalls
+from interlock.agent.context.calls import CompletedCall, QuestionCalls, ToolCaller
 from interlock.agent.context.reader import Reader
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.offers.action_list import describe_enabled_actions
@@ -65,6 +65,7 @@ if TYPE_CHECKING:
 
     from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
     from interlock.agent.llm.model_calls import FallbackModel
+    from interlock.agent.sharing.cache import SharedCalls
 
 
 class TurnServices(SourceServices, Protocol):
@@ -78,6 +79,8 @@ class TurnServices(SourceServices, Protocol):
     def meaning(self) -> SemanticMatcher | None: ...
     @property
     def remote(self) -> Mapping[str, Tool[Any]]: ...
+    @property
+    def shared_calls(self) -> SharedCalls: ...
 
 
 class ActiveTurn:
@@ -307,10 +310,18 @@ class ActiveTurn:
         seconds = min(max_seconds, self.spend.get_remaining_seconds())
         self.tool_runner.time_limits.limit_question(seconds, f"{max_seconds:g} seconds were used up")
 
-    def create_context_reader(self, emit: Callable[[Event], None], spend: Spend, cluster: str = "") -> Reader:
+    def create_context_reader(
+        self,
+        emit: Callable[[Event], None],
+        spend: Spend,
+        cluster: str = "",
+        call_tool: ToolCaller | None = None,
+    ) -> Reader:
         """Return a reader of `cluster`, by default the turn's."""
         runner = self.tool_runner.copy_for_cluster(cluster) if cluster else self.tool_runner
-        tracked_call = self.origin_tracker.wrap_tool_call(runner.call_tool, cluster or self.target.cluster)
+        tracked_call = self.origin_tracker.wrap_tool_call(
+            call_tool or runner.call_tool, cluster or self.target.cluster
+        )
         return Reader(QuestionCalls(tracked_call, self.evidence, spend, emit, self.tool_runner.clock.now()))
 
     def append_default_namespace(self, text: str, reader: Reader) -> str:

@@ -44,6 +44,11 @@ class ObjectNames:
                     location = SourceRead(source, kube_object.namespace)
                     self._names.setdefault(location, set()).add(kube_object.name)
 
+    def add_names(self, other: ObjectNames) -> None:
+        with self._lock, other._lock:
+            for location, names in other._names.items():
+                self._names.setdefault(location, set()).update(names)
+
     def find_namespaces_by_name(self, candidate_names: set[str]) -> dict[str, set[SourceRead]]:
         """Map each candidate that is the name of an object to the namespaces that have such an object."""
         locations: dict[str, set[SourceRead]] = {}

@@ -12,12 +12,14 @@ import logging
 import sys
 import threading
 import zlib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from datetime import datetime
 from typing import Any, Protocol
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
+from interlock.core.clock import SystemClock
 from interlock.core.clusters.discovery import Discovery, ResourceType
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.transport import GONE, Expired, Transport, encode_path_segment
@@ -118,6 +120,13 @@ class ResourceWatcher:
         self._lock = threading.Lock()
         self._objects_by_namespace: dict[str, dict[str, WatchedObject]] | None = None
         self._listeners: list[WatchListener] = []
+        self._listed_at = SystemClock().now()
+        self._changed_at_by_namespace: dict[str, datetime] = {}
+
+    def has_changed_since(self, start: datetime, namespaces: Iterable[str]) -> bool:
+        """Return whether the watch saw a change in one of the namespaces, or may have missed one."""
+        change_times = filter(None, map(self._changed_at_by_namespace.get, namespaces))
+        return max([self._listed_at, *change_times]) >= start
 
     def subscribe(self, listener: WatchListener) -> None:
         """Add a listener. If the resource is listed already, the listener receives its objects at once."""
@@ -207,6 +216,8 @@ class ResourceWatcher:
             raise NotServed(f"the list of {self.resource} has no resource version to watch from")
         with self._lock:
             self._objects_by_namespace = objects_by_namespace
+            self._listed_at = SystemClock().now()
+            self._changed_at_by_namespace = {}
             self.resource_version = metadata.get_text("resourceVersion")
             for listener in self._listeners:
                 listener.handle_list(self, self._collect_objects())
@@ -260,6 +271,7 @@ class ResourceWatcher:
                 return
             objects = self._objects_by_namespace.setdefault(watched_object.namespace, {})
             old = objects.pop(watched_object.name, None)
+            self._changed_at_by_namespace[watched_object.namespace] = SystemClock().now()
             if not is_deleted:
                 objects[watched_object.name] = watched_object
             elif not objects:

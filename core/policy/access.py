@@ -80,6 +80,7 @@ class AccessPolicy:
     """The policy that enforces `policy.access`."""
 
     by_namespace = False
+    read_rules_json = ""
 
     def __init__(
         self,

@@ -8,7 +8,7 @@ the SCIM service, or else the groups that the bundle defines.
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import cache, cached_property, lru_cache
 from typing import TYPE_CHECKING, Protocol
@@ -127,7 +127,14 @@ class CedarPolicy:
 
     def list_rule_digests(self, act: Act) -> tuple[str, ...]:
         """Return a digest of each policy whose scope includes this act. Its name is left out."""
-        digests = []
+        return tuple(map(compute_json_digest, self._iter_rules(act)))
+
+    @cached_property
+    def read_rules_json(self) -> str:
+        """The policies that can change a tool's result. They treat alike the people whom they do not name."""
+        return json.dumps([*self._iter_rules("read"), *self._iter_rules("send")])
+
+    def _iter_rules(self, act: Act) -> Iterator[JsonValue]:
         for policy in self.bundle.policies.values():
             scope = JsonView(policy).get_child("action")
             named_acts = [
@@ -135,8 +142,7 @@ class CedarPolicy:
                 for entity in (scope.get_child("entity"), *scope.get_children("entities"))
             ]
             if scope.get_text("op") == "All" or act in named_acts:
-                digests.append(compute_json_digest({**policy, "annotations": None}))
-        return tuple(digests)
+                yield {**policy, "annotations": None}
 
     def _authorize_in_every_namespace(self, principal: Principal, request: AuthzRequest) -> AuthzDecision:
         for namespace in self._sample_namespaces:

@@ -28,6 +28,7 @@ class HaltedPolicy:
     def __init__(self, policy: Policy, store: Store) -> None:
         self._policy = policy
         self._store = store
+        self.read_rules_json: str | None = getattr(policy, "read_rules_json", None)
 
     @property
     def by_namespace(self) -> bool:

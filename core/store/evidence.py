@@ -11,8 +11,10 @@ from __future__ import annotations
 
 import json
 import zlib
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from hashlib import sha256
 from typing import TypedDict
 
@@ -35,6 +37,23 @@ class _Content(TypedDict):
     full_text: str | None
 
 
+def build_evidence_row(evidence: Evidence, full_text: str | None) -> dict[str, object]:
+    content = _Content(body=_EVIDENCE_ADAPTER.dump_python(evidence, mode="json"), full_text=full_text)
+    return {
+        "id": evidence.id,
+        "principal": evidence.principal,
+        "tool": evidence.tool,
+        "taken_at": evidence.taken_at.isoformat(),
+        "body": {},
+        "handle": evidence.handle,
+        "compressed": compress_evidence(json.dumps(content, separators=(",", ":")).encode()),
+    }
+
+
+def insert_evidence_rows(connection: Connection, rows: list[dict[str, object]]) -> None:
+    connection.execute(insert(table), rows)
+
+
 class EvidenceStore:
     """Reads and writes evidence in the database."""
 
@@ -48,25 +67,19 @@ class EvidenceStore:
         `full_text` is the whole redacted text if `evidence.text` was truncated to a budget. Returns the
         stored evidence, which has a handle if there is more text to page through.
         """
+        stored_evidence, insert_evidence = self.prepare_insert(evidence, full_text)
+        insert_evidence(connection)
+        return stored_evidence
+
+    def prepare_insert(
+        self, evidence: Evidence, full_text: str | None
+    ) -> tuple[Evidence, Callable[[Connection], None]]:
+        """Do the slow part of `save_evidence` before a transaction for which others wait. Return the rest of it."""
         stored_evidence = (
             replace(evidence, handle=f"more_{evidence.id}") if full_text is not None else evidence
         )
-        content = _Content(
-            body=_EVIDENCE_ADAPTER.dump_python(stored_evidence, mode="json"), full_text=full_text
-        )
-        connection.execute(
-            insert(table),
-            {
-                "id": stored_evidence.id,
-                "principal": stored_evidence.principal,
-                "tool": stored_evidence.tool,
-                "taken_at": stored_evidence.taken_at.isoformat(),
-                "body": {},
-                "handle": stored_evidence.handle,
-                "compressed": compress_evidence(json.dumps(content, separators=(",", ":")).encode()),
-            },
-        )
-        return stored_evidence
+        row = build_evidence_row(stored_evidence, full_text)
+        return stored_evidence, partial(insert_evidence_rows, rows=[row])
 
     def save_copy(self, evidence: Evidence, full_text: str | None, new_owner: Principal) -> Evidence:
         """Return another principal's copy of the evidence, stored once. The caller must check that they may read it."""

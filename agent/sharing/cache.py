@@ -1,0 +1,55 @@
+"""Keeps the recent tool calls of one process's investigations."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Hashable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from interlock.agent.sharing.freshness import MAX_SHARED_AGE
+from interlock.core.cancellation import raise_if_stopped
+from interlock.tools.call_trace import CallTrace
+
+MAX_SHARED_CALLS = 500
+_STOP_POLL_SECONDS = 0.25
+
+
+@dataclass
+class SharedCall:
+    """One call under one set of rights. `trace` is None while it has no result to share."""
+
+    read_at: datetime
+    ended_at: datetime
+    trace: CallTrace | None = None
+    reader_ids: set[str] = field(default_factory=set)
+    lock: threading.Lock = field(default_factory=threading.Lock)
+
+
+class SharedCalls:
+    """The calls of the last minute. Thread-safe."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._calls: dict[Hashable, SharedCall] = {}
+
+    @contextmanager
+    def hold_call(self, key: Hashable, now: datetime) -> Iterator[SharedCall]:
+        """Provide a call to one thread at a time, so that the others wait for its read."""
+        with self._lock:
+            if key not in self._calls:
+                self._drop_old_calls(now)
+            call = self._calls.setdefault(key, SharedCall(read_at=now, ended_at=now - MAX_SHARED_AGE))
+        while not call.lock.acquire(timeout=_STOP_POLL_SECONDS):
+            raise_if_stopped()
+        try:
+            yield call
+        finally:
+            call.lock.release()
+
+    def _drop_old_calls(self, now: datetime) -> None:
+        for key, call in list(self._calls.items()):
+            is_old = call.read_at < now - MAX_SHARED_AGE or len(self._calls) >= MAX_SHARED_CALLS
+            if is_old and not call.lock.locked():
+                del self._calls[key]

@@ -1,0 +1,125 @@
+"""Makes the tool calls of an investigation, or takes their results from a colleague's.
+
+Threat: a shared result shows somebody more than they may read, or calls a broken thing healthy.
+
+Mechanism: results are kept by the rights of their reader, and each new reader is checked like a channel's
+audience. A diagnosis without a problem is never shared. Alerts, follow-ups and a person's repeated calls
+always read anew.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
+from datetime import datetime
+
+from pydantic import JsonValue
+
+from interlock.agent.backends.executed_changes import iter_executed_changes
+from interlock.agent.sharing.cache import SharedCall
+from interlock.agent.sharing.copies import store_evidence_copies
+from interlock.agent.sharing.freshness import MAX_SHARED_AGE, Freshness
+from interlock.agent.sharing.rights import describe_read_rights
+from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.core.errors import StoreFailed
+from interlock.core.evidence.model import Evidence
+from interlock.core.policy import AuthzRequest, authorize
+from interlock.tools.call_trace import CallTrace
+from interlock.tools.diagnose.problem import parse_problems
+from interlock.tools.registry import NOT_AUDITED_NOTICE
+from interlock.tools.tool import ToolCall
+
+
+def open_shared_reads(turn: ActiveTurn, cluster: str) -> SharedReads | None:
+    """Return the shared reads of a cluster, or None if this question must read for itself."""
+    is_first_question = turn.question.can_request_changes and not turn.previous_turns
+    if not is_first_question or turn.is_about_alert or cluster in turn.investigated_clusters:
+        return None
+    now = turn.tool_runner.clock.now()
+    try:
+        changes = list(iter_executed_changes(turn.runtime, cluster, now - MAX_SHARED_AGE))
+    except StoreFailed:
+        return None
+    histories = turn.runtime.clusters.histories
+    watchers = histories.cache_watchers.get(cluster, {}) if histories else {}
+    return SharedReads(turn, cluster, Freshness(now, changes, watchers))
+
+
+class SharedReads:
+    """The calls of one investigation. `read_at` is the time of its oldest result."""
+
+    def __init__(self, turn: ActiveTurn, cluster: str, freshness: Freshness) -> None:
+        self._turn = turn
+        self._runtime = turn.runtime
+        self._reader = turn.question.principal
+        self._cluster = cluster
+        self._runner = turn.tool_runner.copy_for_cluster(cluster)
+        self._freshness = freshness
+        self._rights = describe_read_rights(turn.runtime.settings, turn.runtime.policy, self._reader)
+        self._read_times = [freshness.now]
+
+    @property
+    def read_at(self) -> datetime:
+        return min(self._read_times)
+
+    def call_tool(self, name: str, args: Mapping[str, JsonValue]) -> Evidence:
+        key = self._rights, self._cluster, self._turn.question.sources, ToolCall(name, args).key
+        asked_at = self._runner.clock.now()
+        with self._runtime.shared_calls.hold_call(key, asked_at) as call:
+            trace = self._find_usable_trace(call)
+            # Those who have waited for a result that they cannot use must not also wait for each other.
+            if trace is None and call.ended_at <= asked_at:
+                return self._read_and_share(call, name, args)
+            call.reader_ids.add(self._reader.id)
+            read_at = call.read_at
+        if trace and can_all_see_call_results(self._runtime, [self._reader], trace.list_call_records()):
+            with suppress(StoreFailed):
+                evidence = self._adopt_trace(trace)
+                self._read_times.append(read_at)
+                return evidence
+        return self._runner.call_tool(name, args)
+
+    def _find_usable_trace(self, call: SharedCall) -> CallTrace | None:
+        if call.trace is None or self._reader.id in call.reader_ids:
+            return None
+        namespaces = {str(evidence.args.get("namespace", "")) for evidence in call.trace.evidence}
+        return call.trace if self._freshness.accepts_read(call.read_at, namespaces) else None
+
+    def _read_and_share(self, call: SharedCall, name: str, args: Mapping[str, JsonValue]) -> Evidence:
+        call.trace = None
+        call.reader_ids = {self._reader.id}
+        call.read_at = self._turn.prompt_time  # a question keeps the objects that it has read since then
+        try:
+            trace = self._runner.trace_call(name, args)
+        finally:
+            call.ended_at = self._runner.clock.now()
+        if self._can_share(trace):
+            call.trace = trace
+        return trace.result
+
+    def _can_share(self, trace: CallTrace) -> bool:
+        """Return whether the result owes nothing to this question's deadline, typed values or asker."""
+        runner = self._runner
+        if runner.time_limits.find_interruption(self._cluster) or runner.unreachable_clusters:
+            return False
+        if runner.hidden_values.has_used_typed_value:
+            return False
+        for evidence in trace.evidence:
+            remarks = [*evidence.limits, *(gap.text for gap in evidence.gaps)]
+            if any(self._reader.id in remark or remark == NOT_AUDITED_NOTICE for remark in remarks):
+                return False
+        if trace.result.tool != "diagnose":
+            return True
+        return any(problem.is_ongoing for problem in parse_problems(trace.result.data))
+
+    def _adopt_trace(self, trace: CallTrace) -> Evidence:
+        request = AuthzRequest(trace.result.tool, self._cluster)
+        policy_version = authorize(self._runtime.policy, self._reader, request).version
+        copies = store_evidence_copies(
+            self._runtime.audit, trace.evidence, self._reader.id, self._turn.conversation, policy_version
+        )
+        own_trace = replace(trace, evidence=copies)
+        self._runner.adopt_trace(own_trace)
+        return own_trace.result

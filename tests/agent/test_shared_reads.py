@@ -1,0 +1,181 @@
+"""Sharing an investigation changes no result, shows nobody more than they may read, and ends with a change."""
+
+import random
+import re
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+
+from evals.scripted import Says, ScriptedModel
+from interlock.agent.runtime import Question
+from interlock.agent.sharing.rights import describe_read_rights
+from interlock.core.errors import Forbidden
+from interlock.core.identity import Principal
+from interlock.core.policy import LocalReadPolicy
+from interlock.core.settings import Settings
+from tests.core.history.recording import ShiftedClock, open_product, put_config_map, record
+from tests.fakes.changing import bundle
+from tests.fakes.watched_kube import WatchedKube
+from tests.support.company import open_company
+from tests.surfaces.slack.scripted_threads import build_note_request, execute_change
+
+DEMO = Path(__file__).parents[2] / "replay/incidents/demo"
+ANA = Principal("person:ana")
+CY = Principal("person:cy", groups=("choir",))
+RESTRICTED_PEOPLE = {
+    'principal == Interlock::Person::"person:bo"': [Principal("person:bo")],
+    'principal in Interlock::Group::"vendors"': [
+        Principal("person:dee", groups=("vendors",)),
+        Principal("person:eli", groups=("vendors", "choir")),
+    ],
+    'context.surface == "mcp"': [Principal("person:fay", surface="mcp")],
+}
+RESTRICTIONS = (
+    'context.namespace == "ml-platform"',
+    'context.namespace == "settlement"',
+    'context.tool == "pod_logs"',
+    'context.tool == "iac_search"',
+)
+EVIDENCE_ID = re.compile(r"ev_[0-9a-f]{16}")
+
+
+class Service:
+    """A runtime with nothing to share yet, whose model investigates the words before the question's colon."""
+
+    def __init__(self, runtime, **parts):
+        self.runtime = replace(runtime, model=lambda: ScriptedModel(script=self.choose_reply), **parts)
+        self.facts_by_question = {}
+
+    def choose_reply(self, messages, tools):
+        if not tools:
+            return Says("1 holds")
+        question = [message.text for message in messages if message.type == "human"][-1].partition("\n")[0]
+        if messages[-1].type == "human":
+            return Says(
+                calls=(("investigate", {"subject": question.partition(":")[0], "symptom": "errors"}),)
+            )
+        self.facts_by_question[question] = messages[-1].text
+        return Says("Look at its settings.")
+
+    def ask(self, person, subject, conversation=""):
+        """Return the answer, the model's facts, and the audit records of the results."""
+        start = self.runtime.audit.size()
+        text = f"{subject}: asks {person.id}"
+        *_, event = self.runtime.ask(Question(text, person, conversation))
+        records = [entry.body for entry in self.runtime.audit.of_kind("tool.outcome", after=start)]
+        own_ids = dict(self.runtime.evidence.list_recent_evidence(person, limit=1_000))
+        return (
+            event.answer,
+            self.facts_by_question[text],
+            [body for body in records if body["evidence"] in own_ids],
+        )
+
+    def list_shared_tools(self, person, subject="shop", conversation=""):
+        return {body["tool"] for body in self.ask(person, subject, conversation)[2] if "shared_from" in body}
+
+    def describe_results(self, person, subject):
+        """Return all that a person and their model get, without ids, and whether the diagnosis was shared."""
+        answer, facts, records = self.ask(person, subject)
+        results = [self.runtime.evidence.get(body["evidence"], person) for body in records]
+        texts = [repr((result, result.provenance.reads)) for result in results]
+        assert set(EVIDENCE_ID.findall(str(texts))) == {result.id for result in results}
+        facts = re.sub(r"(?m)^.*(BEGIN|END) EVIDENCE.*$", "", facts)
+        view = facts, answer["limits"], sorted(EVIDENCE_ID.sub("ID", text) for text in texts)
+        return view, any(body["tool"] == "diagnose" and "shared_from" in body for body in records)
+
+
+@pytest.mark.matrix(keep=1)
+@pytest.mark.parametrize("seed", range(6))
+def test_sharing_changes_nobodys_result(tmp_path, seed):
+    generator = random.Random(seed)
+    restrictions = generator.sample(RESTRICTIONS, len(RESTRICTED_PEOPLE))
+    rules = [
+        f'@id("rule-{number}") forbid(principal, action == Interlock::Action::"read", resource) when {{ {who} && {what} }};'
+        for number, (who, what) in enumerate(zip(RESTRICTED_PEOPLE, restrictions, strict=True))
+    ]
+    policy = {"bundle": str(bundle(tmp_path / "policy", extra="\n".join(rules)))}
+    people = [ANA, CY, *(person for group in RESTRICTED_PEOPLE.values() for person in group)]
+    generator.shuffle(people)
+    subject = ("checkout-api", "")[seed % 2]
+    with open_product(None, tmp_path, replay=DEMO, policy=policy) as runtime:
+        lone_views = [Service(runtime).describe_results(person, subject)[0] for person in people]
+        service = Service(runtime)
+        with ThreadPoolExecutor(2) as pool:
+            outcomes = list(pool.map(service.describe_results, people, [subject] * len(people)))
+    for lone_view, (view, _) in zip(lone_views, outcomes, strict=True):
+        assert view == lone_view
+    assert any(is_shared for _, is_shared in outcomes)
+    assert len({facts for facts, _, _ in lone_views}) > 1
+
+
+@pytest.mark.parametrize(
+    "sections",
+    [
+        {"logs": {"sources": {"audit": {"readers": ["choir"]}}}},
+        {"metrics": {"sources": {"prod": {"readers": {"person:cy": 'team="a"'}}}}},
+        {"redaction": {"unredacted_search": {"logs:prod": ["user:person:cy"]}}},
+        {"clusters": {"named": {"prod": {"url": "https://prod.example", "impersonate": True}}}},
+    ],
+)
+def test_a_setting_that_can_tell_people_apart_gives_them_other_rights(sections):
+    def count_rights(settings):
+        return len({describe_read_rights(settings, LocalReadPolicy(), person) for person in (ANA, CY)})
+
+    assert (count_rights(Settings({})), count_rights(Settings(sections))) == (1, 2)
+
+
+@pytest.fixture
+def watched_shop(tmp_path):
+    with WatchedKube() as api:
+        put_config_map(api, {"POOL": "2"})
+        api.put("Deployment", "shop", "web", spec={"replicas": 0})
+        with (
+            open_product(api, tmp_path, clusters={"cache": True}) as runtime,
+            record(api, runtime.store) as recording,
+        ):
+            runtime.clusters.histories.cache_watchers.setdefault("prod", {}).update(recording.watchers)
+            service = Service(runtime, clock=ShiftedClock())
+            assert service.list_shared_tools(ANA, "web") == set()
+            yield service, api, recording
+
+
+def test_a_colleague_gets_the_time_and_their_own_evidence_but_no_old_good_news(watched_shop):
+    service, _, _ = watched_shop
+    answer, facts, records = service.ask(CY, "web")
+    shared_records = {body["tool"]: body for body in records if "shared_from" in body}
+    assert "recent_changes" in shared_records
+    assert "diagnose" not in shared_records
+    assert re.fullmatch(r"uses reads from [\d:]{8} UTC; ask again for fresh ones", answer["notices"][0])
+    assert "were read earlier" in facts
+    with pytest.raises(Forbidden):
+        service.runtime.evidence.get(shared_records["recent_changes"]["shared_from"], CY)
+    assert service.list_shared_tools(CY, "web") == set()
+
+
+def test_nothing_is_shared_after_a_minute(watched_shop):
+    service, _, _ = watched_shop
+    service.runtime.clock.offset = timedelta(seconds=60)
+    assert service.list_shared_tools(CY, "web") == set()
+
+
+@pytest.mark.parametrize("namespace", ["shop", "other"])
+def test_an_edit_by_hand_ends_the_sharing_of_its_namespace(watched_shop, namespace):
+    service, api, recording = watched_shop
+    put_config_map(api, {"POOL": "20"}, namespace=namespace)
+    recording.step()
+    assert ("recent_changes" in service.list_shared_tools(CY, "web")) == (namespace == "other")
+
+
+def test_reads_after_an_approved_change_are_fresh(tmp_path):
+    with open_company(tmp_path) as team:
+        team.say("ana", "@interlock note it", calls=[build_note_request("new")])
+        team.runtime.approvals.worker.run_single_pass()
+        service = Service(team.runtime)
+        service.ask(ANA, "web")
+        assert "recent_changes" in service.list_shared_tools(CY, "web")
+        execute_change(team, team.list_changes()[0])
+        assert service.list_shared_tools(Principal("person:dee"), "web") == set()
+        assert "recent_changes" not in service.list_shared_tools(Principal("person:eli"), "web")
