@@ -58,6 +58,12 @@ def format_incident_footer(incident: Incident, *, has_page_link: bool = False) -
     return "\n".join([*_describe_current_or_past_fix(incident), reference])
 
 
+def format_incident_merge_notice(incident: Incident, target: Incident) -> str:
+    """Format the line that replaces the first message of an incident that was merged into `target`."""
+    title = _truncate_to_one_line(incident.title)
+    return escape_invisible_chars(f"Merged: {title} is part of incident {target.id}.", multiline=False)
+
+
 def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> str:
     """Format the thread reply for an incident that is resolved or fires again."""
     time_text = f"{event.at:%H:%M} UTC"

@@ -22,7 +22,8 @@ from interlock.agent.incidents.fix import (
     list_incident_changes,
 )
 from interlock.agent.incidents.incident import Incident
-from interlock.agent.incidents.intake import INCIDENT_JOB_KIND, format_incident_title
+from interlock.agent.incidents.intake import format_incident_title
+from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.state.changes import Change

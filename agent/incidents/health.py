@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from sqlalchemy import select
 
 from interlock.agent.health import Health
-from interlock.agent.incidents.intake import INCIDENT_JOB_KIND
+from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND, POST_JOB_KIND
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.core.authorization import TRIAGE_SURFACE
@@ -59,7 +59,10 @@ def _check_triage_permissions(runtime: IncidentServices) -> Iterator[Health]:
 
 
 def _check_failing_incident_jobs(runtime: IncidentServices) -> Iterator[Health]:
-    failing = job.c.name.startswith(f"{INCIDENT_JOB_KIND}:") & job.c.error.is_not(None)
+    is_incident_job = job.c.name.startswith(f"{INCIDENT_JOB_KIND}:") | job.c.name.startswith(
+        f"{POST_JOB_KIND}:"
+    )
+    failing = is_incident_job & job.c.error.is_not(None)
     with runtime.store.read() as connection:
         rows = connection.execute(select(job.c.name, job.c.error).where(failing).limit(3)).all()
     for row in rows:

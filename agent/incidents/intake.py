@@ -3,7 +3,7 @@ nothing.
 
 An alert is identified by its fingerprint and start time, so a repeated, duplicated or late delivery changes
 nothing. A resolution that arrives before its alert is stored for a day without an incident. Deliveries are
-processed one at a time across all processes. Each changed incident gets a background job.
+processed one at a time across all processes. Each changed incident gets its background jobs.
 """
 
 from __future__ import annotations
@@ -31,6 +31,13 @@ from interlock.agent.incidents.grouping import (
     find_incident_for_alert,
 )
 from interlock.agent.incidents.incident import STORED_PAYLOAD_KEY
+from interlock.agent.incidents.jobs import (
+    INCIDENT_JOB_KIND,
+    POST_JOB_KIND,
+    SPLIT_JOB_KIND,
+    THREAD_UPDATE_DELAY,
+    compute_triage_due_time,
+)
 from interlock.agent.incidents.rules import (
     NAMESPACE_LABEL,
     SEVERITY_LABEL,
@@ -47,9 +54,6 @@ from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.tables import incident, incident_alert
 from interlock.core.text.wording import join_first_names
 
-INCIDENT_JOB_KIND = "incident"
-THREAD_UPDATE_DELAY = timedelta(seconds=5)
-"""How long an existing incident waits for more alerts before its thread is updated."""
 _QUERY_CHUNK_SIZE = 500
 _EARLY_RESOLUTION_RETENTION = timedelta(days=1)
 
@@ -128,6 +132,10 @@ class _IncidentUpdate:
     begun: list[Alert] = field(default_factory=list)
     rules: list[TriageRule] = field(default_factory=list)
     resolved: int = 0
+
+    def find_worst_severity(self, old_severity: str) -> str:
+        new_severities = [alert.labels.get(SEVERITY_LABEL, "")[:64] for alert in self.begun]
+        return min([old_severity, *new_severities], key=rank_severity)
 
 
 class _Delivery:
@@ -218,12 +226,9 @@ class _Delivery:
         if self._new_alert_rows:
             self._connection.execute(insert(incident_alert), self._new_alert_rows)
         for incident_id, incident_update in self._updates_by_incident.items():
-            due_at = (
-                self._now
-                if self._update_incident_state(incident_id, incident_update)
-                else self._now + THREAD_UPDATE_DELAY
-            )
-            jobs.schedule_job(self._connection, f"{INCIDENT_JOB_KIND}:{incident_id}", due_at)
+            old_row = self._connection.execute(select(incident).where(incident.c.id == incident_id)).one()
+            for kind, due_at in self._update_incident_and_plan_jobs(old_row, incident_update).items():
+                jobs.schedule_job(self._connection, f"{kind}:{incident_id}", due_at)
 
     def build_intake_summary(self) -> IntakeSummary:
         """Return the ids of the changed incidents and the number of alerts with each outcome."""
@@ -332,12 +337,28 @@ class _Delivery:
         incident_id = insert_incident(self._incidents, self._connection, alert, cluster, self._now)
         return OpenIncident(incident_id, cluster, frozenset(), self._now, None)
 
-    def _update_incident_state(self, incident_id: str, incident_update: _IncidentUpdate) -> bool:
+    def _update_incident_and_plan_jobs(
+        self, old_row: Row[Any], incident_update: _IncidentUpdate
+    ) -> dict[str, datetime]:
+        """Return the due time of each kind of job that the incident needs."""
+        is_urgent = self._update_incident_state(old_row, incident_update)
+        severity = incident_update.find_worst_severity(old_row.severity)
+        due_times = {INCIDENT_JOB_KIND: self._now + THREAD_UPDATE_DELAY}
+        if is_urgent or severity != old_row.severity:
+            due_times[INCIDENT_JOB_KIND] = compute_triage_due_time(severity, self._now)
+        if any(rule.care == "triage" for rule in incident_update.rules):
+            if old_row.message is None:
+                due_times[POST_JOB_KIND] = self._now
+            if self._settings.group_by_cause and not is_urgent:
+                due_times[SPLIT_JOB_KIND] = self._now
+        return due_times
+
+    def _update_incident_state(self, row: Row[Any], incident_update: _IncidentUpdate) -> bool:
         """Update the incident's row.
 
         Return whether it needs attention at once, because it is new or its state changed.
         """
-        row = self._connection.execute(select(incident).where(incident.c.id == incident_id)).one()
+        incident_id = row.id
         firing_count = self._connection.execute(
             select(func.count())
             .select_from(incident_alert)
@@ -364,10 +385,6 @@ class _Delivery:
     def _merge_alerts_into_incident(
         self, row: Row[Any], incident_update: _IncidentUpdate, *, is_new: bool
     ) -> None:
-        severities = [
-            row.severity,
-            *(alert.labels.get(SEVERITY_LABEL, "")[:64] for alert in incident_update.begun),
-        ]
         namespaces = [*row.namespaces, *(alert.label(NAMESPACE_LABEL) for alert in incident_update.begun)]
         cares = {row.care, *(rule.care for rule in incident_update.rules)}
         channels = [row.channel, *(rule.channel for rule in incident_update.rules), self._settings.channel]
@@ -375,7 +392,7 @@ class _Delivery:
             self._connection,
             row.id,
             joined_at=format_stored_time(self._now),
-            severity=min(severities, key=rank_severity),
+            severity=incident_update.find_worst_severity(row.severity),
             care="triage" if "triage" in cares else "list",
             channel=next(filter(None, channels), ""),
             namespaces=[*dict.fromkeys(filter(None, namespaces))],

@@ -14,7 +14,7 @@ from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import (
     MERGED_STATE,
     IncidentStore,
-    build_alert_condition,
+    update_alert_rows,
 )
 from interlock.core.clock import format_stored_time
 from interlock.core.store.tables import incident as incident_table
@@ -51,10 +51,7 @@ class AlertMover:
             self.incidents.update_fields(
                 self.connection, target_id, channel=self.choose_channel(alerts, source.cluster)
             )
-        for alert in alerts:
-            self.connection.execute(
-                update(incident_alert).where(build_alert_condition(alert)).values(incident=target_id)
-            )
+        update_alert_rows(self.connection, alerts, incident=target_id)
         self._add_alert_fields(target_id, alerts, ())
         self._remove_alert_fields(source.id)
         note = f"{format_count(len(alerts), 'alert')} of another cause moved to {target_id}"

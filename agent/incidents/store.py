@@ -11,9 +11,10 @@ from datetime import datetime
 from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import ColumnElement, Connection, Row, func, insert, select, update
+from sqlalchemy import Connection, Row, bindparam, func, insert, select, update
 
 from interlock.agent.alerts.alert import AlertStatus
+from interlock.agent.incidents.grouping import JOIN_WINDOW
 from interlock.agent.incidents.incident import (
     STORED_PAYLOAD_KEY,
     AlertCause,
@@ -77,6 +78,16 @@ class IncidentStore:
             row, _load_incident_alerts(connection, id), _load_incident_events(connection, id)
         )
 
+    def get_summary(self, id: str) -> Incident:
+        """Return an incident without its alerts and timeline, even if it was merged. Raises NotFound."""
+        with self.store.read() as connection:
+            row = connection.execute(
+                select(incident, _FIRING_COUNT_SUBQUERY).where(incident.c.id == id)
+            ).first()
+        if row is None:
+            raise NotFound(f"there is no incident {id!r}", hint="interlock incidents")
+        return _parse_incident_row(row)
+
     def resolve_merged_id(self, id: str) -> str:
         """Return the id of the incident that this one was merged into, or else the id itself."""
         with self.store.read() as connection:
@@ -109,11 +120,13 @@ class IncidentStore:
         return connection.execute(query.order_by(incident.c.opened_at).limit(limit)).scalars().all()
 
     def save_alert_causes(self, causes: Sequence[tuple[IncidentAlert, AlertCause]]) -> None:
+        alerts_by_cause: dict[AlertCause, list[IncidentAlert]] = {}
+        for alert, cause in causes:
+            alerts_by_cause.setdefault(cause, []).append(alert)
         with self.lock_alerts() as connection:
-            for alert, cause in causes:
-                statement = update(incident_alert).where(build_alert_condition(alert))
-                connection.execute(
-                    statement.values(cause={"roots": [*cause.roots], "signature": cause.signature})
+            for cause, alerts in alerts_by_cause.items():
+                update_alert_rows(
+                    connection, alerts, cause={"roots": [*cause.roots], "signature": cause.signature}
                 )
 
     def list(
@@ -141,6 +154,16 @@ class IncidentStore:
             query = query.where(incident.c.joined_at >= format_stored_time(since))
         with self.store.read() as connection:
             return [_parse_incident_row(row) for row in connection.execute(query)]
+
+    def count_threads_since(self, channel: str, since: datetime) -> int:
+        """Count the threads that incidents began in a channel, including incidents that were merged since."""
+        query = select(func.count()).where(
+            incident.c.joined_at >= format_stored_time(since - JOIN_WINDOW),
+            incident.c.channel == channel,
+            incident.c.message["at"].as_string() >= format_stored_time(since),
+        )
+        with self.store.read() as connection:
+            return connection.execute(query).scalar_one()
 
     def count_triages_since(self, since: datetime) -> int:
         """Count the triages since a given time.
@@ -180,11 +203,12 @@ class IncidentStore:
         )
 
 
-def build_alert_condition(alert: IncidentAlert) -> ColumnElement[bool]:
-    """Build the condition that selects an alert's row."""
-    return (incident_alert.c.fingerprint == alert.fingerprint) & (
-        incident_alert.c.starts_at == format_stored_time(alert.starts_at)
-    )
+def update_alert_rows(connection: Connection, alerts: Sequence[IncidentAlert], **values: JsonValue) -> None:
+    """Give one or more alerts the same values, in one batch."""
+    columns = incident_alert.c
+    is_alert = (columns.fingerprint == bindparam("key")) & (columns.starts_at == bindparam("start"))
+    keys = [{"key": alert.fingerprint, "start": format_stored_time(alert.starts_at)} for alert in alerts]
+    connection.execute(update(incident_alert).where(is_alert).values(**values), keys)
 
 
 def parse_stored_time(text: str) -> datetime:

@@ -8,6 +8,7 @@ permanent key, so a process that takes over never posts it twice.
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from hashlib import sha256
 
@@ -15,9 +16,11 @@ from pydantic import JsonValue
 
 from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.incidents.store import IncidentStore
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import PostedMessage, Thread, ThreadMessage, ThreadPoster
+from interlock.core.messaging.thread_store import ThreadStore
 
 MAX_REPLIES = 4
 HIDDEN_ANSWER_MESSAGE = "Not everybody who reads this channel may see what was found."
@@ -28,7 +31,7 @@ _REPLY_EVENT_KINDS = ("resolved", "again")
 class IncidentThread:
     """Posts and updates the messages of an incident in a chat.
 
-    `render_first_message` and `render_reply` produce the text. They come from the code that renders answers.
+    The `render_` functions produce the text. They come from the code that renders answers.
     `can_channel_see_answer` returns whether everyone in the channel may see the triage result. If not, only
     the alert is posted. `find_offer_turn` returns the number of the triage turn if that turn offers a change,
     and 0 otherwise. `find_triage_turn` returns that number in any case. While the incident fires, a language
@@ -40,6 +43,7 @@ class IncidentThread:
     poster: ThreadPoster
     render_first_message: Callable[[Incident], str]
     render_reply: Callable[[Incident, IncidentEvent], str]
+    render_merge_notice: Callable[[Incident, Incident], str]
     can_channel_see_answer: Callable[[Incident], bool] = lambda _: True
     find_offer_turn: Callable[[Incident], int] = lambda _: 0
     find_triage_turn: Callable[[Incident], int] = lambda _: 0
@@ -64,6 +68,24 @@ class IncidentThread:
             self._add_timeline_note_once(
                 incident, f"the thread was not updated: {error.message}", error.hint or ""
             )
+
+    def close_merged_thread(self, incident_id: str, target_id: str) -> None:
+        """Shorten the message of a merged incident to a pointer. It is kept, because it may have replies."""
+        incident = self.incidents.get_summary(incident_id)
+        key = _format_first_message_key(incident)
+        threads = ThreadStore(self.incidents.store, self.incidents.clock)
+        # A post whose response was lost is known only by its key.
+        if not incident.message and not threads.find_post_threads_by_prefix(key):
+            return
+        target = self.incidents.get_summary(target_id)
+        message = ThreadMessage(
+            self.render_merge_notice(incident, target),
+            link=self.build_page_url(target),
+            link_text="Open the incident",
+        )
+        with suppress(BadInput):  # the channel or the message is gone
+            posted = self.poster.post_message(Thread(incident.channel), message, key=key)
+            self.poster.update_message(posted, message)
 
     def _post_or_update_messages(self, incident: Incident) -> None:
         visible_incident = (
@@ -92,13 +114,16 @@ class IncidentThread:
         reply_events = [event for event in incident.events if event.kind in _REPLY_EVENT_KINDS]
         if incident.message is None:
             posted = self.poster.post_message(
-                Thread(incident.channel), message, key=f"incident:{incident.id}:first"
+                Thread(incident.channel), message, key=_format_first_message_key(incident)
             )
             # An earlier post succeeded but its response was lost, so the old text is there.
             if posted.was_already_posted:
                 self.poster.update_message(posted, message)
+            posted_at = format_stored_time(self.incidents.clock.now())
             self._update_incident_fields(
-                incident, message=_serialize_posted_message(posted, digest), replies=len(reply_events)
+                incident,
+                message=_serialize_posted_message(posted, digest, posted_at),
+                replies=len(reply_events),
             )
             return
         stored_message = JsonView(incident.message)
@@ -108,7 +133,7 @@ class IncidentThread:
         )
         if stored_message.get_text("sha256") != digest:
             self.poster.update_message(posted, message)
-            self._update_incident_fields(incident, message=_serialize_posted_message(posted, digest))
+            self._update_incident_fields(incident, message={**incident.message, "sha256": digest})
         for number, event in enumerate(reply_events[:MAX_REPLIES], start=1):
             if number > incident.replies:
                 resolved_incident_id = incident.id if event.kind == "resolved" else ""
@@ -131,9 +156,19 @@ class IncidentThread:
                 self.incidents.add_timeline_event(connection, incident.id, "note", text)
 
 
+def _format_first_message_key(incident: Incident) -> str:
+    return f"incident:{incident.id}:first"
+
+
 def _hide_triage_answer(incident: Incident) -> Incident:
     return replace(incident, brief="", problem=HIDDEN_ANSWER_MESSAGE, fix=None, events=())
 
 
-def _serialize_posted_message(posted: PostedMessage, digest: str) -> dict[str, JsonValue]:
-    return {"channel": posted.thread.channel, "root": posted.thread.root, "id": posted.id, "sha256": digest}
+def _serialize_posted_message(posted: PostedMessage, digest: str, posted_at: str) -> dict[str, JsonValue]:
+    return {
+        "channel": posted.thread.channel,
+        "root": posted.thread.root,
+        "id": posted.id,
+        "sha256": digest,
+        "at": posted_at,
+    }

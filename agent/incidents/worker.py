@@ -1,25 +1,23 @@
 """Processes incidents in the background: runs the triages that are due and updates the chat threads.
 
-Each incident is one job. A process leases the job for a short time and renews the lease. If the process dies,
+`jobs` lists the kinds. A process leases a job for a short time and renews the lease. If the process dies,
 another process takes over the job within half a minute. Everything that the first process stored or posted
 remains.
 """
 
 from __future__ import annotations
 
-import threading
-from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext, suppress
-from datetime import timedelta
+from collections.abc import Callable
+from contextlib import nullcontext, suppress
 
+from interlock.agent.incidents.announcer import IncidentAnnouncer
 from interlock.agent.incidents.correlation import AlertCorrelator
-from interlock.agent.incidents.intake import INCIDENT_JOB_KIND
+from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND, LEASE_DURATION, POST_JOB_KIND, SPLIT_JOB_KIND
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage, LeaseLost
 from interlock.core.cancellation import Stop, get_current_stop_signal
 from interlock.core.errors import InterlockError, NotFound, StoreFailed, Unreachable
-from interlock.core.messaging.leased_jobs import Job, JobQueue
+from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
 from interlock.core.messaging.work_kinds import TriageKind
 from interlock.core.messaging.work_queue import MeasureQuestion, WorkQueue
 from interlock.core.slots import WorkSlots
@@ -27,11 +25,8 @@ from interlock.core.slots import WorkSlots
 WORK_SLOTS = 2
 MAX_WAITING_TRIAGES = 10
 """A triage gives up its slot while it waits for a model, so that a slow model delays no other incident."""
-LEASE_DURATION = timedelta(seconds=30)
 MAX_ATTEMPTS = 6
-PROGRESS_NOTICE_SECONDS = 10.0
-"""Seconds after which the thread is told that a triage is in progress. A faster triage posts only its result.
-"""
+_POLL_SECONDS = 1.0
 
 
 class IncidentWorker:
@@ -44,16 +39,20 @@ class IncidentWorker:
         self,
         incidents: IncidentStore,
         triage: IncidentTriage,
-        thread: IncidentThread | None,
+        announcer: IncidentAnnouncer | None,
         *,
         correlator: AlertCorrelator | None = None,
-        progress_notice_seconds: float = PROGRESS_NOTICE_SECONDS,
     ) -> None:
         self._incidents = incidents
         self._triage = triage
-        self._thread = thread
+        self._announcer = announcer
         self._correlator = correlator
-        self._progress_notice_seconds = progress_notice_seconds
+        self._post_loop = JobLoop(
+            "posts", self.run_next_post_job, thread_count=2, pause_seconds=_POLL_SECONDS
+        )
+        self._split_loop = JobLoop(
+            "splits", self.run_next_split_job, thread_count=1, pause_seconds=_POLL_SECONDS
+        )
         self._measure_question: MeasureQuestion = nullcontext
 
     def join_queue(self, queue: WorkQueue) -> None:
@@ -62,23 +61,56 @@ class IncidentWorker:
         slots = WorkSlots(WORK_SLOTS, MAX_WAITING_TRIAGES)
         queue.register_triage(TriageKind(INCIDENT_JOB_KIND, self.run_next_due_job, slots))
 
+    def start(self) -> None:
+        """Start the threads for posts and splits, which never wait in the queue."""
+        self._post_loop.start()
+        self._split_loop.start()
+
+    def stop(self) -> None:
+        """Stop those threads. A job in progress is released for another process."""
+        self._split_loop.stop()
+        self._post_loop.stop()
+
     def run_next_due_job(self, worker_name: str = "once") -> bool:
         """Process one incident that is due. Return whether there was one."""
+        stop = get_current_stop_signal() or Stop()
+        return self._run_next_job(INCIDENT_JOB_KIND, self._process_incident_job, worker_name, stop)
+
+    def run_next_post_job(self, worker_name: str = "once") -> bool:
+        return self._run_next_job(
+            POST_JOB_KIND, self._process_post_job, worker_name, self._post_loop.stop_signal
+        )
+
+    def run_next_split_job(self, worker_name: str = "once") -> bool:
+        return self._run_next_job(
+            SPLIT_JOB_KIND, self._process_split_job, worker_name, self._split_loop.stop_signal
+        )
+
+    def _run_next_job(
+        self, kind: str, process_job: Callable[[str, Job, JobQueue], None], worker_name: str, stop: Stop
+    ) -> bool:
         jobs = JobQueue(self._incidents.store, self._incidents.clock, worker_name)
-        job = jobs.lease_next_job(lease_duration=LEASE_DURATION, kinds=(INCIDENT_JOB_KIND,))
+        job = jobs.lease_next_job(lease_duration=LEASE_DURATION, kinds=(kind,))
         if job is None:
             return False
 
         def run_incident_job() -> None:
             # another process took over, or the incident was merged or removed by retention.
             with suppress(LeaseLost, NotFound):
-                self._process_incident_job(job, jobs)
+                process_job(job.name.partition(":")[2], job, jobs)
 
-        jobs.run_leased_job(job, run_incident_job, LEASE_DURATION, get_current_stop_signal() or Stop())
+        jobs.run_leased_job(job, run_incident_job, LEASE_DURATION, stop)
         return True
 
-    def _process_incident_job(self, job: Job, jobs: JobQueue) -> None:
-        incident_id = job.name.partition(":")[2]
+    def _process_post_job(self, incident_id: str, _job: Job, jobs: JobQueue) -> None:
+        if self._announcer:
+            self._announcer.process_post_job(incident_id, jobs)
+
+    def _process_split_job(self, incident_id: str, job: Job, jobs: JobQueue) -> None:
+        if self._correlator and job.attempts < MAX_ATTEMPTS:
+            self._correlator.split_incident(self._incidents.get(incident_id), jobs, job)
+
+    def _process_incident_job(self, incident_id: str, job: Job, jobs: JobQueue) -> None:
         if self._correlator and job.attempts < MAX_ATTEMPTS:
             self._correlator.regroup_incident(self._incidents.get(incident_id), jobs, job)
         incident = self._incidents.get(incident_id)
@@ -86,7 +118,7 @@ class IncidentWorker:
         is_waiting = incident.triages and self._correlator and self._correlator.has_pending_alerts(incident)
         if self._triage.is_triage_due(incident) and not is_waiting and job.attempts < MAX_ATTEMPTS:
             try:
-                with self._measure_question("triage"), self._announce_slow_triage(incident_id):
+                with self._measure_question("triage"):
                     self._triage.run(incident, lambda connection: jobs.has_lease(connection, job))
             except Unreachable:
                 self._update_chat_thread(incident_id)
@@ -99,23 +131,6 @@ class IncidentWorker:
             self._triage.find_and_store_fix(incident, lambda connection: jobs.has_lease(connection, job))
         self._update_chat_thread(incident_id)
 
-    @contextmanager
-    def _announce_slow_triage(self, incident_id: str) -> Iterator[None]:
-        """Begin the chat thread if the block takes long. A timer does it, because a model may send nothing."""
-
-        def post_notice() -> None:
-            # The notice is optional: the triage continues while the chat is down.
-            with suppress(InterlockError):
-                self._update_chat_thread(incident_id)
-
-        timer = threading.Timer(self._progress_notice_seconds, post_notice)
-        timer.start()
-        try:
-            yield
-        finally:
-            timer.cancel()
-            timer.join()
-
     def _update_chat_thread(self, incident_id: str) -> None:
-        if self._thread:
-            self._thread.update_chat_thread(incident_id)
+        if self._announcer:
+            self._announcer.update_chat_thread(incident_id)

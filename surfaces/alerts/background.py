@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.incidents.announcer import IncidentAnnouncer
 from interlock.agent.incidents.answers import load_triage_answer, load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.correlation import AlertCorrelator
@@ -16,9 +17,10 @@ from interlock.agent.incidents.fix import list_incident_changes
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage
-from interlock.agent.incidents.worker import PROGRESS_NOTICE_SECONDS, IncidentWorker
+from interlock.agent.incidents.worker import IncidentWorker
 from interlock.surfaces.incidents import (
     format_incident_footer,
+    format_incident_merge_notice,
     format_incident_opening_message,
     format_incident_status_reply,
 )
@@ -37,13 +39,11 @@ def create_incident_worker(
     poster: ThreadPoster | None = None,
     *,
     can_channel_see: AudienceCheck = lambda _channel, _answer: True,
-    triage_wait_seconds: float = PROGRESS_NOTICE_SECONDS,
 ) -> IncidentWorker:
     """Create the incident worker without starting it.
 
     Without a `poster`, its results can be read with `interlock incidents`. `can_channel_see` returns whether
-    everyone in a channel may see an answer. `triage_wait_seconds` is how long to wait for the first triage
-    before posting that the incident is being investigated.
+    everyone in a channel may see an answer.
     """
     triage = IncidentTriage(runtime, client.incidents, client.settings)
 
@@ -82,6 +82,7 @@ def create_incident_worker(
             poster,
             partial(format_incident_opening_message, has_page_link=bool(public_url)),
             format_incident_status_reply,
+            format_incident_merge_notice,
             is_triage_visible_to_channel,
             find_offer_turn=find_turn_with_offers,
             find_triage_turn=find_triage_turn,
@@ -93,6 +94,5 @@ def create_incident_worker(
         else None
     )
     correlator = AlertCorrelator(runtime, client.incidents, client.settings, triage.principal)
-    return IncidentWorker(
-        client.incidents, triage, thread, correlator=correlator, progress_notice_seconds=triage_wait_seconds
-    )
+    announcer = IncidentAnnouncer(client.incidents, thread, client.settings) if thread else None
+    return IncidentWorker(client.incidents, triage, announcer, correlator=correlator)

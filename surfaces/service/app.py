@@ -156,6 +156,7 @@ def create_app(
     workers: list[_BackgroundWorker] = [
         background,
         embedding,
+        incident_worker,
         SourceRefresh(runtime.knowledge),
         ClusterWatches(runtime),
         *_create_follow_up_workers(runtime),

@@ -7,9 +7,12 @@ from pathlib import Path
 from typing import Any
 
 from interlock.agent.alerts.alert import extract_alerts
+from interlock.agent.incidents.announcer import GROUPING_DELAY
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.worker import IncidentWorker
 from interlock.agent.runtime import Runtime
+from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.incidents.conftest import webhook
@@ -26,6 +29,19 @@ def make_due(client: IncidentClient) -> None:
         connection.exec_driver_sql(
             "UPDATE job SET due_at = '2000-01-01T00:00:00.000000+00:00', leased_until = NULL"
         )
+
+
+def receive_alert(client: IncidentClient, alert: dict[str, Any]) -> str:
+    return client.receive_alerts(extract_alerts(webhook(alert))[0].members, SENDER).incidents[0]
+
+
+def pass_grouping_delay(client: IncidentClient) -> None:
+    client.incidents.clock = FixedClock(client.incidents.clock.now() + GROUPING_DELAY)
+
+
+def post_due_incidents(worker: IncidentWorker) -> None:
+    while worker.run_next_post_job():
+        pass
 
 
 def triage_alerts(runtime: Runtime, *alerts: dict[str, Any]) -> Incident:

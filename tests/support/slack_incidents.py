@@ -29,7 +29,6 @@ def post_alerts(runtime: Runtime, *alerts: dict[str, Any]) -> None:
         client,
         open_slack_poster(runtime),
         can_channel_see=ChannelAudience(runtime).can_all_readers_see,
-        triage_wait_seconds=600,
     )
     while worker.run_next_due_job():
         pass

@@ -33,7 +33,7 @@ def test_it_names_cause_time_and_next_step_in_ten_lines(replay: Path, indexed: P
     ) as runtime:
         client, chat = IncidentClient(runtime), Chat()
         client.receive_alerts(_alerts(runtime), Principal("svc:am", kind="service"))
-        assert create_incident_worker(runtime, client, chat, triage_wait_seconds=600).run_next_due_job()
+        assert create_incident_worker(runtime, client, chat).run_next_due_job()
     ((first,),) = chat.messages.values()
     print(first)  # noqa: T201 - `pytest -s` shows what a chat would
     assert len(first.split("\n")) <= 10 and len(first) <= 900

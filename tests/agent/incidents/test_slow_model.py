@@ -76,6 +76,12 @@ def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, indexed):
     ) as runtime:
         client, chat = IncidentClient(runtime), WatchedChat()
         send_alert(client, 1)
-        assert create_incident_worker(runtime, client, chat, triage_wait_seconds=1).run_next_due_job()
+        worker = create_incident_worker(runtime, client, chat)
+        worker.start()
+        try:
+            assert worker.run_next_due_job()
+        finally:
+            worker.stop()
+        worker.run_next_post_job()
     [[notice, _answer]] = chat.messages.values()
     assert "Looking into it." in notice

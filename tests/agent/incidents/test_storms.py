@@ -8,12 +8,20 @@ import pytest
 from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.runtime import open_runtime
+from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.settings import Settings
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.incidents.conftest import alert, webhook
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 from tests.support.database.migrated import migrated
-from tests.support.incidents import ANA, SENDER, make_due
+from tests.support.incidents import (
+    ANA,
+    SENDER,
+    make_due,
+    pass_grouping_delay,
+    post_due_incidents,
+    receive_alert,
+)
 from tests.tools.diagnose.dump import waiting
 
 pytestmark = pytest.mark.system
@@ -51,7 +59,7 @@ def open_incidents(replay, folder, indexed, chat, **settings):
         state_dir=migrated(folder / "state"), cache_dir=indexed, environment={},
     ) as runtime:  # fmt: skip
         client = IncidentClient(runtime)
-        worker = create_incident_worker(runtime, client, chat, triage_wait_seconds=600)
+        worker = create_incident_worker(runtime, client, chat)
 
         def deliver(*alerts):
             ids = [
@@ -114,3 +122,34 @@ def test_the_settings_keep_incidents_of_one_cause_apart(replay, tmp_path, indexe
     with open_incidents(replay, tmp_path, indexed, chat, **settings) as (client, deliver):
         deliver(build_alert("Crashes", "core", "ledger"), build_alert("Errors", "web", "api"))
         assert list_alerted_namespaces(client) == [["core"], ["web"]]
+
+
+@pytest.mark.parametrize("is_posted", [True, False])
+def test_a_merged_incident_leaves_at_most_a_pointer(replay, tmp_path, indexed, chat, is_posted):
+    with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+        worker = create_incident_worker(client._runtime, client, chat)
+        first_id = receive_alert(client, build_alert("Crashes", "core", "ledger"))
+        second_id = receive_alert(client, build_alert("Errors", "web", "api"))
+        if is_posted:
+            pass_grouping_delay(client)
+            post_due_incidents(worker)
+        deliver()
+        post_due_incidents(worker)
+        assert [(incident.id, incident.triages) for incident in client.list(ANA)] == [(first_id, 1)]
+    last_texts = chat.messages.get(f"incident:{second_id}:first", [])[-1:]
+    assert last_texts == ([f"Merged: Errors in web is part of incident {first_id}."] if is_posted else [])
+
+
+def test_another_cause_gets_its_thread_while_the_first_triage_runs(replay, tmp_path, indexed, chat):
+    with open_incidents(replay, tmp_path, indexed, chat) as (client, _):
+        worker = create_incident_worker(client._runtime, client, chat)
+        first_id = receive_alert(client, build_alert("KubePodNotReady", "core", "ledger"))
+        assert JobQueue(client.incidents.store, client.incidents.clock, "busy").lease_next_job(
+            kinds=["incident"]
+        )
+        assert receive_alert(client, build_alert("KubePodNotReady", "catalog", "search")) == first_id
+        assert worker.run_next_split_job()
+        pass_grouping_delay(client)
+        post_due_incidents(worker)
+        assert list_alerted_namespaces(client) == [["catalog"], ["core"]]
+        assert len(chat.roots) == 2

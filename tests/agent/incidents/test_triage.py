@@ -12,7 +12,7 @@ from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.answers import ANSWER_NOT_STORED_MESSAGE
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
-from interlock.agent.incidents.intake import INCIDENT_JOB_KIND
+from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
 from interlock.agent.incidents.next_step import NO_CLUSTER_STEP
 from interlock.agent.incidents.thread import HIDDEN_ANSWER_MESSAGE
 from interlock.agent.incidents.triage import NO_SUMMARY_TEXT, IncidentTriage, LeaseLost
@@ -49,7 +49,7 @@ def worked(worker: IncidentWorker, client: IncidentClient, id: str) -> Incident:
 def test_a_thread_begins_with_the_cause_and_ends_with_the_end(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
-    worker = create_incident_worker(runtime, client, chat, triage_wait_seconds=600)
+    worker = create_incident_worker(runtime, client, chat)
     id = bring(client, alert())
     incident = worked(worker, client, id)
     (first,) = chat.messages[f"incident:{id}:first"]
@@ -67,11 +67,14 @@ def test_a_thread_begins_with_the_cause_and_ends_with_the_end(
     assert chat.roots == {f"incident:{id}:first"}
 
 
-def test_a_slow_triage_is_announced_and_its_answer_takes_that_place(
+def test_an_alert_is_posted_before_any_read_and_its_answer_takes_that_place(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
     id = bring(client, alert())
-    worked(create_incident_worker(runtime, client, chat, triage_wait_seconds=0), client, id)
+    worker = create_incident_worker(runtime, client, chat)
+    assert worker.run_next_post_job()
+    assert chat.messages and not runtime.audit.of_kind("tool.intent", after=0)
+    worked(worker, client, id)
     ((looking, found),) = chat.messages.values()
     assert "Looking into it." in looking and "killed for memory" in found
 
@@ -79,7 +82,7 @@ def test_a_slow_triage_is_announced_and_its_answer_takes_that_place(
 def test_more_alerts_change_the_message_and_add_none(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
-    worker = create_incident_worker(runtime, client, chat, triage_wait_seconds=600)
+    worker = create_incident_worker(runtime, client, chat)
     id = bring(client, alert())
     worked(worker, client, id)
     bring(client, *(alert(f"More{n}") for n in range(20)))
@@ -97,7 +100,7 @@ def test_what_a_dead_process_left_is_finished_and_not_said_again(
     lost = JobQueue(client.incidents.store, client.incidents.clock, "dies")
     work = lost.lease_next_job(kinds=(INCIDENT_JOB_KIND,))
     assert work is not None
-    worker = create_incident_worker(runtime, client, chat, triage_wait_seconds=600)
+    worker = create_incident_worker(runtime, client, chat)
     assert not worker.run_next_due_job()
     make_due(client)
     assert worked(worker, client, id).triages == 1
@@ -111,7 +114,7 @@ def test_what_a_dead_process_left_is_finished_and_not_said_again(
 def test_a_chat_that_is_down_is_told_later_without_another_triage(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
-    worker = create_incident_worker(runtime, client, chat, triage_wait_seconds=600)
+    worker = create_incident_worker(runtime, client, chat)
     id = bring(client, alert())
     chat.down = True
     assert worked(worker, client, id).brief
@@ -124,9 +127,7 @@ def test_a_chat_that_is_down_is_told_later_without_another_triage(
 def test_above_the_cap_an_incident_is_listed_and_says_why(runtime: Runtime, chat: Chat) -> None:
     client = IncidentClient(runtime)
     client.settings = client.settings.model_copy(update={"triages_per_hour": 0})
-    incident = worked(
-        create_incident_worker(runtime, client, chat, triage_wait_seconds=600), client, bring(client, alert())
-    )
+    incident = worked(create_incident_worker(runtime, client, chat), client, bring(client, alert()))
     assert incident.brief == "" and "alerts.triages_per_hour" in incident.problem
     assert "alerts.triages_per_hour" in chat.messages[f"incident:{incident.id}:first"][0]
 
@@ -158,9 +159,7 @@ def test_what_is_found_without_the_lease_is_dropped(runtime: Runtime, client: In
 def test_a_channel_whose_readers_may_not_see_it_hears_of_the_alert_alone(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
-    worker = create_incident_worker(
-        runtime, client, chat, triage_wait_seconds=600, can_channel_see=lambda _channel, _answer: False
-    )
+    worker = create_incident_worker(runtime, client, chat, can_channel_see=lambda _channel, _answer: False)
     incident = worked(worker, client, bring(client, alert()))
     ((first,),) = chat.messages.values()
     assert first.split("\n")[:2] == [format_incident_headline(incident), HIDDEN_ANSWER_MESSAGE]
@@ -172,13 +171,12 @@ def test_a_first_message_whose_answer_was_lost_does_not_keep_its_old_words(
 ) -> None:
     id = bring(client, alert())
     chat.loses_answers = True
-    incident = worked(create_incident_worker(runtime, client, chat, triage_wait_seconds=0), client, id)
+    assert create_incident_worker(runtime, client, chat).run_next_post_job()
+    incident = worked(create_incident_worker(runtime, client, chat), client, id)
     assert incident.triages == 1, "the triage goes on while the chat is away"
     chat.loses_answers = False
     make_due(client)
-    assert (
-        worked(create_incident_worker(runtime, client, chat, triage_wait_seconds=0), client, id).triages == 1
-    )
+    assert worked(create_incident_worker(runtime, client, chat), client, id).triages == 1
     ((looking, *_, last),) = chat.messages.values()
     assert "Looking into it." in looking and "killed for memory" in last
 
@@ -186,7 +184,7 @@ def test_a_first_message_whose_answer_was_lost_does_not_keep_its_old_words(
 def test_where_the_answer_is_not_kept_nobody_is_shown_the_brief(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
-    worker = create_incident_worker(runtime, client, chat, triage_wait_seconds=600)
+    worker = create_incident_worker(runtime, client, chat)
     id = bring(client, alert())
     assert "feature-store" in worked(worker, client, id).brief
     with client.incidents.store.write() as connection:
@@ -236,7 +234,7 @@ def test_an_answer_without_an_opening_sentence_still_ends_the_triage(tmp_path, i
         ),
     ) as runtime:
         client = IncidentClient(runtime)
-        worker = create_incident_worker(runtime, client, chat, triage_wait_seconds=600)
+        worker = create_incident_worker(runtime, client, chat)
         incident = worked(worker, client, bring(client, alert()))
     assert incident.brief.startswith(NO_SUMMARY_TEXT)
     assert NO_SUMMARY_TEXT in chat.messages[f"incident:{incident.id}:first"][-1].replace("\n", " ")
