@@ -183,9 +183,11 @@ class IncidentTriage:
         similar_incident = find_similar_past_incident(
             triaged_incident, self.incidents.list(states=["resolved"], limit=MAX_RECALL_CANDIDATES)
         )
-        with self.incidents.store.write() as connection:
+        with self.incidents.lock_alerts() as connection:
             if not holds_lease(connection):
                 raise LeaseLost(f"another process triages {incident.id}")
+            # Alerts may have joined during the triage, and their namespaces also decide who sees the incident.
+            current_namespaces = self.incidents.load(connection, incident.id).namespaces
             self.incidents.update_fields(
                 connection,
                 incident.id,
@@ -194,7 +196,7 @@ class IncidentTriage:
                 conversation=conversation,
                 triages=incident.triages + 1,
                 triaged_at=format_stored_time(started_at),
-                namespaces=[*namespaces],
+                namespaces=[*dict.fromkeys([*namespaces, *current_namespaces])],
             )
             self.incidents.add_timeline_event(
                 connection, incident.id, "triaged", brief, self.settings.principal
@@ -207,7 +209,7 @@ class IncidentTriage:
     def _store_triage_failure(self, incident: Incident, holds_lease: LeaseCheck, reason: str) -> None:
         if incident.problem == reason:
             return
-        with self.incidents.store.write() as connection:
+        with self.incidents.lock_alerts() as connection:
             if not holds_lease(connection):
                 raise LeaseLost(f"another process triages {incident.id}")
             self.incidents.update_fields(connection, incident.id, problem=reason)

@@ -17,7 +17,6 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.worker import IncidentWorker
-from interlock.core.clock import FixedClock
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.surfaces.incidents import (
     format_incident_merge_notice,
@@ -30,12 +29,22 @@ from tests.support.incidents import post_due_incidents
 RENDERERS = (format_incident_opening_message, format_incident_status_reply, format_incident_merge_notice)
 
 
+class SteppedClock:
+    at = datetime(2026, 11, 19, 3, tzinfo=UTC)
+
+    def now(self):
+        return self.at
+
+    def advance(self, delay):
+        self.at += delay
+
+
 class Replica:
     """Takes and posts alerts. It has neither a cluster nor a model."""
 
     def __init__(self, store, chat, **settings):
         alerts_settings = AlertsSettings(channel="C1", **settings)
-        self.clock = FixedClock(datetime(2026, 11, 19, 3, tzinfo=UTC))
+        self.clock = SteppedClock()
         self.incidents = IncidentStore(store, self.clock)
         self.jobs = JobQueue(store, self.clock, "test")
         self.intake = AlertIntake(self.incidents, self.jobs, alerts_settings, lambda _: "prod")

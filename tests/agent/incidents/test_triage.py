@@ -238,3 +238,12 @@ def test_an_answer_without_an_opening_sentence_still_ends_the_triage(tmp_path, i
         incident = worked(worker, client, bring(client, alert()))
     assert incident.brief.startswith(NO_SUMMARY_TEXT)
     assert NO_SUMMARY_TEXT in chat.messages[f"incident:{incident.id}:first"][-1].replace("\n", " ")
+
+
+def test_a_namespace_that_joins_during_the_triage_still_limits_the_readers(
+    runtime: Runtime, client: IncidentClient
+) -> None:
+    incident = client.get(ANA, bring(client, alert()))
+    assert bring(client, alert(labels={"namespace": "payroll"})) == incident.id
+    IncidentTriage(runtime, client.incidents, client.settings).run(incident, lambda _: True)
+    assert "payroll" in client.get(ANA, incident.id).namespaces
