@@ -194,9 +194,14 @@ def main(scale_folder: str, pod_count: str, mode: str = "") -> None:
     changing = ChangingCluster(importlib.import_module("bigcluster"), int(pod_count))
     if mode == "storm":
         changing.add_storm_faults()
+    serve_cluster(changing, build_handler(changing))
+
+
+def serve_cluster(changing: ChangingCluster, handler: type) -> None:
+    """Print a free port, and serve on it until the process ends."""
     changing.module.Handler.clusters[""] = changing.cluster
     ThreadingHTTPServer.request_queue_size = 128
-    server = ThreadingHTTPServer(("127.0.0.1", 0), build_handler(changing))
+    server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
     sys.stdout.write(f"{server.server_port}\n")
     sys.stdout.flush()
     server.serve_forever()

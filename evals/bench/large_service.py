@@ -25,7 +25,9 @@ PEOPLE = tuple(f"p{number}" for number in range(20))
 
 
 @contextmanager
-def run_stand_in(pod_count: int, mode: str = "") -> Iterator[str]:
+def run_stand_in(
+    pod_count: int, mode: str = "", module: str = "evals.bench.changing_cluster"
+) -> Iterator[str]:
     """Yield the URL of the stand-in, which is both the API server and the model."""
     scale_folder = Path(os.environ.get("INTERLOCK_SHARED", ROOT.parent / "shared")) / "scale"
     if not (scale_folder / "served.py").is_file():
@@ -33,7 +35,7 @@ def run_stand_in(pod_count: int, mode: str = "") -> Iterator[str]:
             f"{scale_folder} has no served.py; set INTERLOCK_SHARED to the shared folder"
         )
     sys.path.append(str(scale_folder))
-    command = [sys.executable, "-m", "evals.bench.changing_cluster", str(scale_folder), str(pod_count), mode]
+    command = [sys.executable, "-m", module, str(scale_folder), str(pod_count), mode]
     with subprocess.Popen(command, stdout=subprocess.PIPE, cwd=ROOT) as stand_in:
         try:
             yield f"http://127.0.0.1:{int(stand_in.stdout.readline() if stand_in.stdout else b'')}"

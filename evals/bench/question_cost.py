@@ -42,7 +42,7 @@ QUESTIONS = {
 }
 _DEMO = ROOT / "replay" / "incidents" / "demo"
 _PACKAGE_FOLDERS = ("src", "agent", "approvals", "core", "index", "replay", "runbooks", "surfaces", "tools")
-_START_PROGRAM = "from interlock.surfaces.cli.main import main; main()"
+START_PROGRAM = "from interlock.surfaces.cli.main import main; main()"
 _TARGETS = {"cpu_seconds": 0.5, "stored_bytes": 0.5}
 
 
@@ -112,7 +112,7 @@ def main(commit: str, run_count: int) -> None:
     """Measure and report."""
     figures: list[Figure] = []
     with tempfile.TemporaryDirectory() as folder, serve_team_systems() as (stand_in, settings):
-        checkouts = (ROOT, _export_commit(commit, Path(folder, "checkout")))
+        checkouts = (ROOT, export_commit(commit, Path(folder, "checkout")))
         environments = [
             prepare_home(Path(folder, f"home-{number}"), checkout, settings)
             for number, checkout in enumerate(checkouts)
@@ -180,7 +180,7 @@ def _build_team_settings(stand_in: StandIn, cluster_url: str) -> dict[str, Any]:
     }
 
 
-def _export_commit(commit: str, folder: Path) -> Path:
+def export_commit(commit: str, folder: Path) -> Path:
     folder.mkdir()
     command = ["git", "-C", str(ROOT), "archive", commit, *_PACKAGE_FOLDERS]
     export = subprocess.run(command, capture_output=True, check=False)
@@ -209,7 +209,7 @@ def prepare_home(home: Path, checkout: Path, settings: dict[str, Any]) -> dict[s
 def _measure_question(question: str, environment: dict[str, str], stand_in: StandIn) -> _Cost:
     state_folder = Path(environment["INTERLOCK_STATE_DIR"])
     bytes_before = _count_stored_bytes(state_folder)
-    command = [sys.executable, "-c", _START_PROGRAM, "ask", question]
+    command = [sys.executable, "-c", START_PROGRAM, "ask", question]
     request = capture_first_request(command, environment, stand_in)
     return _Cost(request.cpu_seconds, _count_stored_bytes(state_folder) - bytes_before)
 

@@ -45,7 +45,7 @@ def main() -> None:
             service,
             folder,
         ):
-            deliveries = _build_deliveries(service.url)
+            deliveries = build_deliveries(service.url)
             cpu_before = service.used()[0]
             for alerts in deliveries:
                 status, reply = service.call(
@@ -81,7 +81,7 @@ def main() -> None:
     ])  # fmt: skip
 
 
-def _build_deliveries(url: str) -> list[list[dict[str, Any]]]:
+def build_deliveries(url: str) -> list[list[dict[str, Any]]]:
     """Return the alerts as Alertmanager groups them, by rule and namespace, in a seeded order.
 
     Each rule fires in namespaces of its own, so that no label ties the rules together.

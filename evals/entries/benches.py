@@ -3,6 +3,32 @@
 from evals import needs
 from evals.entries.entry import Entry
 
+_OUTAGE_BENCHES = (
+    (
+        "bench-outage",
+        "Forty people ask amid 520 alerts, beside an earlier commit and one replica",
+        "outage,peer,one-replica",
+    ),
+    ("bench-outage-troubles", "The outage, with questions about ten broken workloads", "troubles"),
+    ("bench-outage-starved", "The outage, with a fifth of a core for each replica", "starved"),
+    (
+        "bench-outage-crowd",
+        "400 people at once, and memory after 100 and 1,000 questions",
+        "memory-early,flood,memory-late",
+    ),
+    (
+        "bench-outage-faults",
+        "Questions through a restart of PostgreSQL, SIGTERM and SIGKILL",
+        "postgres,sigterm,sigkill",
+    ),
+    (
+        "bench-outage-checks",
+        "Shared reads, the visible queue, a provider's 429 and the health page",
+        "checks",
+    ),
+    ("bench-outage-throttle", "Twelve long questions under 100,000 tokens a minute", "throttle"),
+)
+
 BENCHES = (
     Entry(
         "bench",
@@ -208,5 +234,9 @@ BENCHES = (
         "bench-overview",
         'The CPU time of "what is broken?" at 10,000 pods, beside another version',
         "evals.bench.overview",
+    ),
+    *(
+        Entry("bench", name, about, "evals.bench.outage.command", ("--scenarios", scenarios), servers=True)
+        for name, about, scenarios in _OUTAGE_BENCHES
     ),
 )

@@ -126,7 +126,7 @@ def completion(request: Json, reply: Reply, number: int, usage: Json) -> Json:
     return _frame(request, number, "chat.completion") | {"choices": [choice], "usage": usage}
 
 
-def chunks(request: Json, reply: Reply, number: int, usage: Json) -> Iterator[Json]:
+def chunks(request: Json, reply: Reply, number: int, usage: Json, piece_size: int = PIECE) -> Iterator[Json]:
     """The answer in pieces."""
 
     def chunk(delta: Json, finish: str | None = None) -> Json:
@@ -134,12 +134,12 @@ def chunks(request: Json, reply: Reply, number: int, usage: Json) -> Iterator[Js
         return _frame(request, number, "chat.completion.chunk") | {"choices": [choice]}
 
     yield chunk({"role": "assistant", "content": "" if reply.text else None})
-    for piece in _pieces(reply.text):
+    for piece in _pieces(reply.text, piece_size):
         yield chunk({"content": piece})
     for n, call in enumerate(reply.calls):
         head = {"index": n, "id": f"call_{number}_{n}", "type": "function"}
         yield chunk({"tool_calls": [{**head, "function": {"name": call.name, "arguments": ""}}]})
-        for piece in _pieces(call.arguments):
+        for piece in _pieces(call.arguments, piece_size):
             yield chunk({"tool_calls": [{"index": n, "function": {"arguments": piece}}]})
     yield chunk({}, _finish(reply))
     if (request.get("stream_options") or {}).get("include_usage"):
@@ -234,5 +234,5 @@ def _finish(reply: Reply) -> str:
     return "tool_calls" if reply.calls else "stop"
 
 
-def _pieces(text: str) -> list[str]:
-    return [text[n : n + PIECE] for n in range(0, len(text), PIECE)]
+def _pieces(text: str, size: int) -> list[str]:
+    return [text[n : n + size] for n in range(0, len(text), size)]

@@ -39,6 +39,8 @@ class Slack(Workspace):
         self.retries: tuple[float, ...] = (0.0, 60.0, 300.0)
         self.limited: dict[str, deque[int]] = {}
         self.broken: dict[str, Callable[[], None]] = {}
+        self.observe_call: Callable[[str, dict[str, Any], dict[str, Any]], None] = lambda *_: None
+        """Gets the method, the arguments and the reply of each call of the Web API."""
         self._history_calls: list[tuple[str, float]] = []
         self.port = 0
         self._web_api = WebApi(self, lambda: f"ws://127.0.0.1:{self.port}/link")
@@ -273,6 +275,7 @@ class Slack(Workspace):
             said = {"ok": True, **self._web_api.answer(method, given, token)}
         except Refusal as refusal:
             said = refusal.answer
+        self.observe_call(method, given, said)
         self.note(self.calls.append, (method, given))
         if breaking := self.broken.pop(method, None):
             breaking()

@@ -16,6 +16,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 PACKAGE = "postgresql"
+# Only a power failure needs fsync. What a killed server wrote stays in the kernel's cache.
+_TEST_OPTIONS = "-c max_connections=60 -c fsync=off"
 
 
 class NotHere(Exception):
@@ -29,6 +31,7 @@ class Postgres:
     port: int
     data: Path
     bin: Path
+    options: str = _TEST_OPTIONS
 
     def url(self, database: str = "postgres") -> str:
         """The SQLAlchemy URL of a database."""
@@ -50,15 +53,13 @@ class Postgres:
 
     def start(self) -> None:
         """Start it (again), and wait until it answers."""
-        options = f"-p {self.port} -c listen_addresses=127.0.0.1 -k {self.data} -c max_connections=60"
-        # Only a power failure needs fsync. What a killed server wrote stays in the kernel's cache.
-        options += " -c fsync=off"
+        options = f"-p {self.port} -c listen_addresses=127.0.0.1 -k {self.data} {self.options}"
         log = str(self.data / "log.txt")
         _run([str(self.bin / "pg_ctl"), "-D", str(self.data), "-l", log, "-w", "-o", options, "start"])
 
 
 @contextmanager
-def running(folder: Path) -> Iterator[Postgres]:
+def running(folder: Path, options: str = _TEST_OPTIONS) -> Iterator[Postgres]:
     """A fresh server in `folder`, a temporary folder of its own that the user `postgres` can reach.
 
     Raises:
@@ -83,7 +84,7 @@ def running(folder: Path) -> Iterator[Postgres]:
             "UTF8",
         ]
     )
-    server = Postgres(_free_port(), data, programs)
+    server = Postgres(_free_port(), data, programs, options)
     server.start()
     try:
         yield server
