@@ -61,7 +61,7 @@ class HttpQuestion:
     def _send_next_request(self) -> Response:
         replicas = self._rig.replicas
         url = replicas[(self._replica_number + self.break_count) % len(replicas)].url
-        token = self._rig.issue_token(self._person)
+        token = self._rig.issue_token(self._person, for_mcp=self.surface == "mcp")
         if self._question_id:
             return send_request(f"{url}/api/v1/questions/{self._question_id}", token=token)
         key = f"question-{self.tag}"

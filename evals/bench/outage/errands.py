@@ -57,7 +57,8 @@ class Errands:
         self._time_query("small SQL", "SELECT count(*) FROM nodes", _COUNTER)
 
     def _time_query(self, step: str, query: str, person: int) -> None:
-        response = call_mcp_tool(self._url, "sql_query", {"query": query}, self._rig.issue_token(person))
+        token = self._rig.issue_token(person, for_mcp=True)
+        response = call_mcp_tool(self._url, "sql_query", {"query": query}, token)
         self._record_step(step, response.seconds, '"isError":false' in response.text, response.text)
 
     def _approve_change(self) -> None:
@@ -76,7 +77,7 @@ class Errands:
         self._record_step("approval", response.seconds, response.status == 200, response.text)
         approved_at = time.monotonic()
         change = self._wait_for_next_state(url, "APPROVED")
-        has_started = change.get("state") in ("CLAIMED", "APPLIED", "VERIFIED")
+        has_started = change.get("state") in ("CLAIMED", "SUCCEEDED")
         details = f"{change.get('state')} {change.get('note')}"
         self._record_step("approved change starts", time.monotonic() - approved_at, has_started, details)
 

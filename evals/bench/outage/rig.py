@@ -37,7 +37,7 @@ _IDLE_CORES = 0.06
 _QUIET_SECONDS = 10
 _SPARE_PEOPLE = 12
 _OPEN_WORK_QUERY = """SELECT key FROM inbox WHERE finished_at IS NULL
-    UNION ALL SELECT name FROM job WHERE name LIKE 'incident:%'"""
+    UNION ALL SELECT name FROM job WHERE name ~ '^(incident|post|split):'"""
 
 
 @dataclass(frozen=True)
@@ -146,11 +146,13 @@ class Rig:
         with psycopg.connect(self.database_url, autocommit=True) as connection:
             return connection.execute(query).fetchall()
 
-    def issue_token(self, person: int) -> str:
-        """Return a token of the identity provider for one of the people in Slack. Each may approve."""
+    def issue_token(self, person: int, *, for_mcp: bool = False) -> str:
+        """Return a token of the identity provider for one of the people in Slack. An MCP token cannot approve."""
         name = self.chat.users[person].lower()
         claims = {"sub": name, "email": f"{name}@example.com", "email_verified": True}
-        return str(self.identity_provider.token(**claims, scope="interlock:read", auth_time=int(time.time())))
+        if for_mcp:
+            claims["scope"] = "interlock:read"
+        return str(self.identity_provider.token(**claims, auth_time=int(time.time())))
 
     def list_deployments(self) -> list[tuple[str, str]]:
         """Return the namespace and name of the first 200."""
