@@ -9,6 +9,7 @@ from __future__ import annotations
 import inspect
 import re
 from collections.abc import Callable
+from contextlib import ExitStack
 from dataclasses import replace
 
 from interlock.core.errors import BadInput, UnknownName
@@ -16,7 +17,7 @@ from interlock.core.evidence.gaps import list_current_gaps
 from interlock.tools.sql.batches import ReadBudget, RowWriter, mask_marker_numbers, restore_marker_numbers
 from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import Scan, TableCall, TableSchema
-from interlock.tools.sql.process import run_engine
+from interlock.tools.sql.process import QueryLimit, run_engine
 from interlock.tools.sql.result import Cell, ResultColumn, SqlResult, TableRead
 from interlock.tools.sql.tables import cluster, evidence, files, log_counts, logs
 from interlock.tools.sql.tables.table import Table
@@ -38,6 +39,10 @@ TABLES: dict[str, Callable[..., Table]] = {
 """Each function takes the context and then the table's arguments, as text."""
 MAX_TABLES = 12
 _CARD_SIZED_NUMBER = 10**11
+_TABLE_OPENERS = QueryLimit(2)
+_LOG_READERS = QueryLimit(1)
+_OTHER_READERS = QueryLimit(2)
+"""A reader keeps its place until its query ends, because its rows wait in memory for the engine."""
 
 
 class QuerySession:
@@ -48,18 +53,22 @@ class QuerySession:
         self._tables: dict[str, Table] = {}
         self._reads: list[TableRead] = []
         self._notes: list[str] = []
+        self._readers = _OTHER_READERS
+        self._held_places = ExitStack()
 
     def run_query(self, query: str) -> SqlResult:
         context = self._context
         question_text = (context.get_backend(QueryInputs) or QueryInputs()).question_text
         try:
             answer = run_engine(
-                [self.open_table, self.read_tables],
+                self.open_table,
+                self.read_tables,
                 query=mask_marker_numbers(context.redaction.hidden_values.mark_personal_values(query)),
                 now=context.clock.now().isoformat(),
                 asked_numbers=re.findall(r"[0-9]+(?:\.[0-9]+)?", question_text),
             )
         finally:
+            self._held_places.close()
             context.redaction.redactor.take_copy_hider()  # a result that hid a copy would confirm a guess
         has_no_input = not self._reads
         return SqlResult(
@@ -96,10 +105,14 @@ class QuerySession:
                 f"{usage}: {error}",
                 hint="write an option as name := 'value'; a condition on a column goes into WHERE",
             ) from None
-        self._tables[name] = open_rows(*arguments, **call.options)
+        if open_rows is logs.open_logs:
+            self._readers = _LOG_READERS
+        with _TABLE_OPENERS.hold_place():
+            self._tables[name] = open_rows(*arguments, **call.options)
         return self._tables[name].schema
 
     def read_tables(self, scans: dict[str, Scan]) -> dict[str, list[bytes]]:
+        self._held_places.enter_context(self._readers.hold_place())
         budget = ReadBudget()
         writers = {name: RowWriter(budget) for name in self._tables if name in scans}
         for name, writer in writers.items():
