@@ -13,7 +13,7 @@ import gzip
 import hashlib
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -34,6 +34,7 @@ OLDEST_RESTORABLE_SCHEMA = "r0007"
 Later migrations only add tables and nullable columns, so its rows fit every later schema.
 """
 _BATCH_ROWS = 1_000
+_ROOM_CHECK_BYTES = 65_536
 
 
 @dataclass(frozen=True)
@@ -45,19 +46,25 @@ class BackupSummary:
     revision: str = HEAD_REVISION
 
 
-def write_database_backup(store: Store, path: Path) -> BackupSummary:
+def write_database_backup(
+    store: Store, path: Path, *, make_room: Callable[[], None] = lambda: None
+) -> BackupSummary:
     """Write the whole database to `path`. The file appears complete or not at all.
 
-    Raises BadInput if the file exists or cannot be written.
+    `make_room` is called as the file grows. Raises BadInput if the file exists or cannot be written.
     """
     if path.exists():
         raise BadInput(f"{path} exists", hint="name a new file")
     partial_path = path.with_name(f".{path.name}.part")
     digest, row_count = hashlib.sha256(), 0
+    next_check_offset = 0
     try:
         with open(os.open(partial_path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as backup_file:  # noqa: PTH123 - a mode
             with gzip.GzipFile(fileobj=backup_file, mode="wb", mtime=0) as gzip_file:
                 for line in _dump_database_as_lines(store):
+                    if backup_file.tell() >= next_check_offset:
+                        make_room()
+                        next_check_offset = backup_file.tell() + _ROOM_CHECK_BYTES
                     digest.update(line)
                     gzip_file.write(line)
                     row_count += 1
@@ -115,13 +122,10 @@ def _dump_database_as_lines(store: Store) -> Iterator[bytes]:
             if table is typed_value:  # unredacted, and needed only for days
                 continue
             query = select(table).order_by(*table.primary_key.columns)
-            for row in connection.execution_options(yield_per=_BATCH_ROWS).execute(query).mappings():
-                yield _encode_json_line(
-                    {
-                        "table": table.name,
-                        "row": {column: _encode_bytes_as_base64(value) for column, value in row.items()},
-                    }
-                )
+            with connection.execution_options(yield_per=_BATCH_ROWS).execute(query) as rows:
+                for row in rows.mappings():
+                    cells = {column: _encode_bytes_as_base64(value) for column, value in row.items()}
+                    yield _encode_json_line({"table": table.name, "row": cells})
 
 
 def _encode_json_line(record: object) -> bytes:

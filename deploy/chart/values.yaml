@@ -152,7 +152,7 @@ persistence:                    # a volume for each pod: SQLite, the audit spool
 backup:                         # a CronJob that backs up Interlock's database
   enabled: true                 # also needs persistence, or else both `claim` and postgres
   schedule: "17 2 * * *"        # when it runs, in cron syntax
-  keep: 7                       # how many of the newest backups are kept; older ones are deleted
+  keep: 7                       # how many of the newest backups are kept, if they fit the volume
   claim: ""                     # a PersistentVolumeClaim of yours; empty: the volume of the approvals' pod, or of the first chat pod
 
 restoring: false                # stops the service, and leaves one idle pod to restore a backup in
@@ -167,7 +167,7 @@ networkPolicy:                  # limits connections; `from` and `egress` apply 
   egress: []                    # rules; empty: no limit
 
 resources:                      # the CPU and memory of the chat's container
-  requests: {cpu: 100m, memory: 384Mi}   # what the node reserves for it
+  requests: {cpu: 500m, memory: 384Mi}   # what the node reserves for it
   limits: {memory: 1Gi}         # the most that it may use
 podSecurityContext:             # on OpenShift, set the three ids to null
   runAsNonRoot: true            # refuse to start a container as root

@@ -40,15 +40,7 @@ spec:
               {{- include "interlock.container" . | nindent 14 }}
               {{- include "interlock.jobResources" . | nindent 14 }}
               workingDir: {{ if $backup.claim }}/claim{{ else }}/state{{ end }}
-              command:
-                - sh
-                - -ec
-                - |
-                  mkdir -p backups && cd backups
-                  file=interlock-`date -u +%Y%m%dT%H%M%SZ`.backup
-                  interlock store backup "$file"
-                  ln -sf "$file" latest
-                  ls -r interlock-*.backup | tail -n +{{ add1 $backup.keep }} | xargs -r rm
+              command: [interlock, store, backup, backups, --keep, {{ int $backup.keep | quote }}]
               env:
                 {{- if .Values.postgres.url }}
                 - {name: INTERLOCK_STORE__URL, value: {{ include "interlock.databaseUrl" (list . $keeper) | quote }}}

@@ -71,13 +71,26 @@ def migrate(roles: bool, wait: int, admin: str, config: Path | None) -> None:
 
 @store.command(epilog="\b\nExample:\n  interlock store backup interlock-2026-11-23.backup")
 @click.argument("file", type=click.Path(path_type=Path))
+@click.option(
+    "--keep",
+    type=click.IntRange(1),
+    metavar="N",
+    help="Treat FILE as a folder: add a dated backup, and keep the newest N that fit its volume.",
+)
 @add_config_option
-def backup(file: Path, config: Path | None) -> None:
+def backup(file: Path, keep: int | None, config: Path | None) -> None:
     """Back up the database to a new file. The file contains names and redacted text, so protect it."""
+    from interlock.core.clock import SystemClock
     from interlock.core.store.backup import write_database_backup
+    from interlock.core.store.backup_folder import BackupFolder
 
     with _open_settings_and_store(config) as (_, database):
-        summary = write_database_backup(database, file)
+        if keep is None:
+            summary = write_database_backup(database, file)
+        else:
+            summary, status = BackupFolder(file, keep).add_backup(database, SystemClock().now())
+            if status.problem:
+                click.echo(f"warning: {status.problem}; {status.hint}", err=True)
     click.echo(f"{summary.rows} rows, sha256 {summary.sha256[:16]}")
 
 
