@@ -10,15 +10,20 @@ if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
 
 
-def collect_health_findings(runtime: Runtime, *, ask_models: bool = False) -> list[Health]:
+def collect_health_findings(
+    runtime: Runtime, *, ask_models: bool = False, is_for_page: bool = False
+) -> list[Health]:
     """Run all health checks and return their findings.
 
     The Slack libraries are loaded only if Slack is configured.
     """
+    from interlock.agent.doctor.checks import run_health_checks
     from interlock.surfaces.replicas import iter_unshared_key_warnings
     from interlock.surfaces.slack.settings import SlackSettings
 
-    health_findings = runtime.doctor(ask_models=ask_models)
+    health_findings = run_health_checks(
+        runtime, ask_models=ask_models, is_demo=bool(runtime.demo), is_for_page=is_for_page
+    )
     health_findings += [
         Health("keys", "warn", *message_and_hint)
         for message_and_hint in iter_unshared_key_warnings(runtime.settings, runtime.store)

@@ -17,6 +17,13 @@ from interlock.agent.doctor.integrations import check_integrations
 from interlock.agent.doctor.own_files import check_own_files
 from interlock.agent.doctor.restrictions import check_restrictions
 from interlock.agent.doctor.starting_policy import check_night_rule, check_starting_policy
+from interlock.agent.doctor.stored_results import (
+    BROKEN_CHAIN_HINT,
+    CHECKPOINT_HINT,
+    check_last_backup,
+    check_last_verification,
+    describe_seal,
+)
 from interlock.agent.doctor.unredacted_search import check_unredacted_search
 from interlock.agent.health import Health
 from interlock.agent.llm.access import EXAMPLE_MODEL_NAME
@@ -25,6 +32,7 @@ from interlock.agent.source_contract.interface import HealthCheck
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
+from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.identity.settings import IdentitySettings
@@ -40,6 +48,8 @@ if TYPE_CHECKING:
     from interlock.agent.source_contract.source import SourceServices
     from interlock.core.settings import Settings
 
+MAX_RECORDS_VERIFIED_FOR_PAGE = 5_000
+
 
 def run_health_checks(
     runtime: SourceServices,
@@ -47,12 +57,13 @@ def run_health_checks(
     policy_error: InterlockError | None = None,
     ask_models: bool = False,
     is_demo: bool = False,
+    is_for_page: bool = False,
 ) -> list[Health]:
     """Run all health checks and return the findings, in the order in which a question needs the components.
 
     `policy_error` is the reason why no policy is in force. If it is set, the checks that the policy governs
     are skipped. `ask_models` makes two small calls to each language model, which cost money. The demo has no
-    settings to mend, and its roles stand in for a login.
+    settings to mend, and its roles stand in for a login. A page gets the periodic verification of a long audit log.
     """
     policy_governed_checks: dict[str, HealthCheck] = {}
     for source in runtime.sources:
@@ -65,7 +76,7 @@ def run_health_checks(
         "settings": partial(_check_settings, runtime, is_demo=is_demo),
         "files": partial(check_own_files, runtime.settings),
         "integrations": partial(_check_integrations, runtime),
-        "store": partial(_check_store_and_audit_log, runtime),
+        "store": partial(_check_store_and_audit_log, runtime, is_for_page=is_for_page),
         "model": partial(_check_all_models, runtime, send_probe=ask_models, is_demo=is_demo),
         "identity provider": partial(_check_identity_provider, runtime),
         **policy_governed_checks,
@@ -131,7 +142,7 @@ def _check_settings(runtime: SourceServices, *, is_demo: bool) -> Iterator[Healt
     yield Health("settings", "ok", ", ".join(settings.list_files()) or origin)
 
 
-def _check_store_and_audit_log(runtime: SourceServices) -> Iterator[Health]:
+def _check_store_and_audit_log(runtime: SourceServices, *, is_for_page: bool) -> Iterator[Health]:
     if runtime.store_problem:
         yield Health("store", "fail", runtime.store_problem, _suggest_store_remedy(runtime.settings))
         return
@@ -142,17 +153,24 @@ def _check_store_and_audit_log(runtime: SourceServices) -> Iterator[Health]:
             f"store.retention_days is {retention_days}: conversations, evidence and incidents expire at once"
         )
         yield Health("store", "warn", message, "to keep them, set a number of days, such as 3650")
+    yield from check_last_backup(runtime.store)
+    if is_for_page and runtime.audit.size() > MAX_RECORDS_VERIFIED_FOR_PAGE:
+        yield from check_last_verification(runtime.audit, SystemClock().now())
+    else:
+        yield from _check_whole_audit_log(runtime)
+
+
+def _check_whole_audit_log(runtime: SourceServices) -> Iterator[Health]:
     verification, problems = verify_audit_log(
         runtime.audit, runtime.settings.get_section(AuditSettings), runtime.state_dir
     )
     if not verification.intact:
-        hint = "save an unchanged copy of the database; see `interlock audit verify`"
-        yield Health("record", "fail", verification.problem, hint)
+        yield Health("record", "fail", verification.problem, BROKEN_CHAIN_HINT)
         return
-    seal_status = f"signed up to record {verification.sealed}" if verification.sealed else "not signed yet"
+    seal_status = describe_seal(verification.sealed)
     yield Health("record", "ok", f"{verification.records} records, the chain is intact, {seal_status}")
     for problem in problems:
-        yield Health("record", "warn", problem, "see audit.checkpoints in the settings")
+        yield Health("record", "warn", problem, CHECKPOINT_HINT)
 
 
 def _suggest_store_remedy(settings: Settings) -> str:

@@ -22,10 +22,17 @@ from interlock.core.audit.checkpoint import Sealer
 from interlock.core.audit.factory import (
     build_checkpoint_stores,
     get_signing_key_path,
-    read_verified_checkpoints,
 )
 from interlock.core.audit.keys import load_or_create_signing_key
+from interlock.core.audit.last_verification import (
+    VERIFY_INTERVAL,
+    VERIFY_JOB_NAME,
+    LastVerification,
+    read_last_verification,
+    save_last_verification,
+)
 from interlock.core.audit.push import AuditPusher
+from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import Clock
 from interlock.core.errors import InterlockError, StoreFailed
@@ -46,7 +53,7 @@ JOB_INTERVALS = {
     "checkpoint": timedelta(minutes=5),
     "push": timedelta(minutes=1),
     "expire": timedelta(hours=6),
-    "verify": timedelta(hours=24),
+    VERIFY_JOB_NAME: VERIFY_INTERVAL,
 }
 POLL_SECONDS = 5.0
 log = logging.getLogger(__name__)
@@ -62,6 +69,7 @@ class BackgroundJobs:
         self._clock = clock
         self._metrics = metrics
         self._signins = signins
+        self._is_first_run = True
         self._audit_settings = runtime.settings.get_section(AuditSettings)
         self._jobs = JobQueue(runtime.store, clock, f"{socket.gethostname()}:{os.getpid()}")
         self._loop = JobLoop(
@@ -84,6 +92,11 @@ class BackgroundJobs:
         if self._list_model_registries():
             interval = timedelta(seconds=self._runtime.settings.get_section(PlatformsSettings).alias_seconds)
             self._jobs.ensure_job_exists("aliases", interval=interval)
+        if self._is_first_run and read_last_verification(self._runtime.store) is None:
+            # An earlier version stored no result, and its job may be due only tomorrow.
+            with self._runtime.store.write() as connection:
+                self._jobs.schedule_job(connection, VERIFY_JOB_NAME, self._clock.now())
+        self._is_first_run = False
         attempted_jobs: list[str] = []
         while not self._loop.is_stopping and (name := self._jobs.run_next_job(self._build_job_handlers())):
             attempted_jobs.append(name)
@@ -107,7 +120,7 @@ class BackgroundJobs:
             "checkpoint": self._write_audit_checkpoint,
             "push": self._push_audit_log_to_siem,
             "expire": self._delete_expired_data,
-            "verify": self._verify_audit_log_and_alert,
+            VERIFY_JOB_NAME: self._verify_audit_log_and_alert,
         }
         job_functions["aliases"] = self._record_model_alias_changes
         return {
@@ -191,33 +204,39 @@ class BackgroundJobs:
 
     def _verify_audit_log_and_alert(self) -> None:
         store, audit = self._runtime.store, self._runtime.audit
-        broken_at, problem = self._find_audit_chain_break()
+        verification = self._verify_audit_log()
+        save_last_verification(store, verification)
+        problem = verification.problem
         previous_problem = read_last_audit_problem(store)
         if problem == previous_problem:
             return
-        audit.append("audit.broken" if problem else "audit.holds", {"at": broken_at, "problem": problem})
+        audit.append(
+            "audit.broken" if problem else "audit.holds", {"at": verification.broken_at, "problem": problem}
+        )
         key_value.write_stored_value(store, AUDIT_PROBLEM_KEY, problem)
         if problem:
             log.error("the audit log failed verification", extra={"error": problem})
         with suppress(InterlockError):  # the push job retries it
             self._push_audit_log_to_siem()
 
-    def _find_audit_chain_break(self) -> tuple[int | None, str]:
-        """Return the position at which the audit log is broken, and the reason.
-
-        The reason is '' if the log is intact. If the verification itself fails, return None and its error
-        message. StoreFailed is raised instead of being returned.
-        """
+    def _verify_audit_log(self) -> LastVerification:
+        """An invalid checkpoint becomes the result's problem. Raises StoreFailed."""
+        runtime = self._runtime
+        started_at = self._clock.now()
         try:
-            checkpoints, _ = read_verified_checkpoints(
-                self._audit_settings, self._runtime.state_dir, store=self._runtime.store
-            )
-            verification = self._runtime.audit.verify(checkpoints)
+            verification, warnings = verify_audit_log(runtime.audit, self._audit_settings, runtime.state_dir)
         except StoreFailed:
             raise
         except InterlockError as error:
-            return None, error.message
-        return verification.broken_at, verification.problem
+            return LastVerification(at=started_at, problem=error.message)
+        return LastVerification(
+            at=started_at,
+            records=verification.records,
+            sealed=verification.sealed,
+            broken_at=verification.broken_at,
+            problem=verification.problem,
+            warnings=tuple(map(runtime.redactor.clean_text, warnings)),
+        )
 
 
 def read_last_audit_problem(store: Store) -> str:

@@ -71,7 +71,7 @@ class ServicePages:
         return await self._stream_service_page(
             request,
             HEALTH_NAV,
-            lambda _: render_health_findings(collect_health_findings(self._runtime)),
+            lambda _: render_health_findings(collect_health_findings(self._runtime, is_for_page=True)),
             operator_only=True,
         )
 
