@@ -33,20 +33,32 @@ class TooMany(InterlockError):
         self.retry_after_seconds = retry_after_seconds
 
 
+class StatusError(InterlockError):
+    """An error that names its own HTTP status, such as one that another replica has stored."""
+
+    def __init__(self, message: str, *, hint: str | None, status: int) -> None:
+        super().__init__(message, hint=hint)
+        self.status = status
+
+
+_STATUS_BY_ERROR_TYPE = {
+    Unauthenticated: 401,
+    TooMany: 429,
+    StoreAway: 503,
+    NotFound: 404,
+    NotServed: 404,
+    Forbidden: 403,
+    TransitionNotAllowed: 409,
+}
+
+
 def get_http_status(error: InterlockError) -> int:
     """Return the HTTP status code for an error."""
-    if isinstance(error, Unauthenticated):
-        return 401
-    if isinstance(error, TooMany):
-        return 429
-    if isinstance(error, StoreAway):
-        return 503
-    if isinstance(error, NotFound | NotServed):
-        return 404
-    if isinstance(error, Forbidden):
-        return 403
-    if isinstance(error, TransitionNotAllowed):
-        return 409
+    if isinstance(error, StatusError):
+        return error.status
+    for error_type, status in _STATUS_BY_ERROR_TYPE.items():
+        if isinstance(error, error_type):
+            return status
     return _STATUS_BY_EXIT_CODE.get(error.exit_code, 500)
 
 

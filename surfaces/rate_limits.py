@@ -1,4 +1,4 @@
-"""Limits the total number of concurrent questions, and the number of questions per minute for each principal."""
+"""Limits the requests that wait for an answer, and the number of questions per minute for each principal."""
 
 from __future__ import annotations
 
@@ -14,28 +14,25 @@ from interlock.surfaces.error_responses import TooMany
 
 _MINUTE = timedelta(minutes=1)
 _MAX_TRACKED_PRINCIPALS = 10_000
-_SLOT_WAIT_SECONDS = 5.0
+_SLOT_WAIT_SECONDS = 1.0
 
 
 class RateLimiter:
     """Enforces the limits on questions. Thread-safe.
 
-    A question holds one of `slots` until it ends, and one of `work_slots` unless it waits for a model.
+    A request holds one of `slots` while it waits for its answer. The queue decides when its question runs.
     """
 
-    def __init__(
-        self, clock: Clock, *, max_concurrent: int, max_per_minute: int, max_waiting: int = 0
-    ) -> None:
+    def __init__(self, clock: Clock, *, max_concurrent: int, max_per_minute: int) -> None:
         self._clock = clock
-        self.slots = SlotPool(max_concurrent + max_waiting)
-        self.work_slots = SlotPool(max_concurrent)
+        self.slots = SlotPool(max_concurrent)
         self._max_per_minute = max_per_minute
         self._request_times: OrderedDict[str, list[datetime]] = OrderedDict()
         self._lock = threading.Lock()
 
     @contextmanager
-    def hold_question_slot(self, principal: str) -> Iterator[None]:
-        """Hold a slot for one question until the `with` block ends.
+    def hold_connection_slot(self, principal: str) -> Iterator[None]:
+        """Hold a slot for one request until the `with` block ends.
 
         Waiting for the slot blocks this thread. Raises TooMany if a limit is exceeded.
         """
@@ -43,13 +40,12 @@ class RateLimiter:
         if not self.slots.acquire_slot(_SLOT_WAIT_SECONDS):
             raise _build_server_busy_error()
         try:
-            with self.work_slots.hold_slot():
-                yield
+            yield
         finally:
             self.slots.release_slot()
 
-    async def acquire_question_slot(self, principal: str) -> None:
-        """Acquire a slot for one question, without blocking a thread while waiting.
+    async def acquire_connection_slot(self, principal: str) -> None:
+        """Acquire a slot for one request, without blocking a thread while waiting.
 
         The caller must release the slot to `slots`. Raises TooMany if a limit is exceeded.
         """

@@ -36,6 +36,22 @@ def can_see_answer(runtime: VisibilityServices, reader: Principal, answer: Answe
     return can_all_see_answer(runtime, [reader], answer)
 
 
+def can_asker_still_see_answer(
+    runtime: VisibilityServices, asker: Principal, answer: Answer, former_groups: frozenset[str]
+) -> bool:
+    """Ask the policy again. An asker who has lost a group counts as any other reader.
+
+    That check would hide from every asker the answers with a refused call, or with one that cannot be checked.
+    """
+    if not former_groups.issubset(asker.groups):
+        return can_see_answer(runtime, asker, answer)
+    requests: set[AuthzRequest] = set()
+    for call in read_call_records(answer):
+        if call.ref and not call.has_failed:
+            requests.update(_build_authorization_requests(runtime, [call]) or call.permits)
+    return all(authorize(runtime.policy, asker, request).allowed for request in requests)
+
+
 def can_all_see_answer(runtime: VisibilityServices, readers: Iterable[Principal], answer: Answer) -> bool:
     """Return whether every reader is allowed to read everything that a stored answer is based on."""
     return can_all_see_call_results(runtime, readers, read_call_records(answer))

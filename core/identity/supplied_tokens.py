@@ -20,6 +20,11 @@ class SuppliedToken:
     scopes: frozenset[str]
     digest: bytes = field(repr=False)
 
+    @property
+    def id(self) -> str:
+        """A name that changes with the token's text or rights. It has too little of the digest to find the text."""
+        return " ".join([self.principal.id, *sorted(self.scopes), self.digest[:3].hex()])
+
 
 def load_supplied_tokens(tokens: Mapping[str, TokenSettings]) -> tuple[SuppliedToken, ...]:
     """Build the tokens that the settings define.

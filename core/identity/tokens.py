@@ -99,6 +99,12 @@ class Tokens:
             raise Unauthenticated("this token has expired", hint=_CREATE_TOKEN_HINT)
         return Principal(token.principal, kind=token.kind, surface=surface), token
 
+    def is_in_force(self, token_id: str) -> bool:
+        query = select(table).where(table.c.id == token_id, table.c.revoked_at.is_(None))
+        with self._store.read() as connection:
+            row = connection.execute(query).first()
+        return row is not None and _parse_token_row(row).expires_at > self._clock.now()
+
     def revoke(self, token_id: str) -> None:
         """Revoke a token immediately.
 

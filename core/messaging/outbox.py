@@ -72,6 +72,12 @@ class Outbox:
             )
 
 
+def remove_internal_fields(stored_answer: dict[str, JsonValue]) -> dict[str, JsonValue]:
+    return {
+        key: value for key, value in stored_answer.items() if key not in (CALL_RECORDS_FIELD, FINDING_FIELD)
+    }
+
+
 def _load_events_with_answers(connection: Connection, rows: Sequence[Row[Any]]) -> list[Event]:
     """Parse the events in `rows`, and load the answers of the turns that they refer to.
 
@@ -84,12 +90,7 @@ def _load_events_with_answers(connection: Connection, rows: Sequence[Row[Any]]) 
         if turn_ids
         else ()
     )
-    answers = {
-        row.id: {
-            key: value for key, value in row.answer.items() if key not in (CALL_RECORDS_FIELD, FINDING_FIELD)
-        }
-        for row in turn_rows
-    }
+    answers = {row.id: remove_internal_fields(row.answer) for row in turn_rows}
     return [
         event
         if (turn_id := _get_referenced_turn_id(event)) is None

@@ -13,7 +13,7 @@ from pydantic import JsonValue
 from sqlalchemy import Connection, delete, or_, select, update
 
 from interlock.core.formats.json_view import JsonView
-from interlock.core.store.tables import inbox, incident, incident_event, posted, speaker, thread
+from interlock.core.store.tables import inbox, incident, incident_event, posted, receipt, speaker, thread
 
 _NAME_SEPARATOR = ", "
 """The separator between the names of several people in one column."""
@@ -51,6 +51,9 @@ def erase_person_references(connection: Connection, principal_ids: Collection[st
         body["user"].as_string().in_(slack_user_ids), body["author"].as_string().in_(slack_user_ids)
     )
     connection.execute(delete(inbox).where(inbox.c.finished_at.is_(None), is_from_person))
+    is_own_receipt = receipt.c.principal.in_(principal_ids)
+    connection.execute(delete(inbox).where(inbox.c.key.in_(select(receipt.c.id).where(is_own_receipt))))
+    connection.execute(delete(receipt).where(is_own_receipt))
     is_asked_by_person = inbox.c.asker.in_([*principal_ids, *slack_user_ids])
     connection.execute(delete(inbox).where(inbox.c.finished_at.is_(None), is_asked_by_person))
     connection.execute(update(inbox).where(is_asked_by_person).values(asker=None))

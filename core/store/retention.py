@@ -28,6 +28,7 @@ from interlock.core.store.tables import (
     outbox,
     posted,
     posted_plan,
+    receipt,
     share,
     signin,
     signin_name,
@@ -124,6 +125,7 @@ class Retention:
             connection.execute(delete(spending).where(spending.c.day < cutoff[:10]))
             _delete_expired_incidents(connection, cutoff, held_subjects)
             connection.execute(delete(inbox).where(inbox.c.received_at < cutoff))
+            connection.execute(delete(receipt).where(receipt.c.at < cutoff))
             connection.execute(delete(posted).where(posted.c.at < cutoff))
             connection.execute(delete(posted_plan).where(posted_plan.c.at < cutoff))
             connection.execute(delete(follow_up).where(follow_up.c.at < cutoff, follow_up.c.ended))

@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0026"
+HEAD_REVISION = "r0027"
 metadata = MetaData()
 
 evidence = Table(
@@ -456,4 +456,15 @@ typed_value = Table(
     Column("marker", String(32), primary_key=True),
     Column("value", Text, nullable=False),
     Column("expires_at", String(40), nullable=False),
+)
+receipt = Table(
+    "receipt",
+    metadata,
+    Column("id", String(40), primary_key=True),
+    Column("principal", String(256), nullable=False),
+    Column("groups", JSON, nullable=False),
+    Column("conversation", String(64), nullable=False),
+    Column("digest", String(64), nullable=False),
+    Column("at", String(40), nullable=False),
+    Column("error", JSON(none_as_null=True)),
 )

@@ -93,7 +93,7 @@ GUARDS = (
     _one("25 deadline", "data", "point_25_a_call_that_takes",
          (WORK, "anyio.move_on_after(self.timeout_seconds)", "anyio.move_on_after(None)")),
     _one("25 rate", "data", "point_25_who", (ENTRY, "        self._limits.enforce_per_minute_limit(authenticated.principal.id)\n", "")),
-    _one("25 questions", "data", "point_25_questions", (MOUNT, "        reserve_slot=question_limiter.hold_question_slot,\n", "")),
+    _one("25 questions", "data", "point_25_questions", (MOUNT, "        question_queue=question_queue,\n", "")),
     _one("26", "data", "point_26_every",
          (REGISTRY, _AUDIT_OUTCOME,
           "with self._dependencies.evidence._store.write() as connection:\n                insert_evidence(connection)")),

@@ -39,6 +39,8 @@ class Caller:
     identity: ResolvedPrincipal
     scopes: frozenset[str]
     login: Session | Claims | None = None
+    token_id: str = ""
+    """Names a token of Interlock, so that later work can check that it is still in force."""
 
     @property
     def principal(self) -> Principal:
@@ -132,7 +134,9 @@ class Authenticator:
         if cookie and self._sessions:
             if token := self._sessions.find_token_for_cookie(cookie, self._supplied_tokens):
                 return Caller(
-                    self._people.resolve_principal(replace(token.principal, surface="web")), token.scopes
+                    self._people.resolve_principal(replace(token.principal, surface="web")),
+                    token.scopes,
+                    token_id=token.id,
                 )
             if self._issuer is None:
                 raise Unauthenticated("your session is over", hint="sign in again")
@@ -150,10 +154,16 @@ class Authenticator:
             raise Unauthenticated("only bearer tokens are taken")
         token_text = token_text.strip()
         if supplied_token := find_token(self._supplied_tokens, token_text):
-            return Caller(self._people.resolve_principal(supplied_token.principal), supplied_token.scopes)
+            return Caller(
+                self._people.resolve_principal(supplied_token.principal),
+                supplied_token.scopes,
+                token_id=supplied_token.id,
+            )
         if token_text.startswith("ilk_"):
             principal, token = self._tokens.verify_token(token_text, "http")
-            return Caller(self._people.resolve_principal(principal), frozenset(token.scopes))
+            return Caller(
+                self._people.resolve_principal(principal), frozenset(token.scopes), token_id=token.id
+            )
         if self._issuer is None:
             raise Unauthenticated(
                 "this is no token of ours, and no identity provider is configured",

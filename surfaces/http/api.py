@@ -6,11 +6,12 @@ The data models are described in docs/reference/json.md. Events are sent as serv
 from __future__ import annotations
 
 import json
-from collections.abc import Generator
+import re
+from collections.abc import Generator, Iterator
 from functools import partial
 from typing import Annotated, Any
 
-from fastapi import APIRouter, Query, Request
+from fastapi import APIRouter, Header, Query, Request
 from fastapi.responses import Response
 from pydantic import Base64Bytes, BaseModel, ConfigDict, Field, JsonValue
 from starlette.concurrency import run_in_threadpool
@@ -21,7 +22,7 @@ from interlock.agent.question.pictures import MAX_PICTURES
 from interlock.agent.question.quotes import Quote
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import Forbidden, InterlockError, NotFound
-from interlock.core.messaging.events import AnswerEvent
+from interlock.core.messaging.events import Event
 from interlock.core.messaging.outbox import Outbox
 from interlock.core.store.evidence import EvidenceStore
 from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
@@ -29,7 +30,15 @@ from interlock.surfaces.error_responses import build_error_body
 from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.http.event_stream import SSE_MEDIA_TYPE
 from interlock.surfaces.http.pages.chat.draft import DraftRenderer
+from interlock.surfaces.http.question_status import IdempotencyKey, QuestionStatus, QuestionStatusRoutes
 from interlock.surfaces.http.questions import QuestionRunner
+
+_Preferences = Annotated[
+    tuple[str, ...],
+    Header(description="With `respond-async`, the reply has the question's id and comes at once."),
+]
+_ASYNC_PATTERN = re.compile(r"(?:^|,)\s*respond-async\s*(?:[,;]|$)", re.IGNORECASE)
+_ASYNC_RESPONSES: dict[int | str, dict[str, Any]] = {202: {"model": QuestionStatus}}
 
 
 class QuestionBody(BaseModel):
@@ -74,13 +83,19 @@ class Api:
         self._runtime = runtime
         self._authenticator = authenticator
         self._questions = questions
+        self._status_routes = QuestionStatusRoutes(authenticator, questions)
 
     def build_router(self) -> APIRouter:
         """Build the router for the `/api/v1` routes."""
         routes = APIRouter(prefix="/api/v1")
 
-        @routes.post("/ask", summary="Ask a question")
-        async def ask(body: QuestionBody, request: Request) -> Response:
+        @routes.post("/ask", summary="Ask a question", responses=_ASYNC_RESPONSES)
+        async def ask(
+            body: QuestionBody,
+            request: Request,
+            idempotency_key: IdempotencyKey = "",
+            prefer: _Preferences = (),
+        ) -> Response:
             caller = await self._authenticate_request(request)
             question = Question(
                 body.question,
@@ -90,10 +105,15 @@ class Api:
                 quotes=body.build_picture_quotes(),
                 fed_by=(caller.identity.alias,),
             )
-            return await self._respond_to_question(request, caller, question)
+            return await self._respond_to_question(request, caller, question, idempotency_key, prefer)
 
-        @routes.post("/triage", summary="Triage an alert")
-        async def triage(alerted: Alerted, request: Request) -> Response:
+        @routes.post("/triage", summary="Triage an alert", responses=_ASYNC_RESPONSES)
+        async def triage(
+            alerted: Alerted,
+            request: Request,
+            idempotency_key: IdempotencyKey = "",
+            prefer: _Preferences = (),
+        ) -> Response:
             caller = await self._authenticate_request(request)
             alert = parse_alert_document(alerted.alert)
             question = Question(
@@ -103,7 +123,7 @@ class Api:
                 cluster=alerted.cluster,
                 fed_by=(caller.identity.alias,),
             )
-            return await self._respond_to_question(request, caller, question)
+            return await self._respond_to_question(request, caller, question, idempotency_key, prefer)
 
         @routes.get("/evidence/{handle}", summary="Read more of your own evidence")
         async def evidence(handle: str, request: Request, offset: int = 0) -> dict[str, JsonValue]:
@@ -129,44 +149,39 @@ class Api:
                 "scopes": [*sorted(caller.scopes)],
             }
 
+        self._status_routes.add_routes(routes)
         return routes
 
     async def _authenticate_request(self, request: Request) -> Caller:
         """Authenticate the caller. This runs in a worker thread, because keys may have to be fetched."""
         return await run_in_threadpool(self._authenticator.authenticate_request, request)
 
-    async def _respond_to_question(self, request: Request, caller: Caller, question: Question) -> Response:
+    async def _respond_to_question(
+        self, request: Request, caller: Caller, question: Question, key: str, preferences: tuple[str, ...]
+    ) -> Response:
         require_read_scope(caller)
+        if any(map(_ASYNC_PATTERN.search, preferences)):
+            return await run_in_threadpool(self._status_routes.respond_with_id, caller, question, key)
         if SSE_MEDIA_TYPE in request.headers.get("accept", ""):
-            return await self._questions.build_streaming_response(
-                caller, self._stream_answer_events(question, include_drafts="draft" in request.query_params)
-            )
-        return await self._questions.respond_with_full_answer(
-            request, caller, lambda: self._wait_for_final_answer(question)
-        )
+            render_events = partial(self._render_events, include_drafts="draft" in request.query_params)
+            return await self._questions.stream_answer(caller, question, render_events, idempotency_key=key)
+        return await self._questions.respond_with_full_answer(request, caller, question, key)
 
-    def _stream_answer_events(self, question: Question, *, include_drafts: bool) -> Generator[str]:
-        """Answer a question and yield its events as server-sent events.
+    def _render_events(self, events: Iterator[Event], *, include_drafts: bool) -> Generator[str]:
+        """Yield a question's events as server-sent events.
 
         With `include_drafts`, which the chat page requests, each text event also has the text so far as HTML
         in the field `html`. An InterlockError ends the stream with an `error` event.
         """
         draft_renderer = DraftRenderer(self._questions.link_hosts)
         try:
-            for event in self._questions.iter_answer_events(question):
+            for event in events:
                 html = draft_renderer.render_draft(event) if include_drafts else ""
                 yield _format_server_sent_event(
                     event.type, event.model_dump(mode="json") | ({"html": html} if html else {})
                 )
         except InterlockError as error:
             yield _format_server_sent_event("error", build_error_body(error))
-
-    def _wait_for_final_answer(self, question: Question) -> dict[str, JsonValue]:
-        answer: dict[str, JsonValue] = {}
-        for event in self._questions.iter_answer_events(question):
-            if isinstance(event, AnswerEvent):
-                answer = event.answer
-        return answer
 
     def _list_conversation_events(
         self, conversation: str, caller: Caller, after: int

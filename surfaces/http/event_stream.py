@@ -1,6 +1,6 @@
-"""A streaming response that holds a question slot until it ends.
+"""A streaming response that holds a connection slot until it ends.
 
-The slots limit how many questions are answered at once. If a client disconnects before the first event, the
+The slots limit how many requests wait for an answer. If a client disconnects before the first event, the
 body never starts and none of its code runs. The slot is therefore released here, around the whole response.
 Work that is still running for that client is asked to stop.
 """
@@ -54,11 +54,16 @@ class EventStreamResponse(StreamingResponse):
             with use_stop_signal(self._stop):
                 await super().__call__(scope, receive, send)
         finally:
-            try:
-                with anyio.CancelScope(shield=True):
-                    await anyio.to_thread.run_sync(self._events.close)
-            finally:
-                self._on_end()
+            self._stop.set()
+            with anyio.CancelScope(shield=True):
+                await anyio.to_thread.run_sync(self._end_response)
+
+    def _end_response(self) -> None:
+        try:
+            with suppress(ValueError):  # After a cancellation, the generator runs until it sees the stop.
+                self._events.close()
+        finally:
+            self._on_end()
 
     async def listen_for_disconnect(self, receive: Receive) -> None:
         """Wait until the client disconnects, then stop the work for that client."""

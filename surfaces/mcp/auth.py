@@ -130,6 +130,7 @@ class McpAuthMiddleware:
             self._resource.resolve_granted_scopes(authenticated),
             authenticated.identity.alias,
             service_url=self._resource.get_base_url(request),
+            token_id=authenticated.token_id,
         )
         is_oauth = isinstance(authenticated.login, Claims)
         if not caller.scopes:

@@ -37,6 +37,7 @@ class McpCaller:
     folders: tuple[Path, ...] = ()
     notes: tuple[str, ...] = ()
     is_coding_agent: bool = False
+    token_id: str = ""
 
     def require_scope(self, scope: Scope) -> None:
         """Raise PolicyDenied if the caller's token lacks the scope."""

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from fastapi import FastAPI, Request
 from mcp.server.transport_security import TransportSecuritySettings
+from sse_starlette.sse import AppStatus
 from starlette.responses import Response
 from starlette.routing import Route
 
@@ -33,6 +34,7 @@ from interlock.surfaces.mcp.auth import (
     get_request_caller,
 )
 from interlock.surfaces.mcp.plans import PlanReview
+from interlock.surfaces.mcp.questions import QuestionQueue
 from interlock.surfaces.mcp.server import (
     RegistrationHook,
     Server,
@@ -70,13 +72,12 @@ def mount_mcp_server(
     *,
     people: IdentityMap,
     signins: SignInAuditor,
-    question_limiter: RateLimiter,
+    question_queue: QuestionQueue,
     register: RegistrationHook | None = None,
 ) -> MountedMcpServer:
     """Add `/mcp` to an app.
 
-    The app's lifespan must run inside `run_session_manager`. `question_limiter` also counts the questions of
-    the HTTP API.
+    The app's lifespan must run inside `run_session_manager`.
     """
     settings = runtime.settings.get_section(McpSettings)
     identity = runtime.settings.get_section(IdentitySettings)
@@ -87,12 +88,13 @@ def mount_mcp_server(
         settings,
         read_seconds=settings.resolve_read_timeout(runtime.settings.get_section(AgentSettings).read_seconds),
         identify=get_request_caller,
-        reserve_slot=question_limiter.hold_question_slot,
+        question_queue=question_queue,
         change_client=(lambda: approvals.change_client) if approvals else None,
         register=register,
-        max_waiting_questions=runtime.max_waiting_questions,
         extra_default_tools=default_tools,
     )
+    # Otherwise SIGTERM cuts the replies to running calls. The server closes only the streams that never end.
+    AppStatus.enable_automatic_graceful_drain = False
     # Our own middlewares check Host and Origin. The SDK's check supports only fixed lists.
     server.streamable_http_app(
         streamable_http_path=MCP_PATH,

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import re
 from abc import abstractmethod
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import AbstractContextManager, nullcontext, suppress
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from mcp_types import ToolAnnotations
@@ -35,9 +36,9 @@ if TYPE_CHECKING:
     from interlock.surfaces.mcp.caller import McpCaller
     from interlock.surfaces.mcp.reads import RuntimeProvider
     from interlock.surfaces.mcp.workers import ProgressCallback
+    from interlock.surfaces.questions.client import QuestionClient
+    from interlock.surfaces.rate_limits import RateLimiter
 
-QuestionLimiter = Callable[[str], AbstractContextManager[None]]
-"""A function that reserves a slot for one question of a principal while the question is answered."""
 MAX_QUESTION_LENGTH = 20_000
 _CONVERSATION_ID_PATTERN = re.compile(r"cv_[0-9a-f]{16}")
 _QUESTION_TOOL_HINTS = ToolAnnotations(read_only_hint=True, open_world_hint=True)
@@ -73,31 +74,63 @@ class TriageArgs(BaseModel):
     cluster: str = ""
 
 
-def reserve_unlimited_slot(_: str) -> AbstractContextManager[None]:
-    """Admit every question without a limit. This suits stdio, which has only one user."""
-    return nullcontext()
+class _KeyArgs(BaseModel):
+    idempotency_key: str = Field(
+        "", max_length=200, description="random; repeat a broken call with it to get its answer"
+    )
+
+
+@dataclass(frozen=True)
+class QuestionQueue:
+    """The service's queue and limits, which MCP shares with the API."""
+
+    client: QuestionClient
+    limiter: RateLimiter
+
+    def ask_question(
+        self, caller: McpCaller, question: Question, key: str, report_progress: ProgressCallback
+    ) -> tuple[Question, Mapping[str, JsonValue]]:
+        """Return the question, which now has a conversation, and its answer."""
+        with self.limiter.hold_connection_slot(caller.principal.id):
+            ticket = self.client.accept_question(question, token_id=caller.token_id, idempotency_key=key)
+            try:
+                events = self.client.follow_question(ticket)
+                return ticket.question, _report_progress_until_answer(events, report_progress)
+            finally:
+                self.client.release_ticket(ticket)
 
 
 class _QuestionTool(McpTool):
-    def __init__(self, get_runtime: RuntimeProvider, reserve_slot: QuestionLimiter) -> None:
+    def __init__(self, get_runtime: RuntimeProvider, queue: QuestionQueue | None) -> None:
         self._get_runtime = get_runtime
-        self._reserve_slot = reserve_slot
+        self._queue = queue
+        if queue:
+            schema = self.descriptor.input_schema
+            key_schema = compact_json_schema(_KeyArgs.model_json_schema())
+            properties = schema["properties"] | key_schema["properties"]
+            self.descriptor = replace(self.descriptor, input_schema=schema | {"properties": properties})
 
     @abstractmethod
     def _build_question(self, caller: McpCaller, args: Args) -> Question: ...
 
     def call(self, caller: McpCaller, args: Args, report_progress: ProgressCallback) -> CallToolResult:
         """Ask the question, report its events as progress, and return the answer."""
-        question = self._build_question(caller, args)
+        from interlock.core.store.conversations import generate_conversation_id
+
+        question_args = dict(args)
+        key_args = {"idempotency_key": question_args.pop("idempotency_key", "") if self._queue else ""}
+        key = validate_tool_arguments(self.descriptor.name, _KeyArgs, key_args).idempotency_key
+        question = self._build_question(caller, question_args)
         runtime = self._get_runtime()
         withheld = runtime.settings.withheld
         withheld.refuse_keys(
             [*withheld.list_keys("agent", "model"), *withheld.list_keys("agent", "base_url")]
         )
-        with self._reserve_slot(caller.principal.id):
-            answer = _report_progress_until_answer(
-                sanitize_events(runtime.ask(question), ()), report_progress
-            )
+        if self._queue:
+            question, answer = self._queue.ask_question(caller, question, key, report_progress)
+        else:
+            question = replace(question, conversation=question.conversation or generate_conversation_id())
+            answer = _report_progress_until_answer(runtime.ask(question), report_progress)
         return build_sized_result(_build_answer_reply(answer, question, runtime), runtime, caller)
 
 
@@ -120,7 +153,7 @@ class AskTool(_QuestionTool):
         return Question(
             ask_args.question,
             caller.principal,
-            _validate_or_create_conversation_id(ask_args.conversation),
+            _validate_conversation_id(ask_args.conversation),
             cluster=ask_args.cluster,
             fed_by=(caller.alias,),
         )
@@ -147,25 +180,22 @@ class TriageTool(_QuestionTool):
         return Question(
             triage_args.text,
             caller.principal,
-            _validate_or_create_conversation_id(""),
             alert=alert,
             cluster=triage_args.cluster,
             fed_by=(caller.alias,),
         )
 
 
-def _validate_or_create_conversation_id(conversation: str) -> str:
-    from interlock.core.store.conversations import generate_conversation_id
-
+def _validate_conversation_id(conversation: str) -> str:
     if conversation and not _CONVERSATION_ID_PATTERN.fullmatch(conversation):
         raise BadInput("this is no conversation", hint="give the one that an earlier answer came with")
-    return conversation or generate_conversation_id()
+    return conversation
 
 
 def _report_progress_until_answer(
     events: Iterator[Event], report_progress: ProgressCallback
 ) -> Mapping[str, JsonValue]:
-    for event in events:
+    for event in sanitize_events(events, ()):
         if isinstance(event, AnswerEvent):
             return event.answer
         message = _format_progress_message(event)

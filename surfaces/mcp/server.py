@@ -23,7 +23,6 @@ from mcp.server.mcpserver import MCPServer
 from interlock import __version__
 from interlock.agent.source_contract.registry import list_source_types
 from interlock.core.settings import import_section_model
-from interlock.core.slots import SlotPool
 from interlock.surfaces.mcp.caller import CallerResolver, bind_caller, list_current_notes
 from interlock.surfaces.mcp.change_watcher import ChangeWatcher
 from interlock.surfaces.mcp.changes import ChangeClientSource, RequestChangeTool
@@ -32,7 +31,7 @@ from interlock.surfaces.mcp.completion import register_completion_handler
 from interlock.surfaces.mcp.feedback import FeedbackTool
 from interlock.surfaces.mcp.paging import MoreTool
 from interlock.surfaces.mcp.prompts import register_prompts
-from interlock.surfaces.mcp.questions import AskTool, QuestionLimiter, TriageTool, reserve_unlimited_slot
+from interlock.surfaces.mcp.questions import AskTool, QuestionQueue, TriageTool
 from interlock.surfaces.mcp.reads import CallOpener, RegistryMcpTool, RuntimeProvider
 from interlock.surfaces.mcp.resources import ResourceReader, register_resources
 from interlock.surfaces.mcp.results import build_error_result
@@ -100,11 +99,10 @@ def build_server(
     *,
     identify: CallerResolver,
     read_seconds: float = DEFAULT_READ_SECONDS,
-    reserve_slot: QuestionLimiter = reserve_unlimited_slot,
+    question_queue: QuestionQueue | None = None,
     change_client: ChangeClientSource | None = None,
     register: RegistrationHook | None = None,
     extra_default_tools: Collection[Tool[Any]] = (),
-    max_waiting_questions: int = 0,
     middleware: Sequence[Any] = (),
     open_call: CallOpener | None = None,
     notice: str = "",
@@ -115,11 +113,10 @@ def build_server(
     `settings` selects the listed tools and sets the limits.
     `identify` returns the sender of a message from the transport's request object.
     `read_seconds` is the timeout for one read. Questions use the agent's budget.
-    `reserve_slot` limits how many questions are answered at once.
+    `question_queue` is the service's queue. Without it, a question runs in the thread of its call.
     `change_client` requests changes. If it is None, changes are disabled and not listed.
     `register` lets a test add its own tools, resources and prompts.
     `extra_default_tools` join the default toolset; see `list_configured_default_tools`.
-    `max_waiting_questions` may wait for a model, in addition to `calls_at_once`.
     `middleware` of the SDK runs before the caller is identified.
     `open_call` replaces `get_runtime` for the read tools.
     `notice` leads the instructions.
@@ -130,11 +127,12 @@ def build_server(
     # A plan ends after `terraform.seconds`. Only a limit that the operator chose for MCP cuts it shorter.
     plan_seconds = read_seconds if "call_seconds" in settings.model_fields_set else None
     workers_by_tool = {"terraform_plan": Workers(read_workers.limiter, plan_seconds)}
-    question_threads = anyio.CapacityLimiter(settings.calls_at_once + max_waiting_questions)
-    question_workers = Workers(question_threads, None, SlotPool(settings.calls_at_once))
+    # The calls beyond the service's limit need a thread too, to be refused.
+    thread_count = settings.calls_at_once + (question_queue.limiter.slots.capacity if question_queue else 0)
+    question_workers = Workers(anyio.CapacityLimiter(thread_count), None)
     question_tools = [
-        build_sdk_tool(AskTool(get_runtime, reserve_slot), question_workers),
-        build_sdk_tool(TriageTool(get_runtime, reserve_slot), question_workers),
+        build_sdk_tool(AskTool(get_runtime, question_queue), question_workers),
+        build_sdk_tool(TriageTool(get_runtime, question_queue), question_workers),
     ]
     watcher = ChangeWatcher(change_client) if change_client else None
     trailing_tools: list[McpTool] = [

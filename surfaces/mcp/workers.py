@@ -7,7 +7,7 @@ backend.
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager, nullcontext
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, TypeVar
 
@@ -19,7 +19,6 @@ from anyio.streams.memory import MemoryObjectReceiveStream
 
 from interlock.core.cancellation import Stop, use_stop_signal
 from interlock.core.errors import Unreachable
-from interlock.core.slots import SlotPool
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable
@@ -37,7 +36,6 @@ class Workers:
 
     limiter: anyio.CapacityLimiter
     timeout_seconds: float | None
-    work_slots: SlotPool | None = None
 
     async def run_job(self, job: Callable[[ProgressCallback], T], report: ProgressSender) -> T:
         """Run `job` in a thread and return its result.
@@ -55,7 +53,7 @@ class Workers:
             anyio.from_thread.run_sync(_try_queue_progress_message, send_stream, message, token=event_loop)
 
         def run_stoppable_job() -> None:
-            with use_stop_signal(stop), self.work_slots.hold_slot() if self.work_slots else nullcontext():
+            with use_stop_signal(stop):
                 results.append(job(report_progress))
 
         async with _forward_progress_in_background(receive_stream, report):

@@ -69,6 +69,9 @@ from interlock.surfaces.http.probes import build_probe_router
 from interlock.surfaces.http.questions import QuestionRunner
 from interlock.surfaces.http.request_log import RequestLog
 from interlock.surfaces.mcp.mount import mount_mcp_server
+from interlock.surfaces.mcp.questions import QuestionQueue
+from interlock.surfaces.mcp.settings import McpSettings
+from interlock.surfaces.questions.client import QuestionClient
 from interlock.surfaces.rate_limits import RateLimiter
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.service_log import log_failed_call
@@ -189,12 +192,13 @@ def create_app(
     add_json_error_handlers(app)
     rate_limiter = RateLimiter(
         clock,
-        max_concurrent=settings.questions_at_once,
+        max_concurrent=settings.questions_at_once + runtime.limits.questions_waiting,
         max_per_minute=settings.questions_per_minute,
-        max_waiting=runtime.max_waiting_questions,
     )
-    metrics.register_slot_gauges(rate_limiter.slots, rate_limiter.work_slots)
-    questions = QuestionRunner(runtime, rate_limiter, metrics, settings.link_hosts)
+    metrics.register_queue_gauges(queue)
+    mcp_at_once = runtime.settings.get_section(McpSettings).calls_at_once
+    client = QuestionClient(runtime, queue, at_once=settings.questions_at_once, mcp_at_once=mcp_at_once)
+    questions = QuestionRunner(client, rate_limiter, settings.link_hosts)
     app.include_router(Api(runtime, authenticator, questions).build_router())
     app.include_router(AlertsApi(incidents, authenticator, queue.wake_dispatcher).build_router())
     app.include_router(PlansApi(runtime, authenticator).build_router())
@@ -216,7 +220,7 @@ def create_app(
         settings,
         people=auth.people,
         signins=signins,
-        question_limiter=rate_limiter,
+        question_queue=QuestionQueue(client, rate_limiter),
         register=register,
     )
     slack = _mount_slack_if_configured(app, runtime, queue)

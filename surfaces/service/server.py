@@ -12,6 +12,7 @@ import socket
 import ssl
 import threading
 from collections.abc import Callable
+from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 import uvicorn
@@ -50,6 +51,27 @@ class PeerProtocol(H11Protocol):
             await inner_app(scope, receive, send)
 
         self.app = call_app_with_peer_certificate
+
+    def shutdown(self) -> None:
+        """Let the running request finish, unless it is a stream of MCP notifications, which never ends."""
+        super().shutdown()
+        if self.scope and self.scope["path"] == "/mcp":
+            is_subscription = (b"mcp-method", b"subscriptions/listen") in self.scope["headers"]
+            if is_subscription or self.scope["method"] == "GET":
+                self.transport.close()
+
+
+class _DrainingServer(uvicorn.Server):
+    """Starts the queue's drain with the signal, so that it runs at the same time as that of the requests."""
+
+    def __init__(self, config: uvicorn.Config, begin_drain: Callable[[float], None]) -> None:
+        super().__init__(config)
+        self._begin_drain = begin_drain
+
+    def handle_exit(self, sig: int, frame: FrameType | None) -> None:
+        drain_seconds = self.config.timeout_graceful_shutdown or 0
+        self._begin_drain(drain_seconds if sig == signal.SIGTERM else 0)
+        super().handle_exit(sig, frame)
 
 
 def build_service_uvicorn_config(service: HttpService, settings: ServeSettings) -> uvicorn.Config:
@@ -101,6 +123,7 @@ def run_server(
     log_status: Callable[[str], None],
     *,
     on_ready: Callable[[str], None] = lambda _: None,
+    begin_drain: Callable[[float], None] = lambda _: None,
 ) -> int:
     """Listen, log the address, and serve until interrupted. Return the exit code.
 
@@ -109,7 +132,7 @@ def run_server(
     """
     sockets = open_listening_sockets(settings)
     scheme, port = "https" if settings.tls_cert else "http", sockets[0].getsockname()[1]
-    server, interrupt_received = uvicorn.Server(config), threading.Event()
+    server, interrupt_received = _DrainingServer(config, begin_drain), threading.Event()
 
     def handle_interrupt(*_: object) -> None:
         interrupt_received.set()

@@ -80,7 +80,8 @@ def serve(
             {**configured_settings.model_dump(), "drain_seconds": drain_seconds, **overrides}
         )
         with configure_service_logging(settings, runtime.redactor.clean_text) as log_status:
-            config = build_service_uvicorn_config(create_app(runtime, settings), settings)
+            service = create_app(runtime, settings)
+            config = build_service_uvicorn_config(service, settings)
             _log_configuration_warnings(runtime)
             load_question_code(runtime)
             if source.demo_role:
@@ -94,7 +95,13 @@ def serve(
                     _open_chat_in_browser(address)
 
             with STALL_CLOCK.measure_stalls():
-                return run_server(config, settings, log_status, on_ready=announce_chat_address)
+                return run_server(
+                    config,
+                    settings,
+                    log_status,
+                    on_ready=announce_chat_address,
+                    begin_drain=service.queue.begin_drain,
+                )
 
 
 def _triage_demo_alert(runtime: Runtime) -> None:

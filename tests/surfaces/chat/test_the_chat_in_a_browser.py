@@ -116,7 +116,7 @@ def test_a_question_can_be_stopped_and_leaves_nothing_behind(visit: Visit, chat:
 
 def test_a_question_is_sent_again_after_a_broken_connection_unless_it_is_stopped(visit: Visit) -> None:
     tab = visit()
-    is_waiting = "document.body.innerText.includes('Asking again')"
+    is_waiting = "document.body.innerText.includes('Reconnecting')"
     tab.send("Network.setBlockedURLs", urls=["*/api/v1/ask*"])
     ask(tab, WHY)
     tab.until(is_waiting)

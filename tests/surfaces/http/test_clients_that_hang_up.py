@@ -24,7 +24,10 @@ REFUSED_ONCE_IT_HAS_A_PLACE = {"question": "x", "cluster": "nowhere"}
 def busy(serve: Serve) -> Iterator[tuple[Any, Slow, socket.socket]]:
     """A service with one place, which a question holds: its cluster does not answer."""
     limits = {"questions_at_once": 1, "questions_per_minute": 1000}
-    with served(endless=False) as cluster, serve(limits, cluster_url=cluster.url) as service:
+    with (
+        served(endless=False) as cluster,
+        serve(limits, cluster_url=cluster.url, agent={"questions_waiting": 12}) as service,
+    ):
         first = asking(service.url, "text/event-stream")
         assert cluster.waiting.wait(30)
         yield service, cluster, first
@@ -71,12 +74,18 @@ def test_what_reads_a_cluster_for_a_client_that_hung_up_is_cut_off(busy: Any) ->
     until(service, "interlock_question_places_free", 1)
 
 
-def test_who_finds_no_place_in_time_is_told_when_to_come_back(busy: Any) -> None:
+def test_who_waits_sees_their_place_and_the_next_is_told_when_to_come_back(busy: Any) -> None:
     service, _, first = busy
+    waiting = [asking(service.url, "application/json") for _ in range(11)]
+    until(service, "interlock_questions_waiting", 11)
+    waiting.append(asking(service.url, "text/event-stream"))
+    with waiting[-1].makefile() as lines:
+        assert "number 12 in the queue" in next(line for line in lines if line.startswith("data:"))
     with service.client() as client:
         answer = client.post(ASK, json=REFUSED_ONCE_IT_HAS_A_PLACE)
     assert (answer.status_code, answer.headers["retry-after"]) == (429, "10")
-    first.close()
+    for connection in (*waiting, first):
+        connection.close()
 
 
 def test_a_place_goes_to_whoever_waited_longest_be_it_a_thread_or_a_coroutine() -> None:

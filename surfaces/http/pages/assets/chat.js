@@ -2,7 +2,7 @@
 
 const $ = (selector, within = document) => within.querySelector(selector);
 let asking = null, closing = false;
-const RETRY_SECONDS = [3, 10];
+const RETRY_SECONDS = [1, 3, 5, 10, 10, 15, 15, 30, 30];
 const STOP_PATTERN = /^[^\p{L}\p{N}]*(?:(?:no|wait|please)[^\p{L}\p{N}]+)*stop(?:[^\p{L}\p{N}]+please)?[^\p{L}\p{N}]*$/iu;
 
 async function load(url) {
@@ -27,6 +27,7 @@ async function* events(body) {
 
 class Answering {
   constructor(question) {
+    this.key = crypto.getRandomValues(new Uint32Array(4)).join("-");
     this.titles = JSON.parse($("#pending").dataset.titles);
     this.turn = $("#pending").content.firstElementChild.cloneNode(true);
     $("h2", this.turn).textContent = question;
@@ -78,7 +79,8 @@ class Answering {
     this.hasDraft = false;
     this.brief.hidden = true;
     $(".steps", this.turn).replaceChildren();
-    this.status.textContent = "The connection broke. Asking again…";
+    this.status.textContent = "The connection broke. Reconnecting…";
+    this.isReconnecting = true;
   }
   end(text, hint) {
     this.status.textContent = [text, hint].filter(Boolean).join(". ");
@@ -88,12 +90,13 @@ class Answering {
   }
 }
 
-// Returns the service's answer or error. Returns nothing if the connection broke, or a proxy sent its own error page.
+// Returns the service's answer or error. Returns nothing if the connection broke, or the service is away for a moment.
 async function streamAnswer(turn, body, signal) {
   let result;
   try {
-    const headers = { "content-type": "application/json", accept: "text/event-stream" };
+    const headers = { "content-type": "application/json", accept: "text/event-stream", "idempotency-key": turn.key };
     const response = await fetch("/api/v1/ask?draft", { method: "POST", headers, body, signal });
+    if (turn.isReconnecting && response.headers.has("retry-after")) return;
     if (!response.ok) return await response.json();
     for await (const event of events(response.body)) {
       if (event.type === "answer" || event.type === "error") result = event;
@@ -105,18 +108,35 @@ async function streamAnswer(turn, body, signal) {
   return result;
 }
 
-// A replica that dies takes its running questions with it, so the page sends the question to another one.
+// With the same key, any replica continues the same question.
 async function streamAnswerWithRetries(turn, body, signal) {
   for (const seconds of RETRY_SECONDS) {
     const result = await streamAnswer(turn, body, signal);
     if (result) return result;
     turn.restart();
-    await new Promise(resolve => {
-      setTimeout(resolve, seconds * 1000);
-      signal.addEventListener("abort", resolve);
-    });
+    await waitSeconds(seconds, signal);
   }
   return streamAnswer(turn, body, signal);
+}
+
+function waitSeconds(seconds, signal) {
+  return new Promise(resolve => {
+    setTimeout(resolve, seconds * 1000);
+    signal?.addEventListener("abort", resolve);
+  });
+}
+
+// A question outlives its connection, so the service has to confirm the stop.
+async function stopQuestion(turn) {
+  const request = { method: "DELETE", headers: { "idempotency-key": turn.key }, keepalive: true };
+  turn.end("Stopping…");
+  for (const seconds of RETRY_SECONDS) {
+    const { state } = await fetch("/api/v1/questions", request).then(response => response.json()).catch(() => ({}));
+    if (state === "answered") return turn.end("It was already answered", "Load the page again to read the answer");
+    if (state) return turn.end("Stopped. Nothing more is read for this question");
+    await waitSeconds(seconds);
+  }
+  turn.end("The service did not confirm the stop", "The question may still be answered");
 }
 
 async function ask(question, conversation, cluster, pictures) {
@@ -138,7 +158,7 @@ async function ask(question, conversation, cluster, pictures) {
     else if (last.error) turn.end(last.error, last.hint);
     else turn.end("The service cannot be reached", "Ask again when you are connected");
   } catch (error) {
-    if (error.name === "AbortError") turn.end("Stopped. Nothing more is read for this question");
+    if (error.name === "AbortError") await Promise.race([stopQuestion(turn), waitSeconds(3)]);
     else turn.end("The service cannot be reached", "Ask again when you are connected");
   } finally {
     const { laterMessage } = asking;

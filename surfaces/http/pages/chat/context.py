@@ -6,7 +6,7 @@ Guarantee: nothing is shown to an unauthenticated user. An error becomes a page 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -28,7 +28,7 @@ from interlock.core.errors import Forbidden, InterlockError, NotFound
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames
-from interlock.core.messaging.events import AnswerEvent
+from interlock.core.messaging.events import AnswerEvent, Event
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.store.conversations import Turn
 from interlock.surfaces.auth.authn import Caller, require_read_scope
@@ -112,9 +112,9 @@ class ChatContext:
 
         At the end, the page sends the browser to the conversation.
         """
-        chunks = self._iter_answer_page_chunks(caller, question, title)
-        return await self.questions.build_streaming_response(
-            caller, chunks, media_type=HTML_MEDIA_TYPE, headers=CHAT_SCRIPT_HEADERS
+        render_events = partial(self._iter_answer_page_chunks, caller, question, title)
+        return await self.questions.stream_answer(
+            caller, question, render_events, media_type=HTML_MEDIA_TYPE, headers=CHAT_SCRIPT_HEADERS
         )
 
     def load_turns(self, conversation_id: str, reader: Principal) -> list[TurnView]:
@@ -207,13 +207,15 @@ class ChatContext:
             return JsonView({})
         return view_json(data)
 
-    def _iter_answer_page_chunks(self, caller: Caller, question: Question, title: str) -> Generator[str]:
+    def _iter_answer_page_chunks(
+        self, caller: Caller, question: Question, title: str, events: Iterator[Event]
+    ) -> Generator[str]:
         before, between, after = render_waiting_page(
             title, site=self.build_site_for_caller(caller), user_id=caller.principal.id
         ).split(STREAM_MARKER.markup)
         yield before
         try:
-            for event in self.questions.iter_answer_events(question):
+            for event in events:
                 yield from (line.markup for line in render_progress_event(event))
                 if isinstance(event, AnswerEvent):
                     yield between + self._render_redirect_or_answer(question, event.answer).markup
