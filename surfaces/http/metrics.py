@@ -15,7 +15,6 @@ from pydantic import JsonValue
 from interlock.core.audit import Record
 from interlock.core.cancellation import Stopped
 from interlock.core.messaging.work_queue import WorkQueue
-from interlock.core.slots import SlotPool
 
 
 class ServiceMetrics:
@@ -149,11 +148,6 @@ class ServiceMetrics:
         description = "Git and wiki sources whose copy is old or missing"
         gauge = Gauge("interlock_knowledge_sources_outdated", description, registry=self.registry)
         gauge.set_function(count_outdated_sources)
-
-    def register_slot_gauges(self, slots: SlotPool, work_slots: SlotPool) -> None:
-        """Report the numbers of free slots and waiting questions. They are read again on each scrape."""
-        self._free_slots.set_function(lambda: min(slots.free_count, work_slots.free_count))
-        self._waiting_questions.set_function(lambda: slots.waiting_count + work_slots.waiting_count)
 
     def register_queue_gauges(self, queue: WorkQueue) -> None:
         """Report the questions of all surfaces. The numbers are read again on each scrape."""

@@ -130,6 +130,16 @@ def test_a_question_is_sent_again_after_a_broken_connection_unless_it_is_stopped
     assert stored_conversation.script("document.querySelectorAll('.turn').length") == 1
 
 
+def test_the_page_returns_to_its_running_question(visit: Visit) -> None:
+    tab = visit()
+    ask(tab, WHY)
+    tab.until("!!document.querySelector('.steps li') && (window.stop(), true)")
+    tab.until("document.body.innerText.includes('Reconnecting')")
+    tab.until(ANSWERED)
+    stored_conversation = visit(tab.script("location.pathname"))
+    assert stored_conversation.script("document.querySelectorAll('.turn').length") == 1
+
+
 def test_a_message_during_a_run_stops_it_or_joins_its_question(visit: Visit) -> None:
     tab = visit()
     send_each = """.forEach(text => {

@@ -164,3 +164,36 @@ def test_no_answered_turn_is_lost_to_a_restart_of_the_database_or_to_sigterm(
         check=True,
     )
     assert json.loads(verified.stdout)["sealed"] > 0
+
+
+def test_sigterm_ends_the_notifications_of_an_mcp_session_and_lets_its_question_finish(replica):
+    process, url, model = replica
+    headers = {"accept": "application/json, text/event-stream"}
+    greeting = {
+        "protocolVersion": "2025-06-18",
+        "capabilities": {},
+        "clientInfo": {"name": "t", "version": "1"},
+    }
+    call = {"name": "ask", "arguments": {"question": "how many pods are in ml-platform?"}}
+    with (
+        httpx.Client(base_url=url, headers=headers, timeout=120, trust_env=False) as client,
+        ThreadPoolExecutor() as pool,
+    ):
+
+        def send_message(method, **fields):
+            return client.post("/mcp", json={"jsonrpc": "2.0", "method": method, **fields})
+
+        client.headers["mcp-session-id"] = send_message("initialize", id=1, params=greeting).headers[
+            "mcp-session-id"
+        ]
+        send_message("notifications/initialized")
+        in_flight = pool.submit(send_message, "tools/call", id=2, params=call)
+        assert model.asked.wait(120)
+        with client.stream("GET", "/mcp") as notifications:
+            process.send_signal(signal.SIGTERM)
+            with pytest.raises(httpx.RemoteProtocolError):
+                notifications.read()
+        model.go.set()
+        assert '"mode":"openai:m"' in in_flight.result().text
+    process.communicate(timeout=60)
+    assert process.returncode in (0, -signal.SIGTERM)
