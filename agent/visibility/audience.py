@@ -47,7 +47,8 @@ def can_asker_still_see_answer(
         return can_see_answer(runtime, asker, answer)
     requests: set[AuthzRequest] = set()
     for call in read_call_records(answer):
-        if call.ref and not call.has_failed:
+        namespace_call = build_namespace_call(call.args.get("cluster", ""), call.args.get("namespace", ""))
+        if call != namespace_call and not call.has_failed:  # Only these were permitted to the asker.
             requests.update(_build_authorization_requests(runtime, [call]) or call.permits)
     return all(authorize(runtime.policy, asker, request).allowed for request in requests)
 

@@ -204,7 +204,7 @@ class QuestionClient:
             receipt = self.receipts.get(ticket.id, asker)
             if receipt.state == "answered":
                 return self.load_answer(receipt, asker)
-        except StoreAway:
+        except StoreFailed:
             return StatusEvent(text="waiting for our own database")
         if receipt.state == "running" and ticket.has_key:
             return StatusEvent(text="the question is being answered")
