@@ -180,7 +180,7 @@ class AgentSettings(LazyModel):
         ge=0,
         le=10,
         description="How often a call is repeated when the provider is busy. If you do not set it, a rate "
-        "limit or an overload of the last available model is retried for a minute.",
+        "limit of the last available model is retried until `max_seconds` ends, and an overload for a minute.",
     )
     max_model_calls: int = Field(
         default=20, ge=1, le=100, description="The most calls to language models for one question."
@@ -231,7 +231,7 @@ class AgentSettings(LazyModel):
         default=60,
         ge=0,
         le=1_000,
-        description="How many questions may wait for their turn, in addition to the `questions_at_once` of "
+        description="How many questions may wait for a model, in addition to the `questions_at_once` of "
         "`serve` or `slack`.",
     )
     context_tokens: int = Field(

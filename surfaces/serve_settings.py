@@ -145,7 +145,7 @@ class ServeSettings(BaseModel):
         ge=1,
         le=64,
         description="How many questions this server answers at the same time. Up to "
-        "`agent.questions_waiting` more wait for their turn.",
+        "`agent.questions_waiting` more wait for a model.",
     )
     questions_per_minute: int = Field(
         30, ge=1, description="The most questions that one person or service may ask in a minute."
@@ -163,7 +163,7 @@ class ServeSettings(BaseModel):
     drain_seconds: int | None = Field(
         None,
         ge=0,
-        description="The number of seconds for which the server waits for running requests after SIGTERM. If "
+        description="The number of seconds for which `serve` and `slack` wait for running work after SIGTERM. If "
         "it is not set, it is `agent.max_seconds` plus 10.",
     )
     log_format: Literal["text", "json"] = Field(

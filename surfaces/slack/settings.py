@@ -98,7 +98,7 @@ class SlackSettings(StrictModel):
         ge=1,
         le=256,
         description="How many Slack questions one process answers at the same time. Up to "
-        "`agent.questions_waiting` more wait for their turn.",
+        "`agent.questions_waiting` more wait for a model.",
     )
     watches_per_person: int = Field(
         10,
