@@ -130,6 +130,20 @@ def test_a_killed_process_leaves_its_question_to_the_next(slack: Slack, tmp_path
         slack.until(lambda: len(slack.thread("COPS", asked)) == 1)
 
 
+@pytest.mark.system
+@pytest.mark.parametrize("command", ["slack", "serve --port 0"])
+def test_sigterm_lets_a_running_question_finish(slack: Slack, tmp_path: Path, command: str) -> None:
+    with program(slack, tmp_path, *command.split()) as process:
+        slack.until(lambda: slack.app and slack.app.sockets, 60)
+        slack.limit("chat.postMessage", 2)  # The question cannot end before the signal arrives.
+        root = slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+        slack.until(lambda: any(method == "chat.postMessage 429" for method, _ in slack.calls), 60)
+        process.terminate()
+        process.wait(120)
+    [answer] = slack.thread("COPS", root)
+    assert "Pods" in shown(answer)
+
+
 def test_of_two_services_on_one_database_the_other_finishes_what_a_killed_one_began(
     slack: Slack, postgres_url: str, tmp_path: Path
 ) -> None:
