@@ -56,7 +56,7 @@ def main() -> None:
                 time.sleep(STORM_SECONDS / len(deliveries))
             with closing(sqlite3.connect(next(folder.rglob("interlock.db")), timeout=60)) as database:
                 until(
-                    lambda: not database.execute("SELECT 1 FROM job WHERE name LIKE 'incident:%'").fetchall(),
+                    lambda: not database.execute("SELECT 1 FROM job WHERE name LIKE '%:inc-%'").fetchall(),
                     900,
                 )
                 sizes = Counter(row[0] for row in database.execute("SELECT incident FROM incident_alert"))
@@ -69,6 +69,7 @@ def main() -> None:
         thread_count = sum(
             message["channel"] == CHANNEL and message.get("thread_ts") in (None, message["ts"])
             for message in slack.messages
+            if not message["text"].startswith("Merged: ")
         )
     click.echo(f"alerts in each incident: {json.dumps(sorted(sizes.values()))}")
     report([

@@ -155,7 +155,11 @@ class _Handler(BaseHTTPRequestHandler):
 
 def _choose_reply(request: dict[str, Any], prompt: str, script: Script, call: ModelCall) -> Reply:
     """Return the script's next step, and note the step and its control in `call`."""
-    if "You check an answer" in str(request["messages"][0]["content"]):
+    instructions = str(request["messages"][0]["content"])
+    if "You review one change" in instructions:
+        call.step = "advice"
+        return Reply(json.dumps({"could_judge": True, "concerns": []}))
+    if "You check an answer" in instructions:
         call.step = "check"
         return _approve_statements(prompt)
     tool_names = {tool["function"]["name"] for tool in request.get("tools", ())}
