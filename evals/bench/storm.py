@@ -27,6 +27,9 @@ from tests.fakes.slack_server import running_slack
 RULES = ("HighErrorRate", "HighLatency", "ErrorBudgetBurn", "UpstreamDown", "KubePodNotReady")
 ALERTS_PER_RULE, STORM_SECONDS = 100, 60
 CHANNEL = "COPS"
+_OPEN_JOBS_QUERY = (
+    "SELECT 1 FROM job WHERE name LIKE 'incident:%' OR name LIKE 'post:%' OR name LIKE 'split:%'"
+)
 
 
 @click.command()
@@ -56,7 +59,7 @@ def main() -> None:
                 time.sleep(STORM_SECONDS / len(deliveries))
             with closing(sqlite3.connect(next(folder.rglob("interlock.db")), timeout=60)) as database:
                 until(
-                    lambda: not database.execute("SELECT 1 FROM job WHERE name LIKE '%:inc-%'").fetchall(),
+                    lambda: not database.execute(_OPEN_JOBS_QUERY).fetchall(),
                     900,
                 )
                 sizes = Counter(row[0] for row in database.execute("SELECT incident FROM incident_alert"))
