@@ -69,12 +69,7 @@ class AlertCorrelator:
 
         Raises LeaseLost if another process has taken over the job.
         """
-        if _is_settled(incident) and self._lock.locked() and self.has_pending_alerts(incident):
-            # To wait here would keep a slot from an incident that has no finding yet.
-            with self.incidents.store.write() as connection:
-                jobs.schedule_job(connection, f"{SPLIT_JOB_KIND}:{incident.id}", self.incidents.clock.now())
-        else:
-            self._regroup_alerts(incident, jobs, job, can_merge=not _is_settled(incident))
+        self._regroup_alerts(incident, jobs, job, can_merge=not _is_settled(incident))
 
     def split_incident(self, incident: Incident, jobs: JobQueue, job: Job) -> None:
         """Move only the alerts of other causes. This is safe while the incident's triage runs."""
@@ -93,7 +88,8 @@ class AlertCorrelator:
         earlier_incidents = self._load_earlier_incidents(incident) if can_merge else []
         if incident.firing < 2 and not earlier_incidents:
             return
-        is_unfinished = self._examine_incidents([incident, *filter(_lacks_cause, earlier_incidents)])
+        own_incidents = [] if self._defer_examination(incident, jobs, job) else [incident]
+        is_unfinished = self._examine_incidents([*own_incidents, *filter(_lacks_cause, earlier_incidents)])
         incident = self.incidents.get(incident.id)
         has_foreign_alerts = len(group_alerts_by_cause(_list_firing_alerts(incident))) > 1
         if not (has_foreign_alerts or earlier_incidents or is_unfinished):
@@ -107,6 +103,17 @@ class AlertCorrelator:
                 self._schedule_target_jobs(connection, self.incidents.load(connection, target_id), jobs)
             if is_unfinished:
                 jobs.schedule_job(connection, job.name, self.incidents.clock.now())
+
+    def _defer_examination(self, incident: Incident, jobs: JobQueue, job: Job) -> bool:
+        """Leave further alerts to the split job, if waiting for the finder would delay a triage or hold its slot."""
+        split_job_name = f"{SPLIT_JOB_KIND}:{incident.id}"
+        if job.name == split_job_name or not self._lock.locked() or not self.has_pending_alerts(incident):
+            return False
+        if _lacks_cause(incident) and not _is_settled(incident):
+            return False
+        with self.incidents.store.write() as connection:
+            jobs.schedule_job(connection, split_job_name, self.incidents.clock.now())
+        return True
 
     def _schedule_target_jobs(self, connection: Connection, target: Incident, jobs: JobQueue) -> None:
         now = self.incidents.clock.now()

@@ -1,6 +1,7 @@
 """Alerts of one cause become one incident, one thread and one triage; those of another cause stay apart."""
 
 import random
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import pytest
@@ -153,3 +154,26 @@ def test_another_cause_gets_its_thread_while_the_first_triage_runs(replay, tmp_p
         post_due_incidents(worker)
         assert list_alerted_namespaces(client) == [["catalog"], ["core"]]
         assert len(chat.roots) == 2
+
+
+@pytest.mark.matrix(keep=1)
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_two_replicas_that_run_all_jobs_at_once_end_with_one_finding_a_cause(
+    replay, tmp_path, indexed, chat, seed
+):
+    alerts = [build_alert("NotReady", "core", "ledger"), build_alert("NotReady", "catalog", "search")]
+    alerts += [build_alert(f"Errors{namespace}", namespace, "api") for namespace in CLIENT_NAMESPACES]
+    random.Random(seed).shuffle(alerts)
+    with open_incidents(replay, tmp_path, indexed, chat) as (client, _), ThreadPoolExecutor(8) as pool:
+        runners = []
+        for _replica in range(2):
+            worker = create_incident_worker(client._runtime, client, chat)
+            runners += [worker.run_next_post_job, worker.run_next_split_job, *[worker.run_next_due_job] * 2]
+        for sent_alert in alerts:
+            receive_alert(client, sent_alert)
+        while sum(pool.map(lambda number: runners[number](f"worker-{number}"), range(len(runners)))):
+            make_due(client)
+        assert list_alerted_namespaces(client) == [["catalog"], sorted(["core", *CLIENT_NAMESPACES])]
+        assert [incident.triages for incident in client.list(ANA)] == [1, 1]
+    open_texts = [texts[-1] for texts in chat.messages.values() if not texts[-1].startswith("Merged: ")]
+    assert len(open_texts) == 2 and not any("Looking into it." in text for text in open_texts)

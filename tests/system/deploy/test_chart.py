@@ -291,3 +291,20 @@ def test_each_pod_with_an_azure_identity_gets_its_label_and_the_database_needs_n
     assert clients == ["approvals", "chat", "migrate", "approvals"]
     assert "owner-password" not in json.dumps(release.objects)
     assert "azure.workload.identity" not in json.dumps(render_release(TEAM).objects)
+
+
+def test_the_chat_gets_its_cpu_and_the_time_to_drain() -> None:
+    values = yaml.safe_load(TEAM)
+    values.setdefault("settings", {})["serve"] = {"drain_seconds": 900}
+    pod = render_release(yaml.safe_dump(values)).one("StatefulSet", "chat")["spec"]["template"]["spec"]
+    container = pod["containers"][0]
+    pause_seconds = int(container["lifecycle"]["preStop"]["exec"]["command"][-1])
+    assert pod["terminationGracePeriodSeconds"] > pause_seconds + 900
+    assert container["resources"]["requests"]["cpu"] == "500m"
+
+
+def test_the_backup_job_keeps_seven_in_the_folder_that_the_manual_names() -> None:
+    job = render_release(TEAM).one("CronJob", "backup")["spec"]["jobTemplate"]
+    [container] = job["spec"]["template"]["spec"]["containers"]
+    assert container["workingDir"] == "/state"
+    assert container["command"] == ["interlock", "store", "backup", "backups", "--keep", "7"]
