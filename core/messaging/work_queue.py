@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import itertools
 import logging
+import os
 import secrets
 import socket
 import threading
@@ -83,7 +84,7 @@ class WorkQueue:
         measure_question: MeasureQuestion = nullcontext,
         start_work: Callable[[Callable[[], None]], None] = _start_thread,
     ) -> None:
-        self._worker_id = f"{socket.gethostname()}:{secrets.token_hex(6)}"
+        self._worker_id = f"{socket.gethostname()}:{os.getpid()}:{secrets.token_hex(6)}"
         self.inbox = Inbox(store, clock, self._worker_id)
         self.measure_question = measure_question
         self._leases = Inbox(store.reserved, clock, self._worker_id)
