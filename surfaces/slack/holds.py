@@ -5,13 +5,15 @@ The executor finds a hold by itself, so nothing here keeps a change from running
 
 from __future__ import annotations
 
+from typing import Final
+
 from interlock.agent.runtime import Runtime
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.holds import NO_DELIVERY, read_holding_messages
 from interlock.approvals.state.store import ChangeStore
 from interlock.core.messaging.inbox import Delivery, Inbox
 
-_UNFINISHED_STATES = frozenset({"PROPOSED", "APPROVED", "CLAIMED"})
+_UNFINISHED_STATES: Final = ("PROPOSED", "APPROVED", "CLAIMED")
 
 
 def is_holding_change(runtime: Runtime, delivery: Delivery) -> bool:
