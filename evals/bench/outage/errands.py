@@ -107,4 +107,4 @@ class Errands:
         if has_succeeded:
             self._seconds_by_step[step] = seconds
         else:
-            click.echo(f"{step} failed after {seconds:.1f} s: {details[:400]}")
+            click.echo(f"{step} failed after {seconds:.1f} s: {details[-400:]}")
