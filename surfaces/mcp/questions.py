@@ -10,7 +10,7 @@ from abc import abstractmethod
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Annotated
 
 from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
@@ -40,6 +40,9 @@ if TYPE_CHECKING:
     from interlock.surfaces.rate_limits import RateLimiter
 
 MAX_QUESTION_LENGTH = 20_000
+_IdempotencyKey = Annotated[
+    str, Field(max_length=200, description="random; over HTTP, a repeat gets the same answer")
+]
 _CONVERSATION_ID_PATTERN = re.compile(r"cv_[0-9a-f]{16}")
 _QUESTION_TOOL_HINTS = ToolAnnotations(read_only_hint=True, open_world_hint=True)
 """These tools are open-world because they may call a hosted model, if one is configured."""
@@ -62,6 +65,7 @@ class AskArgs(BaseModel):
     question: str = Field(min_length=1, max_length=MAX_QUESTION_LENGTH)
     conversation: str = ""
     cluster: str = ""
+    idempotency_key: _IdempotencyKey = ""
 
 
 class TriageArgs(BaseModel):
@@ -72,12 +76,7 @@ class TriageArgs(BaseModel):
     alert: dict[str, JsonValue] = Field(description="Alertmanager webhook, or one alert with labels")
     text: str = Field("", max_length=MAX_QUESTION_LENGTH, description="what else is known")
     cluster: str = ""
-
-
-class _KeyArgs(BaseModel):
-    idempotency_key: str = Field(
-        "", max_length=200, description="random; repeat a broken call with it to get its answer"
-    )
+    idempotency_key: _IdempotencyKey = ""
 
 
 @dataclass(frozen=True)
@@ -104,11 +103,6 @@ class _QuestionTool(McpTool):
     def __init__(self, get_runtime: RuntimeProvider, queue: QuestionQueue | None) -> None:
         self._get_runtime = get_runtime
         self._queue = queue
-        if queue:
-            schema = self.descriptor.input_schema
-            key_schema = compact_json_schema(_KeyArgs.model_json_schema())
-            properties = schema["properties"] | key_schema["properties"]
-            self.descriptor = replace(self.descriptor, input_schema=schema | {"properties": properties})
 
     @abstractmethod
     def _build_question(self, caller: McpCaller, args: Args) -> Question: ...
@@ -117,16 +111,14 @@ class _QuestionTool(McpTool):
         """Ask the question, report its events as progress, and return the answer."""
         from interlock.core.store.conversations import generate_conversation_id
 
-        question_args = dict(args)
-        key_args = {"idempotency_key": question_args.pop("idempotency_key", "") if self._queue else ""}
-        key = validate_tool_arguments(self.descriptor.name, _KeyArgs, key_args).idempotency_key
-        question = self._build_question(caller, question_args)
+        question = self._build_question(caller, args)
         runtime = self._get_runtime()
         withheld = runtime.settings.withheld
         withheld.refuse_keys(
             [*withheld.list_keys("agent", "model"), *withheld.list_keys("agent", "base_url")]
         )
         if self._queue:
+            key = str(args.get("idempotency_key", ""))
             question, answer = self._queue.ask_question(caller, question, key, report_progress)
         else:
             question = replace(question, conversation=question.conversation or generate_conversation_id())
