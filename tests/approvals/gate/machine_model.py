@@ -95,9 +95,12 @@ class Case:
 
     @property
     def risk(self) -> str:
-        """By its kind."""
+        """By its kind. A scale that ends all pods, or more than half and at least five, is high."""
         if self.action == "scale":
-            return "medium" if self.args["replicas"] else "high"
+            new_count = self.args["replicas"]
+            old_count = min((snapshot[2] for snapshot in self.snapshots if snapshot), default=0)
+            ends_most_pods = old_count - new_count >= 5 and old_count > 2 * new_count
+            return "high" if ends_most_pods or not new_count else "medium"
         return {"annotate": "low", "evict-pod": "medium", "drain": "high"}[self.action]
 
     @property
