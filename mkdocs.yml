@@ -40,4 +40,4 @@ nav:
        concepts/review-checks.md, concepts/redaction.md, concepts/threat-model.md, figures.md, speed.md, architecture.md, extending.md, rendering.md, caches.md, dependencies.md]
   - Reference:
       [reference/cli.md, reference/settings.md, reference/tools.md, reference/actions.md, reference/checks.md, reference/reviews.md, reference/requests.md, reference/attacks.md, reference/json.md,
-       reference/python.md]
+       reference/questions.md, reference/python.md]
