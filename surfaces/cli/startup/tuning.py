@@ -23,6 +23,8 @@ _GC_THRESHOLDS_BY_COMMAND = {
 
 Lower ones for services: a question leaves its lists in reference cycles, which only a full collection frees.
 """
+_SWITCH_SECONDS = 0.001
+"""After each database call, a thread waits this long for every thread that computes. Python's default is 0.005."""
 _UNUSED_OPTIONAL_MODULES = ("httpx._main", "openai._vendor.httpx_aiohttp", "anthropic._vendor.httpx_aiohttp")
 """Parts that a library loads unless their import fails.
 
@@ -33,6 +35,8 @@ The command line of httpx brings rich and pygments. A model library's second tra
 def tune_process(command: str) -> None:
     """Tune this process for a command. Call it before the command's code is imported."""
     _postpone_garbage_collection(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
+    if command in ("serve", "slack"):
+        sys.setswitchinterval(_SWITCH_SECONDS)
     # A service starts once, and may hold the signing key. It runs on unchanged libraries.
     if command not in (*_SERVICE_COMMANDS, "approvals"):
         defer_generated_packages()
