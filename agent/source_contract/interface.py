@@ -151,6 +151,10 @@ class SourceInterface(ABC):
             for call in calls
         )
 
+    def can_all_see_call_results(self, readers: Sequence[Principal], calls: Sequence[CallRecord]) -> bool:
+        """Override this only to do the work that is the same for every reader once."""
+        return all(self.can_see_call_results(reader, calls) for reader in readers)
+
     def get_entry_settings(self) -> Mapping[str, BaseModel]:
         """Return the settings of this source's stores, servers or clusters by name."""
         return {}

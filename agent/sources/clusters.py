@@ -103,7 +103,10 @@ class ClusterSource(Source):
         return Origins(clusters=frozenset(read.source.removeprefix(self.prefix) for read in reads))
 
     def can_see_call_results(self, reader: Principal, calls: Sequence[CallRecord]) -> bool:
-        """Return whether the policy lets the reader read each namespace.
+        return self.can_all_see_call_results([reader], calls)
+
+    def can_all_see_call_results(self, readers: Sequence[Principal], calls: Sequence[CallRecord]) -> bool:
+        """Return whether the policy lets the readers read each namespace.
 
         A cluster that is read by impersonating the user must also allow the access.
         """
@@ -114,7 +117,9 @@ class ClusterSource(Source):
         distinct_requests = (
             requests if policy.by_namespace else {replace(request, namespace="") for request in requests}
         )
-        if not all(authorize(policy, reader, request).allowed for request in distinct_requests):
+        if not all(
+            authorize(policy, reader, request).allowed for reader in readers for request in distinct_requests
+        ):
             return False
         cluster_settings = self.runtime.settings.get_section(ClustersSettings).named
         impersonated_clusters = {request.resource for request in requests} & {
@@ -124,6 +129,7 @@ class ClusterSource(Source):
             self._can_list_pods(
                 reader, cluster, {request.namespace for request in requests if request.resource == cluster}
             )
+            for reader in readers
             for cluster in impersonated_clusters
         )
 

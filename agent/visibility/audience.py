@@ -74,11 +74,17 @@ def can_all_see_call_results(
     """
     try:
         requests = _build_authorization_requests(runtime, calls)
-        return all(
+        audience = list(readers)
+        if not audience:
+            return True
+        return (
             requests is not None
-            and all(authorize(runtime.policy, reader, request).allowed for request in requests)
-            and all(source.can_see_call_results(reader, calls) for source in runtime.sources)
-            for reader in readers
+            and all(
+                authorize(runtime.policy, reader, request).allowed
+                for reader in audience
+                for request in requests
+            )
+            and all(source.can_all_see_call_results(audience, calls) for source in runtime.sources)
         )
     except InterlockError:
         return False

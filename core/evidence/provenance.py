@@ -16,6 +16,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import NamedTuple
 
 from pydantic import JsonValue
@@ -70,10 +71,20 @@ class CallRecord:
         """Return the queries in the locators that belong to `system`."""
         return {locator.get("query", "") for locator in self.locators if locator.get("system") == system}
 
-    def find_source_reads(self, label_prefix: str) -> set[SourceRead]:
+    def find_source_reads(self, label_prefix: str) -> frozenset[SourceRead]:
         """Return the reads from sources whose label starts with `label_prefix`, taken from both `reads` and
         `locators`.
         """
+        if label_prefix not in self._reads_by_prefix:
+            self._reads_by_prefix[label_prefix] = frozenset(self._select_reads(label_prefix))
+        return self._reads_by_prefix[label_prefix]
+
+    @cached_property
+    def _reads_by_prefix(self) -> dict[str, frozenset[SourceRead]]:
+        """Every source asks once for each member of a channel."""
+        return {}
+
+    def _select_reads(self, label_prefix: str) -> set[SourceRead]:
         locator_reads = (
             SourceRead(locator.get("system", ""), detail=locator.get("query", ""))
             for locator in self.locators

@@ -7,6 +7,7 @@ still in a group. The chat side writes these rows, so they never make anyone an 
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING
@@ -21,6 +22,7 @@ from interlock.core.store.tables import signin
 if TYPE_CHECKING:
     from interlock.core.identity.oidc import Claims
 
+_ADDRESSES_PER_QUERY = 500
 SIGNIN_TTL = timedelta(days=30)
 _NAME_CLAIMS = ("email", "preferred_username", "upn")
 _INSERT_NAME = text(
@@ -108,11 +110,20 @@ class LastSignIns:
 
     def find_by_email(self, email: str) -> SignIn | None:
         """Return the latest sign-in of the last 30 days with this verified e-mail address, or None."""
-        return (
-            self._find_latest_signin((signin.c.address == email.lower()) & signin.c.verified)
-            if email
-            else None
-        )
+        return self.find_by_emails([email]).get(email.lower())
+
+    def find_by_emails(self, emails: Iterable[str]) -> dict[str, SignIn]:
+        """Do the same for a channel's members. The keys are in lower case."""
+        addresses = [email.lower() for email in emails if email]
+        is_recent = signin.c.at >= (self._clock.now() - SIGNIN_TTL).isoformat()
+        query = select(signin).where(signin.c.verified, is_recent).order_by(signin.c.at)
+        signin_by_address = {}
+        for start in range(0, len(addresses), _ADDRESSES_PER_QUERY):
+            is_wanted = signin.c.address.in_(addresses[start : start + _ADDRESSES_PER_QUERY])
+            with self._store.read() as connection:
+                for row in connection.execute(query.where(is_wanted)):
+                    signin_by_address[row.address] = SignIn(row.principal, tuple(row.groups or ()))
+        return signin_by_address
 
     def get_last_known_groups(self, ids: frozenset[str]) -> frozenset[str]:
         """Return the groups of the person with these ids.

@@ -11,14 +11,14 @@ Guarantee: nobody else gets an answer. A person with two Slack accounts is one p
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 
 from interlock.core.errors import PolicyDenied
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.identity.directory import ScimDirectory
-from interlock.core.identity.last_signins import LastSignIns
+from interlock.core.identity.last_signins import LastSignIns, SignIn
 from interlock.core.identity.people import IdentityMap
 from interlock.surfaces.slack.accounts import SlackAccounts
 from interlock.surfaces.slack.api import SlackApi
@@ -77,7 +77,7 @@ class SlackPeople:
         self._require_full_member(account)
         alias, (canonical_id, groups) = (
             self._format_slack_alias(account),
-            self._resolve_canonical_id_and_groups(account),
+            self._resolve_canonical_id_and_groups(account, self._find_signins([account])),
         )
         if not canonical_id:
             hint = f"whoever runs me adds `{alias}` or your e-mail address to identity.people"
@@ -113,16 +113,19 @@ class SlackPeople:
         A bot has none, because it is no requester. Users for whom Slack returns no account are omitted.
         """
         accounts = self.accounts.get_accounts(users)
-        return {user: self._list_person_ids(account) for user, account in accounts.items()}
+        signins = self._find_signins(accounts.values())
+        return {user: self._list_person_ids(account, signins) for user, account in accounts.items()}
 
     def resolve_known_principals(self, users: Collection[str]) -> dict[str, Principal]:
         """Return the principal of each user who has a known identity.
 
         This does not check whether a user is allowed; `resolve_person` does.
         """
+        accounts = self.accounts.get_accounts(users)
+        signins = self._find_signins(accounts.values())
         identities = {
-            user: self._resolve_canonical_id_and_groups(account)
-            for user, account in self.accounts.get_accounts(users).items()
+            user: self._resolve_canonical_id_and_groups(account, signins)
+            for user, account in accounts.items()
         }
         return {
             user: Principal(canonical_id, groups=groups, surface=SURFACE)
@@ -138,6 +141,7 @@ class SlackPeople:
         are skipped. So are apps, because people decide what an app may read.
         """
         accounts = self.accounts.get_accounts(users)
+        signins = self._find_signins(accounts.values())
         readers: list[Principal] = []
         for user in users:
             if (account := accounts.get(user)) is None:
@@ -148,29 +152,30 @@ class SlackPeople:
                 if denied.rule in ("no-bots", "no-account"):
                     continue
                 return None
-            canonical_id, groups = self._resolve_canonical_id_and_groups(account)
+            canonical_id, groups = self._resolve_canonical_id_and_groups(account, signins)
             readers.append(
                 Principal(canonical_id or self._format_slack_alias(account), groups=groups, surface=SURFACE)
             )
         return readers
 
-    def _list_person_ids(self, account: JsonView) -> tuple[str, ...]:
+    def _find_signins(self, accounts: Iterable[JsonView]) -> dict[str, SignIn]:
+        return self._signins.find_by_emails(map(_get_confirmed_email, accounts)) if self._signins else {}
+
+    def _list_person_ids(self, account: JsonView, signins: Mapping[str, SignIn]) -> tuple[str, ...]:
         if account.get_bool("is_bot"):
             return ()
-        canonical_id, _ = self._resolve_canonical_id_and_groups(account)
+        canonical_id, _ = self._resolve_canonical_id_and_groups(account, signins)
         alias = self._format_slack_alias(account)
         return tuple(dict.fromkeys([canonical_id or alias, alias]))
 
-    def _resolve_canonical_id_and_groups(self, account: JsonView) -> tuple[str, tuple[str, ...]]:
+    def _resolve_canonical_id_and_groups(
+        self, account: JsonView, signins: Mapping[str, SignIn]
+    ) -> tuple[str, tuple[str, ...]]:
         """Return the canonical id and the groups of a member.
 
         The id is '' if the member has no known identity.
         """
-        email = (
-            account.get_text("profile", "email")
-            if account.get_bool("is_email_confirmed") is not False
-            else ""
-        )
+        email = _get_confirmed_email(account)
         candidate_ids = [
             self._format_slack_alias(account),
             *(f"{prefix}{email}" for prefix in ("", self._id_prefix) if email),
@@ -186,7 +191,7 @@ class SlackPeople:
         else:
             canonical_id = ""
         groups = self._directory.get_groups(canonical_id) if self._directory and canonical_id else frozenset()
-        last_signin = self._signins.find_by_email(email) if self._signins else None
+        last_signin = signins.get(email.lower())
         if last_signin and not mapped_id and not groups:
             mapped_id = canonical_id = self._identity_map.get_canonical_id(last_signin.principal)
             groups = self._directory.get_groups(canonical_id) if self._directory else frozenset()
@@ -230,3 +235,8 @@ class SlackPeople:
 
     def _format_slack_alias(self, account: JsonView) -> str:
         return f"slack:{self._find_trusted_team_id(account) or account.get_text('team_id')}/{account.get_text('id')}"
+
+
+def _get_confirmed_email(account: JsonView) -> str:
+    is_confirmed = account.get_bool("is_email_confirmed") is not False
+    return account.get_text("profile", "email") if is_confirmed else ""
