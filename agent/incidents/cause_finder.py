@@ -16,8 +16,10 @@ from pydantic import JsonValue
 
 from interlock.agent.incidents.causes import build_alert_scope, find_alert_cause, get_alert_subject
 from interlock.agent.incidents.incident import AlertCause, IncidentAlert
+from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.precedence import take_precedence
 from interlock.tools.diagnose.inputs.scope import MAX_ALERTS, AlertIn
 from interlock.tools.diagnose.problem import Problem, parse_problems
 from interlock.tools.logs.hosts import iter_hosts_in_text
@@ -27,6 +29,9 @@ MAX_SECONDS = 20.0
 """Time for reading, after which the incident goes on to its triage. The remaining alerts get another turn."""
 _REUSE_PERIOD = timedelta(minutes=5)
 _ERROR_MINUTES, _ERROR_LINES = 5, 20
+_PARALLEL_NAMESPACES = 8
+_ErrorSample = tuple[dict[str, IncidentAlert], dict[str, frozenset[str]]]
+"""By subject: an alert without a known cause, and the peers that its errors name."""
 
 
 @dataclass
@@ -50,18 +55,23 @@ class CauseFinder:
             )
         deadline = time.monotonic() + MAX_SECONDS
         causes: list[tuple[IncidentAlert, AlertCause]] = []
-        for namespace, namespace_alerts in alerts_by_namespace.items():
-            if time.monotonic() < deadline:
-                causes += zip(
-                    namespace_alerts,
-                    self._find_namespace_causes(runner, namespace, namespace_alerts),
-                    strict=True,
-                )
+        groups = list(alerts_by_namespace.items())
+        for start in range(0, len(groups), _PARALLEL_NAMESPACES):
+            batch = groups[start : start + _PARALLEL_NAMESPACES]
+            with take_precedence():
+                samples = map_in_threads(lambda group: self._sample_errors(runner, *group), batch, len(batch))
+                for (namespace, namespace_alerts), sample in zip(batch, samples, strict=True):
+                    namespace_causes = self._find_namespace_causes(
+                        runner, namespace, namespace_alerts, sample
+                    )
+                    causes += zip(namespace_alerts, namespace_causes, strict=True)
+                    if time.monotonic() >= deadline:
+                        return causes
         return causes
 
-    def _find_namespace_causes(
+    def _sample_errors(
         self, runner: ToolRunner, namespace: str, alerts: Sequence[IncidentAlert]
-    ) -> list[AlertCause]:
+    ) -> _ErrorSample:
         known_problems = self._problems_by_namespace.get(namespace, ())
         open_alerts = {
             _build_subject_key(alert): alert
@@ -73,6 +83,13 @@ class CauseFinder:
             subject: _read_failing_peers(runner, namespace, alert)
             for subject, alert in sampled_alerts.items()
         }
+        return sampled_alerts, peers_by_subject
+
+    def _find_namespace_causes(
+        self, runner: ToolRunner, namespace: str, alerts: Sequence[IncidentAlert], sample: _ErrorSample
+    ) -> list[AlertCause]:
+        known_problems = self._problems_by_namespace.get(namespace, ())
+        sampled_alerts, peers_by_subject = sample
         shared_causes = {
             subject: self._cause_by_peers[peers]
             for subject, peers in peers_by_subject.items()
@@ -96,6 +113,12 @@ class CauseFinder:
         outside_roots = tuple(root for root in cause.roots if not root.startswith(f"{namespace}/"))
         if peers and outside_roots:
             self._cause_by_peers[peers] = AlertCause(outside_roots, cause.signature)
+
+
+def have_one_subject(alerts: Sequence[IncidentAlert]) -> bool:
+    """Return whether all alerts name one workload or its pods."""
+    subjects = {(alert.namespace, _build_subject_key(alert)) for alert in alerts}
+    return len(subjects) == 1 and all(map(get_alert_subject, alerts))
 
 
 def _build_subject_key(alert: IncidentAlert) -> str:

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import Connection
 
-from interlock.agent.incidents.cause_finder import CauseFinder
+from interlock.agent.incidents.cause_finder import CauseFinder, have_one_subject
 from interlock.agent.incidents.causes import (
     collect_roots,
     group_alerts_by_cause,
@@ -88,6 +88,8 @@ class AlertCorrelator:
         earlier_incidents = self._load_earlier_incidents(incident) if can_merge else []
         if incident.firing < 2 and not earlier_incidents:
             return
+        if can_merge and not earlier_incidents and have_one_subject(incident.alerts):
+            return  # there is nothing to merge or split, so the first triage need not wait
         own_incidents = [] if self._defer_examination(incident, jobs, job) else [incident]
         is_unfinished = self._examine_incidents([*own_incidents, *filter(_lacks_cause, earlier_incidents)])
         incident = self.incidents.get(incident.id)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import nullcontext
 from functools import partial
 
 from pydantic import Field, JsonValue
@@ -16,10 +17,13 @@ from interlock.agent.spend import Spend
 from interlock.agent.turn.clusters import locate_subject
 from interlock.agent.turn.notes import recall_notes_for_model
 from interlock.agent.turn.state import ActiveTurn
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import format_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.events import Event
 from interlock.core.policy.egress import Origins
+from interlock.core.precedence import give_way, take_precedence
+from interlock.core.slots import release_slots_while_waiting
 from interlock.tools.tool import Args
 
 INVESTIGATION_TOOL = "investigate"
@@ -62,7 +66,8 @@ def describe_alert(turn: ActiveTurn, emit: Callable[[Event], None]) -> list[str]
     """Return the facts about an alert, or about another app's post of one."""
     cluster = next(iter(turn.named_clusters), turn.target.cluster)
     reader = _open_reader(turn, cluster, emit)
-    return _describe_fault(turn, reader, turn.question_text, symptom="", alert=turn.alert)
+    with take_precedence() if turn.question.principal.surface == TRIAGE_SURFACE else nullcontext():
+        return _describe_fault(turn, reader, turn.question_text, symptom="", alert=turn.alert)
 
 
 def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callable[[Event], None]) -> str:
@@ -76,6 +81,8 @@ def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callab
         )
     redact = turn.runtime.redactor.clean_text
     subject = redact(args.subject)
+    with release_slots_while_waiting():
+        give_way()
     with turn.limit_unasked_reads():
         turn.route = locate_subject(turn, subject, args.cluster)
         blocks = turn.format_evidence_blocks(filter(None, [turn.route.lookup]))

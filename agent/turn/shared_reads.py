@@ -59,6 +59,7 @@ class SharedReads:
         self._freshness = freshness
         self._rights = describe_read_rights(turn.runtime.settings, turn.runtime.policy, self._reader)
         self._read_times = [freshness.now]
+        self._has_new_deadline = False
 
     @property
     def read_at(self) -> datetime:
@@ -79,6 +80,9 @@ class SharedReads:
                 evidence = self._adopt_trace(trace)
                 self._read_times.append(read_at)
                 return evidence
+        if not self._has_new_deadline:  # the wait for the colleague may have used up the first
+            self._has_new_deadline = True
+            self._turn.limit_cluster_reads(self._runtime.limits.initial_read_seconds)
         return self._runner.call_tool(name, args)
 
     def _find_usable_trace(self, call: SharedCall) -> CallTrace | None:

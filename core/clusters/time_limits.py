@@ -18,6 +18,7 @@ from interlock.core.cancellation import call_with_timeout
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, NoResponse, Reply, Transport
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.precedence import MAX_WAIT_SECONDS, give_way, must_give_way
 from interlock.core.stall_clock import STALL_CLOCK
 
 
@@ -69,6 +70,7 @@ class ReadTimeLimits:
         self._interrupted_clusters: set[str] = set()
         self._responding_clusters: set[str] = set()
         self._failures: dict[str, NoResponse] = {}
+        self._gives_way_until: float | None = None
         self.exceeded_reason = ""
         """Why a read was cut short by the question's deadline, or '' if none was."""
 
@@ -92,6 +94,8 @@ class ReadTimeLimits:
     ) -> Reply:
         """Send a GET request within the deadlines. Raises OutOfTime or NoResponse if it takes too long."""
         self.raise_if_not_responding(cluster)
+        if path.endswith("/log") and must_give_way():  # parsing logs is most of a question's CPU
+            self._give_way_once()
         budget = _CURRENT_WAIT_BUDGET.get() or _WaitBudget(math.inf)
         try:
             with budget.count_request() as cluster_deadline:
@@ -116,6 +120,14 @@ class ReadTimeLimits:
             raise
         self._responding_clusters.add(cluster)
         return reply
+
+    def _give_way_once(self) -> None:
+        """Let all reads of the question share one period of waiting, for which they get more time."""
+        now = time.monotonic()
+        if self._gives_way_until is None:
+            self._gives_way_until = now + MAX_WAIT_SECONDS
+            self._deadline += MAX_WAIT_SECONDS
+        give_way(self._gives_way_until - now)
 
 
 _CURRENT_LIMITS: ContextVar[ReadTimeLimits | None] = ContextVar("read_time_limits", default=None)

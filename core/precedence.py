@@ -1,0 +1,42 @@
+"""Gives the reads for an alert the processor before those of people.
+
+Python runs one thread at a time, and has no priorities. Beside the many threads of a few questions, an alert's
+diagnosis takes ten times as long. So other heavy work waits for it, but only for a limited time.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+
+from interlock.core.cancellation import sleep_unless_stopped
+from interlock.core.context_variables import set_for_block
+
+MAX_WAIT_SECONDS = 10.0
+_POLL_SECONDS = 0.1
+_HAS_PRECEDENCE: ContextVar[bool] = ContextVar("has_precedence", default=False)
+_RUNNING_BLOCKS: set[object] = set()
+
+
+@contextmanager
+def take_precedence() -> Iterator[None]:
+    block = object()
+    _RUNNING_BLOCKS.add(block)
+    try:
+        with set_for_block(_HAS_PRECEDENCE, value=True):
+            yield
+    finally:
+        _RUNNING_BLOCKS.remove(block)
+
+
+def must_give_way() -> bool:
+    return bool(_RUNNING_BLOCKS) and not _HAS_PRECEDENCE.get()
+
+
+def give_way(max_seconds: float = MAX_WAIT_SECONDS) -> None:
+    """Wait while other work has precedence. Raises Stopped if the waiting work is cancelled."""
+    deadline = time.monotonic() + max_seconds
+    while must_give_way() and time.monotonic() < deadline:
+        sleep_unless_stopped(_POLL_SECONDS)
