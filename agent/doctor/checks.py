@@ -153,7 +153,7 @@ def _check_store_and_audit_log(runtime: SourceServices, *, is_for_page: bool) ->
             f"store.retention_days is {retention_days}: conversations, evidence and incidents expire at once"
         )
         yield Health("store", "warn", message, "to keep them, set a number of days, such as 3650")
-    yield from check_last_backup(runtime.store)
+    yield from check_last_backup(runtime.store, SystemClock().now())
     if is_for_page and runtime.audit.size() > MAX_RECORDS_VERIFIED_FOR_PAGE:
         yield from check_last_verification(runtime.audit, SystemClock().now())
     else:

@@ -18,6 +18,8 @@ BROKEN_CHAIN_HINT = "save an unchanged copy of the database; see `interlock audi
 CHECKPOINT_HINT = "see audit.checkpoints in the settings"
 _VERIFY_HINT = "run `interlock audit verify`, and look for the job `verify` in the service's log"
 _MAX_VERIFICATION_AGE = VERIFY_INTERVAL + timedelta(hours=2)
+_MAX_BACKUP_AGE = timedelta(days=2)
+_OVERDUE_BACKUP_HINT = "check that the backup job runs daily, and that it is not killed"
 
 
 def check_last_verification(audit: AuditLog, now: datetime) -> Iterator[Health]:
@@ -52,12 +54,17 @@ def describe_seal(sealed_count: int | None) -> str:
     return f"signed up to record {sealed_count}" if sealed_count else "not signed yet"
 
 
-def check_last_backup(store: Store) -> Iterator[Health]:
+def check_last_backup(store: Store, now: datetime) -> Iterator[Health]:
     status = read_backup_status(store)
     if status is None:
         return
     subject = f"the backup of {status.at:%Y-%m-%d %H:%M} UTC"
+    is_overdue = now - status.at > _MAX_BACKUP_AGE
+    if is_overdue:
+        yield Health(
+            "backup", "warn", f"a backup is overdue; none has followed {subject}", _OVERDUE_BACKUP_HINT
+        )
     if status.problem:
         yield Health("backup", "warn", f"{subject}: {status.problem}", status.hint)
-    else:
+    elif not is_overdue:
         yield Health("backup", "ok", f"{subject} is the newest")

@@ -13,6 +13,7 @@ import gzip
 import hashlib
 import json
 import os
+import zlib
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -79,6 +80,13 @@ def write_database_backup(
     finally:
         partial_path.unlink(missing_ok=True)
     return BackupSummary(row_count, digest.hexdigest())
+
+
+def measure_backup_bytes(store: Store) -> int:
+    """Return the size of a backup without its last line. Nothing is written."""
+    compressor = zlib.compressobj(zlib.Z_BEST_COMPRESSION)
+    byte_count = sum(len(compressor.compress(line)) for line in _dump_database_as_lines(store))
+    return byte_count + len(compressor.flush())
 
 
 def restore_database_backup(store: Store, path: Path) -> BackupSummary:

@@ -1,7 +1,7 @@
 """Keeps the newest backups in a folder, and leaves room on its volume for the service that shares it.
 
-When space runs out, the oldest backups are deleted early. The newest is deleted only after its successor is
-complete. The outcome is stored for the health page.
+When space runs out, the oldest backups are deleted early, if the new one then fits. The newest is deleted only
+after its successor is complete. The outcome is stored for the health page.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from pydantic import AwareDatetime, BaseModel, ValidationError
 
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.store import Store
-from interlock.core.store.backup import BackupSummary, write_database_backup
+from interlock.core.store.backup import BackupSummary, measure_backup_bytes, write_database_backup
 from interlock.core.store.key_value import read_stored_value, write_stored_value
 
 _STORED_NAME = "backup.status"
@@ -25,10 +25,16 @@ _FILE_PATTERN = "interlock-????????T??????Z.backup"
 _RESERVED_SHARE = 0.05
 _MAX_RESERVED_BYTES = 256 * 2**20
 _WARNING_SHARE = 0.75
+_GROWTH_FACTOR = 1.01
+"""The database may grow between measuring a backup and writing it."""
 _ABANDONED_AFTER = timedelta(hours=1)
 _SPACE_HINT = (
     "use a larger volume (the chart's backup.claim), keep fewer backups, or lower store.retention_days"
 )
+
+
+class _VolumeFullError(Exception):
+    """The backup does not fit beside all the older ones."""
 
 
 class BackupStatus(BaseModel):
@@ -67,7 +73,7 @@ class BackupFolder:
             for partial_file in self.path.glob(f".{_FILE_PATTERN}.part"):
                 if partial_file.stat().st_mtime < (now - _ABANDONED_AFTER).timestamp():
                     partial_file.unlink()
-            summary = write_database_backup(store, new_file, make_room=self._make_room)
+            summary = self._write_backup(store, new_file)
             new_link = self.path / ".latest"
             new_link.unlink(missing_ok=True)
             new_link.symlink_to(new_file.name)
@@ -77,6 +83,17 @@ class BackupFolder:
         except OSError as error:
             raise BadInput(f"cannot keep backups in {self.path}: {error.strerror}") from None
         return summary
+
+    def _write_backup(self, store: Store, new_file: Path) -> BackupSummary:
+        with suppress(_VolumeFullError):
+            return write_database_backup(store, new_file, make_room=self._require_room)
+        backup_bytes = measure_backup_bytes(store)
+        self._make_room(int(backup_bytes * _GROWTH_FACTOR))
+        return write_database_backup(store, new_file, make_room=self._make_room)
+
+    def _require_room(self) -> None:
+        if self._measure_spare_bytes() < 0:
+            raise _VolumeFullError
 
     def _list_backups(self) -> list[Path]:
         """Return the newest first. The link decides, because a wrong clock may have named another file."""
@@ -88,8 +105,8 @@ class BackupFolder:
         total_bytes, _, free_bytes = self.measure_volume(self.path)
         return free_bytes - min(int(total_bytes * _RESERVED_SHARE), _MAX_RESERVED_BYTES)
 
-    def _make_room(self) -> None:
-        missing_bytes = -self._measure_spare_bytes()
+    def _make_room(self, needed_bytes: int = 0) -> None:
+        missing_bytes = needed_bytes - self._measure_spare_bytes()
         if missing_bytes <= 0:
             return
         older_files = self._list_backups()[1:]

@@ -38,15 +38,16 @@ def test_growing_backups_warn_then_keep_fewer_and_never_lose_the_last(either_sto
     for day, new_rows in enumerate([(), (), (), (), range(12), range(12, 24), ()]):
         grow_database(new_rows)
         summary, _ = folder.add_backup(either_store, AT + timedelta(days=day))
-        [finding] = check_last_backup(either_store)
+        [finding] = check_last_backup(either_store, AT)
         outcomes.append((len(list(folder.path.glob("*.backup"))), finding.state))
     assert outcomes == [(1, "ok"), (2, "ok"), (3, "ok"), (3, "ok"), (3, "warn"), (3, "warn"), (2, "warn")]
 
     grow_database(range(24, 40))
     with pytest.raises(BadInput, match="too full"):
         folder.add_backup(either_store, AT + timedelta(days=9))
-    [finding] = check_last_backup(either_store)
+    [finding] = check_last_backup(either_store, AT)
     assert finding.state == "warn" and "failed" in finding.detail
+    assert len(list(folder.path.glob("*.backup"))) == 2
     with closing(open_default_sqlite_store(migrated(tmp_path / "new"))) as new_store:
         assert restore_database_backup(new_store, folder.path / "latest") == summary
 
@@ -67,3 +68,11 @@ def test_the_command_keeps_its_new_backup_and_removes_only_its_own_files(tmp_pat
     new_file = (folder / "latest").resolve()
     assert new_file.stat().st_size
     assert {file.name for file in folder.iterdir()} == {"latest", "mine.backup", new_file.name}
+
+
+def test_an_old_backup_is_overdue(either_store, tmp_path):
+    BackupFolder(tmp_path / "backups", 3, measure_volume).add_backup(either_store, AT)
+    [recent_finding] = check_last_backup(either_store, AT + timedelta(hours=30))
+    [old_finding] = check_last_backup(either_store, AT + timedelta(days=3))
+    assert (recent_finding.state, old_finding.state) == ("ok", "warn")
+    assert "overdue" in old_finding.detail
