@@ -180,7 +180,8 @@ class AgentSettings(LazyModel):
         ge=0,
         le=10,
         description="How often a call is repeated when the provider is busy. If you do not set it, a rate "
-        "limit of the last available model is retried until `max_seconds` ends, and an overload for a minute.",
+        "limit or an overload of the last available model is retried for a minute; a service waits "
+        "longer for a rate limit.",
     )
     max_model_calls: int = Field(
         default=20, ge=1, le=100, description="The most calls to language models for one question."

@@ -20,7 +20,12 @@ from interlock.agent.llm.provider_options import ProviderOptions
 from interlock.agent.llm.refused_defaults import note_refused_default
 from interlock.agent.llm.streaming import ModelHandler
 from interlock.agent.llm.tool_list import ToolLookup
-from interlock.agent.llm.waiting import RetrySchedule, wait_for_older_questions, wait_for_retry
+from interlock.agent.llm.waiting import (
+    RetrySchedule,
+    open_shared_quota,
+    wait_for_older_questions,
+    wait_for_retry,
+)
 from interlock.core.cancellation import Stopped
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError
@@ -69,14 +74,15 @@ class Retry(AgentMiddleware):
         """Call the current model until it answers, or until the retries or the time are used up."""
         calls = self.calls
         name = calls.fallbacks.name
-        schedule = RetrySchedule(calls.context.limits.retries, calls.outlasts_throttling)
+        quota = open_shared_quota(name)
+        schedule = RetrySchedule(calls.context.limits.retries, calls.outlasts_throttling, quota)
         while True:
             if calls.outlasts_throttling:
                 get_remaining_seconds = calls.context.spend.get_remaining_model_seconds
                 wait_for_older_questions(get_remaining_seconds, name, request.runtime.stream_writer)
             model = calls.open_current_model()
             try:
-                return handler(request.override(model=model))
+                response = handler(request.override(model=model))
             except (InterlockError, Stopped):
                 raise
             except Exception as error:
@@ -87,5 +93,9 @@ class Retry(AgentMiddleware):
                 wait_seconds = schedule.plan_next_wait(failure, parse_retry_delay(error))
                 if wait_seconds is None or wait_seconds >= calls.max_wait_seconds:
                     raise
+            else:
+                if quota:
+                    quota.record_success()
+                return response
             schedule.claim_provider(failure, wait_seconds)
             wait_for_retry(wait_seconds, name, failure, request.runtime.stream_writer)

@@ -8,6 +8,7 @@ from datetime import timedelta
 from itertools import chain, repeat
 
 from interlock.agent.llm.failures import Failure
+from interlock.agent.llm.shared_quota import SharedQuota
 from interlock.core.cancellation import sleep_unless_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.events import Event, StatusEvent
@@ -30,12 +31,13 @@ _FIRST_STATUS_INTERVAL_SECONDS = 4.0
 class RetrySchedule:
     """The waits between the attempts of one call.
 
-    With `outlasts_throttling`, an overload is retried beyond `max_retries` for a minute, and a rate limit until
-    the caller's deadline.
+    With `outlasts_throttling`, an overload or a rate limit is retried beyond `max_retries` for a minute.
+    With a `quota` too, a rate limit is retried until that counts as spent.
     """
 
     max_retries: int
     outlasts_throttling: bool
+    quota: SharedQuota | None = None
     _retries: int = 0
     _waited_seconds: float = 0.0
 
@@ -43,9 +45,13 @@ class RetrySchedule:
         """Return the seconds before the next attempt, or None if there is no further attempt."""
         backoff_seconds = FIRST_RETRY_DELAY_SECONDS * 2.0 ** min(self._retries, _MAX_DOUBLINGS)
         is_throttled = failure in (Failure.RATE_LIMIT, Failure.OVERLOADED) and self.outlasts_throttling
+        quota = self.quota if is_throttled and failure is Failure.RATE_LIMIT else None
+        is_quota_spent = quota is not None and quota.record_refusal()
+        if is_quota_spent:
+            return None
         if failure.is_transient and self._retries < self.max_retries:
             wait_seconds = backoff_seconds if retry_after is None else retry_after
-        elif is_throttled and (failure is Failure.RATE_LIMIT or self._waited_seconds <= QUOTA_PERIOD_SECONDS):
+        elif is_throttled and (quota or self._waited_seconds <= QUOTA_PERIOD_SECONDS):
             wait_seconds = max(retry_after or 0.0, min(backoff_seconds, MAX_THROTTLED_DELAY_SECONDS))
         else:
             return None
@@ -62,6 +68,12 @@ class RetrySchedule:
         if failure is Failure.RATE_LIMIT and self.outlasts_throttling and is_promising:
             claim_seconds = min(_MIN_CLAIM_SECONDS + self._waited_seconds, _MAX_CLAIM_SECONDS)
             WorkQueue.claim_provider(wait_seconds + claim_seconds)
+
+
+def open_shared_quota(model_name: str) -> SharedQuota | None:
+    """Return None outside the service's queue, where questions do not take turns."""
+    store = WorkQueue.get_current_store()
+    return SharedQuota(store, SystemClock(), model_name) if store else None
 
 
 def wait_for_older_questions(

@@ -89,6 +89,7 @@ class WorkQueue:
         self.measure_question = measure_question
         self._leases = Inbox(store.reserved, clock, self._worker_id)
         self._jobs = JobQueue(store.reserved, clock, self._worker_id)
+        self._store = store
         self._clock = clock
         self._start_work = start_work
         self._kinds: dict[str, WorkKind] = {}
@@ -360,6 +361,14 @@ class WorkQueue:
     def _renew_until_ended(self) -> None:
         while not self._ended.wait(_RENEWAL_SECONDS):
             self.renew_leases()
+
+    @staticmethod
+    def get_current_store() -> Store | None:
+        """Return the database of the queue that runs the current work, or None outside a queue."""
+        if not (current_run := _CURRENT_RUN.get()):
+            return None
+        queue, _ = current_run
+        return queue._store
 
     @staticmethod
     def claim_provider(seconds: float) -> None:

@@ -47,9 +47,9 @@ def list_waits(failure, retry_after=None, *, outlasts_throttling=True):
 
 
 @pytest.mark.parametrize("retry_after", [None, 0, 1, 45])
-def test_an_overload_is_retried_for_a_minute_and_a_rate_limit_until_the_deadline(retry_after):
-    assert sum(list_waits(Failure.RATE_LIMIT, retry_after)) > 3600
-    waits = list_waits(Failure.OVERLOADED, retry_after)
+@pytest.mark.parametrize("failure", [Failure.RATE_LIMIT, Failure.OVERLOADED])
+def test_outside_the_queue_throttling_is_retried_for_a_minute(failure, retry_after):
+    waits = list_waits(failure, retry_after)
     assert sum(waits[:-1]) <= 60 < sum(waits)
     assert len(waits) <= 10
     assert min(waits) >= (retry_after or 0)
