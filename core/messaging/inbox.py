@@ -92,6 +92,7 @@ class NewDelivery:
     lane: str = ""
     asker: str = ""
     head_start: timedelta = timedelta()
+    may_be_correction: bool = True
 
 
 @dataclass(frozen=True)
@@ -126,11 +127,13 @@ def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -
 
 
 def _find_next_turn(connection: Connection, delivery: NewDelivery, now: datetime) -> datetime:
-    """A further message in the asker's lane is not moved back, because it often corrects their question."""
+    """A further message in the asker's lane is not moved back, if it may correct their question."""
     if not delivery.asker:
         return now - delivery.head_start
     is_open = inbox.c.finished_at.is_(None) & (inbox.c.asker == delivery.asker)
-    query = select(func.max(inbox.c.turn_at)).where(is_open, inbox.c.lane != delivery.lane)
+    query = select(func.max(inbox.c.turn_at)).where(is_open)
+    if delivery.may_be_correction:
+        query = query.where(inbox.c.lane != delivery.lane)
     last_turn_at = connection.execute(query).scalar()
     return max(now, datetime.fromisoformat(last_turn_at) + _TURN_LENGTH) if last_turn_at else now
 

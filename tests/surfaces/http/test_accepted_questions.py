@@ -13,6 +13,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from sqlalchemy import text
 
+from interlock.agent.llm.shared_quota import SharedQuota
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.identity.tokens import Tokens
 from interlock.core.store.retention import Retention
@@ -190,6 +191,28 @@ def test_a_question_and_its_key_belong_to_one_caller(service, client):
         client.post(ASK, json=other_body, headers=colleague | {"idempotency-key": "mine"}).status_code == 200
     )
     assert "done" in ask_by_json(client, LOOKUP, "mine")["answer"]
+
+
+def test_a_follow_up_waits_for_its_question(service, client, model):
+    with model.hold_answer():
+        conversation = client.post(ASK, json=LOOKUP, headers=ASYNC).json()["conversation"]
+        assert model.is_held.wait(60)
+        body = LOOKUP | {"conversation": conversation}
+        response = client.post(ASK, json=body, headers=ASYNC | {"idempotency-key": "follow-up"})
+        assert "done" in ask_by_json(client, LOOKUP, "unrelated")["answer"]
+        assert client.get(response.headers["location"]).json()["state"] == "waiting"
+    ask_by_json(client, body, "follow-up")
+    assert count_rows(service, "turn", conversation) == 2
+
+
+def test_an_answer_shows_that_the_quota_is_not_spent(service, client):
+    def record_refusal(minute):
+        clock = FixedClock(datetime(2026, 1, 1, 0, minute, tzinfo=UTC))
+        return SharedQuota(service.runtime.store, clock, "openai:t").record_refusal()
+
+    assert [record_refusal(minute) for minute in (0, 2, 4)] == [False, False, True]
+    assert "done" in ask_by_json(client, LOOKUP, "quota")["answer"]
+    assert not record_refusal(5)
 
 
 def test_a_stop_ends_a_running_question_and_one_that_has_not_arrived(service, client, model):
