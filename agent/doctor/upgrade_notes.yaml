@@ -179,3 +179,13 @@
     - settings: [agent.max_tokens, policy.bundle]
       change: A model's requests are larger, and cached tokens count fully in a budget that you set.
       action: Check your token budgets, in agent.max_tokens and in the policy.
+
+- version: unreleased
+  revision: r0027
+  notes:
+    - settings: [store.url=postgres*]
+      change: The database has a table for the results of queued questions, and each replica opens a second pool of connections.
+      action: With separate roles, run `interlock store migrate --roles`. The chart does so.
+    - settings: [approvals.split]
+      change: An older approvals service ignores holds, and a "stop" between steps.
+      action: Upgrade it too. The chart does so.

@@ -23,7 +23,8 @@ def list_notes(interlock, *options):
 
 
 def test_the_newest_notes_are_of_this_version_and_schema():
-    assert (load_releases()[-1].version, load_releases()[-1].revision) == (__version__, HEAD_REVISION)
+    versions = [release.version for release in load_releases() if release.version != "unreleased"]
+    assert (versions[-1], load_releases()[-1].revision) == (__version__, HEAD_REVISION)
 
 
 def test_a_new_installation_has_no_notes(interlock):
