@@ -23,7 +23,6 @@ class SharedCall:
     read_at: datetime
     ended_at: datetime
     trace: CallTrace | None = None
-    reader_ids: set[str] = field(default_factory=set)
     lock: threading.Lock = field(default_factory=threading.Lock)
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from collections.abc import Set as AbstractSet
-from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
@@ -20,21 +19,24 @@ _SETTLED_RESOURCES = (
 """These change when somebody edits them, or when a workload fails or recovers. Pods and events change all the time."""
 
 
-@dataclass(frozen=True)
 class Freshness:
     """What happened in one cluster during the minute before `now`."""
 
-    now: datetime
-    signed_changes: Sequence[SignedChange]
-    watchers: Mapping[str, ResourceWatcher]
+    def __init__(
+        self, now: datetime, signed_changes: Sequence[SignedChange], watchers: Mapping[str, ResourceWatcher]
+    ) -> None:
+        self.now = now
+        self._signed_changes = signed_changes
+        self._change_times = [
+            watchers[resource].copy_change_times() for resource in _SETTLED_RESOURCES if resource in watchers
+        ]
 
     def accepts_read(self, read_at: datetime, namespaces: AbstractSet[str]) -> bool:
-        """Return whether a read that looked into these namespaces may be used now."""
+        """Return whether a read of these namespaces may be used. The namespace '' stands for all."""
         if read_at < self.now - MAX_SHARED_AGE:
             return False
-        for change in self.signed_changes:
+        for change in self._signed_changes:
             # A change takes effect gradually, so even a later read of its namespace is soon outdated.
-            if read_at <= change.began or not change.namespace or change.namespace in namespaces:
+            if read_at <= change.began or not change.namespace or namespaces & {"", change.namespace}:
                 return False
-        watchers = filter(None, map(self.watchers.get, _SETTLED_RESOURCES))
-        return not any(watcher.has_changed_since(read_at, namespaces) for watcher in watchers)
+        return not any(times.has_changed_since(read_at, namespaces) for times in self._change_times)

@@ -3,7 +3,7 @@
 Threat: a shared result shows somebody more than they may read, or calls a broken thing healthy.
 
 Mechanism: results are kept by the rights of their reader, and each new reader is checked like a channel's
-audience. A diagnosis without a problem is never shared. Alerts, follow-ups and a person's repeated calls
+audience. A diagnosis without a problem is never shared. Alerts, follow-ups and whoever has just got an answer
 always read anew.
 """
 
@@ -39,6 +39,8 @@ def open_shared_reads(turn: ActiveTurn, cluster: str) -> SharedReads | None:
         return None
     now = turn.tool_runner.clock.now()
     try:
+        if turn.runtime.conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE):
+            return None
         changes = list(iter_executed_changes(turn.runtime, cluster, now - MAX_SHARED_AGE))
     except StoreFailed:
         return None
@@ -73,7 +75,6 @@ class SharedReads:
             # Those who have waited for a result that they cannot use must not also wait for each other.
             if trace is None and call.ended_at <= asked_at:
                 return self._read_and_share(call, name, args)
-            call.reader_ids.add(self._reader.id)
             read_at = call.read_at
         if trace and can_all_see_call_results(self._runtime, [self._reader], trace.list_call_records()):
             with suppress(StoreFailed):
@@ -86,14 +87,13 @@ class SharedReads:
         return self._runner.call_tool(name, args)
 
     def _find_usable_trace(self, call: SharedCall) -> CallTrace | None:
-        if call.trace is None or self._reader.id in call.reader_ids:
+        if call.trace is None:
             return None
-        namespaces = {str(evidence.args.get("namespace", "")) for evidence in call.trace.evidence}
+        namespaces = _list_examined_namespaces(call.trace)
         return call.trace if self._freshness.accepts_read(call.read_at, namespaces) else None
 
     def _read_and_share(self, call: SharedCall, name: str, args: Mapping[str, JsonValue]) -> Evidence:
         call.trace = None
-        call.reader_ids = {self._reader.id}
         call.read_at = self._turn.prompt_time  # a question keeps the objects that it has read since then
         try:
             trace = self._runner.trace_call(name, args)
@@ -127,3 +127,11 @@ class SharedReads:
         own_trace = replace(trace, evidence=copies)
         self._runner.adopt_trace(own_trace)
         return own_trace.result
+
+
+def _list_examined_namespaces(trace: CallTrace) -> set[str]:
+    """A call without a namespace examines all, unless it only lists names. Its nested calls follow dependencies."""
+    namespaces = {str(evidence.args.get("namespace", "")) for evidence in trace.evidence}
+    if trace.result.args.get("namespace") or trace.result.args.get("names_only"):
+        namespaces.discard("")
+    return namespaces

@@ -12,7 +12,7 @@ import logging
 import sys
 import threading
 import zlib
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -90,6 +90,20 @@ class WatchedObject:
         return KubeObject(parse_large_json(self.decompress()), self.resource)
 
 
+@dataclass(frozen=True)
+class ChangeTimes:
+    """When a watch last saw a change. It may have missed some before `listed_at`."""
+
+    listed_at: datetime
+    time_by_namespace: Mapping[str, datetime]
+
+    def has_changed_since(self, start: datetime, namespaces: Collection[str]) -> bool:
+        """The namespace '' stands for all."""
+        names = self.time_by_namespace if "" in namespaces else namespaces
+        change_times = filter(None, map(self.time_by_namespace.get, names))
+        return max([self.listed_at, *change_times]) >= start
+
+
 class WatchListener(Protocol):
     """Receives the changes of a watched resource, in order. Its methods must return quickly."""
 
@@ -123,10 +137,8 @@ class ResourceWatcher:
         self._listed_at = SystemClock().now()
         self._changed_at_by_namespace: dict[str, datetime] = {}
 
-    def has_changed_since(self, start: datetime, namespaces: Iterable[str]) -> bool:
-        """Return whether the watch saw a change in one of the namespaces, or may have missed one."""
-        change_times = filter(None, map(self._changed_at_by_namespace.get, namespaces))
-        return max([self._listed_at, *change_times]) >= start
+    def copy_change_times(self) -> ChangeTimes:
+        return ChangeTimes(self._listed_at, dict(self._changed_at_by_namespace))
 
     def subscribe(self, listener: WatchListener) -> None:
         """Add a listener. If the resource is listed already, the listener receives its objects at once."""

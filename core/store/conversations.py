@@ -14,12 +14,13 @@ from __future__ import annotations
 import secrets
 from collections.abc import Collection
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import Any
 
 from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, Row, func, insert, select
 
-from interlock.core.clock import Clock
+from interlock.core.clock import Clock, parse_time
 from interlock.core.errors import Forbidden, StoreAway
 from interlock.core.principal import Principal
 from interlock.core.store import Store
@@ -176,6 +177,13 @@ class Conversations:
             return (
                 _read_recent_turns(connection, latest_conversation, max_turns) if latest_conversation else []
             )
+
+    def has_recent_turn(self, principal: Principal, max_age: timedelta) -> bool:
+        """Return whether the principal got an answer within this time, on any surface."""
+        query = select(turn.c.at).where(turn.c.principal == principal.id).order_by(turn.c.id.desc()).limit(1)
+        with self._store.read() as connection:
+            answered_at = connection.execute(query).scalar()
+        return answered_at is not None and self._clock.now() - parse_time(answered_at) <= max_age
 
     def list_recent_conversations(self, principal: Principal, *, max_conversations: int = 20) -> list[Turn]:
         """Return the first turn of up to `max_conversations` of the principal's conversations.

@@ -102,6 +102,8 @@ def test_sharing_changes_nobodys_result(tmp_path, seed):
     subject = ("checkout-api", "")[seed % 2]
     with open_product(None, tmp_path, replay=DEMO, policy=policy) as runtime:
         lone_views = [Service(runtime).describe_results(person, subject)[0] for person in people]
+    (tmp_path / "state").rename(tmp_path / "lone-state")
+    with open_product(None, tmp_path, replay=DEMO, policy=policy) as runtime:
         service = Service(runtime)
         with ThreadPoolExecutor(2) as pool:
             outcomes = list(pool.map(service.describe_results, people, [subject] * len(people)))
@@ -152,7 +154,17 @@ def test_a_colleague_gets_the_time_and_their_own_evidence_but_no_old_good_news(w
     assert "were read earlier" in facts
     with pytest.raises(Forbidden):
         service.runtime.evidence.get(shared_records["recent_changes"]["shared_from"], CY)
-    assert service.list_shared_tools(CY, "web") == set()
+    assert [service.list_shared_tools(person, "web") for person in (CY, ANA)] == [set(), set()]
+
+
+@pytest.mark.parametrize("has_change", [False, True])
+def test_a_change_anywhere_ends_the_sharing_of_the_whole_cluster(watched_shop, has_change):
+    service, api, recording = watched_shop
+    service.ask(Principal("person:dee"), "")
+    if has_change:
+        api.put("Deployment", "other", "new", spec={"replicas": 1})
+        recording.step()
+    assert ("recent_changes" in service.list_shared_tools(CY, "")) != has_change
 
 
 def test_nothing_is_shared_after_a_minute(watched_shop):
@@ -174,7 +186,7 @@ def test_reads_after_an_approved_change_are_fresh(tmp_path):
         team.say("ana", "@interlock note it", calls=[build_note_request("new")])
         team.runtime.approvals.worker.run_single_pass()
         service = Service(team.runtime)
-        service.ask(ANA, "web")
+        service.ask(Principal("person:fay"), "web")
         assert "recent_changes" in service.list_shared_tools(CY, "web")
         execute_change(team, team.list_changes()[0])
         assert service.list_shared_tools(Principal("person:dee"), "web") == set()
