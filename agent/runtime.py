@@ -11,6 +11,7 @@ import json
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field, replace
+from itertools import dropwhile
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -28,6 +29,7 @@ from interlock.agent.question.model import Question
 from interlock.agent.source_contract.interface import SourceInterface
 from interlock.agent.source_contract.registry import list_source_modules
 from interlock.core.audit.factory import open_audit_log
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.evidence.model import Evidence
@@ -201,6 +203,9 @@ class Runtime(Services):
             )
         except StoreFailed:
             return []
+        if question.alert and requester.surface == TRIAGE_SURFACE:
+            # A finding is read outside the thread, so it must not repeat what people asked before it.
+            turns = list(dropwhile(lambda turn: turn.principal != requester.id, turns))
         return [
             turn
             for turn in turns

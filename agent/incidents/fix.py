@@ -82,7 +82,7 @@ def is_change_part_of_incident(change: Change, incident: Incident) -> bool:
     """Return whether a change was requested in the incident's conversation, or in its cluster and namespaces
     while it was open.
     """
-    if incident.conversation and change.conversation == incident.conversation:
+    if change.conversation == incident.thread_conversation:
         return True
     is_same_location = change.cluster == incident.cluster and change.namespace in incident.namespaces
     return is_same_location and incident.opened_at <= change.requested_at <= (
@@ -107,7 +107,7 @@ def build_executed_fix(
     thread_changes = []
     other_changes = []
     for change in _select_possible_fixes(incident, changes):
-        if incident.conversation and change.conversation == incident.conversation:
+        if change.conversation == incident.thread_conversation:
             thread_changes.append(change)
         elif not subject_names or not subject_names.isdisjoint(_collect_change_names(runtime, change)):
             other_changes.append(change)

@@ -11,6 +11,7 @@ from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert, AlertStatus
 from interlock.agent.incidents.settings import Care
+from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 
 STORED_PAYLOAD_KEY = "__payload__"
 """The key of an alert's payload, as JSON text, in the column of its annotations."""
@@ -124,6 +125,11 @@ class Incident:
     firing: int
     alerts: tuple[IncidentAlert, ...] = field(default=())
     events: tuple[IncidentEvent, ...] = field(default=())
+
+    @property
+    def thread_conversation(self) -> str:
+        """The conversation of the thread and the triage. Unlike `conversation`, it is known before the triage."""
+        return self.conversation or INCIDENT_CONVERSATION_PREFIX + self.id
 
     @property
     def began_at(self) -> datetime:

@@ -114,7 +114,7 @@ def _select_own_changes(
         change
         for change in changes
         if change.conversation in ("", incident.conversation)
-        or incidents.find_id_by_conversation(change.conversation) is None
+        or incidents.find_id_by_conversation(change.conversation) in (None, incident.id)
     ]
 
 

@@ -28,6 +28,7 @@ from interlock.core.errors import NotFound
 from interlock.core.formats.json_view import JsonView, parse_json_or_none, view_json
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX
 from interlock.core.store import Store
+from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.core.store.tables import incident, incident_alert, incident_event, posted
 
 MAX_LOADED_ALERTS = 1_000
@@ -102,8 +103,13 @@ class IncidentStore:
             return connection.execute(query.order_by(incident_alert.c.starts_at.desc())).scalar() or ""
 
     def find_id_by_conversation(self, conversation: str) -> str | None:
-        """Return the id of the incident whose triage is in this conversation, or None."""
-        query = select(incident.c.id).where(incident.c.conversation == conversation).limit(1)
+        """Return the id of the incident that has this conversation, or of its successor after a merge, or None."""
+        has_conversation = incident.c.conversation == conversation
+        if conversation.startswith(INCIDENT_CONVERSATION_PREFIX):
+            has_conversation = incident.c.id == conversation.removeprefix(INCIDENT_CONVERSATION_PREFIX)
+        current_ids = select(func.coalesce(incident.c.merged_into, incident.c.id)).where(has_conversation)
+        # Retention may have removed the successor.
+        query = select(incident.c.id).where(incident.c.id.in_(current_ids.correlate(None))).limit(1)
         with self.store.read() as connection:
             return connection.execute(query).scalar()
 

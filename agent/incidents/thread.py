@@ -80,6 +80,8 @@ class IncidentThread:
         target = self.incidents.get_summary(target_id)
         message = ThreadMessage(
             self.render_merge_notice(incident, target),
+            conversation=incident.thread_conversation,
+            has_answer=False,
             link=self.build_page_url(target),
             link_text="Open the incident",
         )
@@ -100,7 +102,8 @@ class IncidentThread:
         findings_turn = self.find_triage_turn(incident) if visible_incident is incident else 0
         message = ThreadMessage(
             self.render_first_message(visible_incident),
-            conversation=incident.conversation,
+            conversation=incident.thread_conversation,
+            has_answer=bool(incident.conversation),
             link=self.build_page_url(incident),
             link_text="Open the incident",
             offers_turn_id=offer_turn,
@@ -109,7 +112,7 @@ class IncidentThread:
             answer_footer=self.render_footer(visible_incident) if incident.state == "firing" else "",
         )
         digest = sha256(
-            f"{message.conversation}{offer_turn or ''}{made_offers or ''}/{findings_turn}\n{message.text}".encode()
+            f"{incident.conversation}{offer_turn or ''}{made_offers or ''}/{findings_turn}\n{message.text}".encode()
         ).hexdigest()
         reply_events = [event for event in incident.events if event.kind in _REPLY_EVENT_KINDS]
         if incident.message is None:

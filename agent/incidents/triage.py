@@ -35,7 +35,6 @@ from interlock.core.evidence.gaps import format_unread
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent, Event
-from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.store.evidence import EvidenceStore
 
 LeaseCheck = Callable[[Connection], bool]
@@ -102,7 +101,7 @@ class IncidentTriage:
             )
             self._store_triage_failure(incident, holds_lease, reason)
             return
-        conversation = incident.conversation or generate_conversation_id()
+        conversation = incident.thread_conversation
         self._running_ids.add(incident.id)
         try:
             answer = self._ask_triage_question(incident, conversation)

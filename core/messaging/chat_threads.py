@@ -44,7 +44,7 @@ class ThreadMessage:
     The poster neutralizes mentions and links.
 
     `conversation` is the conversation that replies in this thread continue. A button opens the evidence for
-    its newest answer.
+    its newest answer, unless `has_answer` is false.
     `link` is an Interlock page that a button under the text opens, and `link_text` is the label of that
     button.
     `incident` is an incident that has ended. A button opens its postmortem.
@@ -63,6 +63,7 @@ class ThreadMessage:
     offers_turn_id: int = 0
     findings_turn_id: int = 0
     answer_footer: str = ""
+    has_answer: bool = True
     made_offer_indexes: tuple[int, ...] = ()
 
 

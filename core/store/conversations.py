@@ -27,6 +27,8 @@ from interlock.core.store import Store
 from interlock.core.store.tables import TURN_FIELD, outbox, thread, turn
 
 MAX_CONVERSATION_ID_LENGTH = 64
+INCIDENT_CONVERSATION_PREFIX = "cv_of_"
+"""With an incident's id, it names that incident's conversation. Only its triage or its thread may start it."""
 FIRST_CONTEXT_TURNS = 20
 LAST_CONTEXT_TURNS = 80
 
@@ -237,7 +239,9 @@ def _require_conversation_owner(
     if shared and connection.execute(thread_query).first():
         return
     other_principal_conditions = turn.c.conversation == conversation, turn.c.principal != principal.id
-    if connection.execute(select(turn.c.id).where(*other_principal_conditions).limit(1)).first():
+    other_turn = connection.execute(select(turn.c.id).where(*other_principal_conditions).limit(1)).first()
+    is_reserved = not shared and conversation.startswith(INCIDENT_CONVERSATION_PREFIX)
+    if other_turn or (is_reserved and not _read_recent_turns(connection, conversation, 1)):
         raise Forbidden(
             f"conversation {conversation!r} belongs to another principal",
             hint="ask in a conversation of your own",

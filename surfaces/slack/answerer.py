@@ -17,6 +17,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, parse_stored_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
+from interlock.agent.incidents.question_context import add_incident_context
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.discussion import ChannelContent
 from interlock.agent.question.model import Question
@@ -454,9 +455,6 @@ class Answerer:
         )
         for author_ids in thread_context.author_ids:
             self._threads.record_speaker(conversation, author_ids)
-        for linked_conversation in linked_conversations:  # their words shaped the answers there
-            for speaker_id in self._threads.list_speakers(linked_conversation):
-                self._threads.record_speaker(conversation, [speaker_id])
         channel_defaults = self._channels.get_channel_settings(thread_question.thread.channel)
         read_channel = None
         if thread_question.read_discussion:
@@ -481,6 +479,10 @@ class Answerer:
             channel=thread_question.thread.channel,
             subscriber=self._build_watch_subscriber(thread_question, conversation),
         )
+        question = add_incident_context(self._runtime, question)
+        for linked_conversation in question.linked_conversations:  # their words shaped the answers there
+            for speaker_id in self._threads.list_speakers(linked_conversation):
+                self._threads.record_speaker(conversation, [speaker_id])
         answer: Mapping[str, JsonValue] = {}
         with self._measure_question("triage" if thread_question.via == VIA_ALERT else "ask"):
             for event in self._runtime.ask(question):

@@ -55,9 +55,11 @@ class IncidentThreads:
         """Keep the incident's own thread, and what was said elsewhere while no other incident was open."""
         other_incidents = []
         own_roots = set()
+        conversations = []
         other_roots = set()
         for bot_thread in self._list_bot_threads(channel, discussion.roots):
-            if bot_thread.conversation == incident.conversation:
+            if bot_thread.incident and bot_thread.incident.id == incident.id:
+                conversations.append(bot_thread.conversation)
                 own_roots.add(bot_thread.root)
             elif bot_thread.incident:
                 other_roots.add(bot_thread.root)
@@ -71,8 +73,7 @@ class IncidentThreads:
             return not any(_was_open_at(other_incident, message) for other_incident in other_incidents)
 
         messages = tuple(filter(is_about_incident, discussion.messages))
-        conversations = (incident.conversation,) if own_roots else ()
-        return replace(discussion, messages=messages, conversations=conversations)
+        return replace(discussion, messages=messages, conversations=tuple(conversations))
 
     def _list_bot_threads(self, channel: str, roots: Iterable[str]) -> list[_BotThread]:
         """Return those of the threads that have a stored answer, newest first."""

@@ -282,7 +282,7 @@ class SlackPoster:
 
     def _build_message_content(self, thread_message: ThreadMessage) -> Content:
         buttons: Sequence[Button] = ()
-        if thread_message.conversation:
+        if thread_message.conversation and thread_message.has_answer:
             newest_turn = self._runtime.conversations.find_latest_turn(thread_message.conversation)
             buttons = build_detail_and_rating_buttons(newest_turn) if newest_turn else ()
         if thread_message.offers_turn_id and (
