@@ -25,6 +25,7 @@ from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.errors import StoreFailed
 from interlock.core.evidence.model import Evidence
+from interlock.core.evidence.provenance import CLUSTER_PREFIX
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.tools.call_trace import CallTrace
 from interlock.tools.diagnose.problem import parse_problems
@@ -39,20 +40,19 @@ def open_shared_reads(turn: ActiveTurn, cluster: str) -> SharedReads | None:
         return None
     now = turn.tool_runner.clock.now()
     try:
-        if turn.runtime.conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE):
-            return None
+        asks_again = turn.runtime.conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE)
         changes = list(iter_executed_changes(turn.runtime, cluster, now - MAX_SHARED_AGE))
     except StoreFailed:
         return None
     histories = turn.runtime.clusters.histories
     watchers = histories.cache_watchers.get(cluster, {}) if histories else {}
-    return SharedReads(turn, cluster, Freshness(now, changes, watchers))
+    return SharedReads(turn, cluster, Freshness(now, changes, watchers), asks_again=asks_again)
 
 
 class SharedReads:
     """The calls of one investigation. `read_at` is the time of its oldest result."""
 
-    def __init__(self, turn: ActiveTurn, cluster: str, freshness: Freshness) -> None:
+    def __init__(self, turn: ActiveTurn, cluster: str, freshness: Freshness, *, asks_again: bool) -> None:
         self._turn = turn
         self._runtime = turn.runtime
         self._reader = turn.question.principal
@@ -61,7 +61,9 @@ class SharedReads:
         self._freshness = freshness
         self._rights = describe_read_rights(turn.runtime.settings, turn.runtime.policy, self._reader)
         self._read_times = [freshness.now]
-        self._has_new_deadline = False
+        self._asks_again = asks_again
+        # A question keeps the objects that it has read.
+        self._snapshot_at = turn.prompt_time if _has_read_cluster(turn) else freshness.now
 
     @property
     def read_at(self) -> datetime:
@@ -72,8 +74,11 @@ class SharedReads:
         asked_at = self._runner.clock.now()
         with self._runtime.shared_calls.hold_call(key, asked_at) as call:
             trace = self._find_usable_trace(call)
-            # Those who have waited for a result that they cannot use must not also wait for each other.
-            if trace is None and call.ended_at <= asked_at:
+            has_waited = call.ended_at > asked_at
+            if has_waited:  # the time of a colleague's read does not count against our own
+                self._turn.limit_cluster_reads(self._runtime.limits.initial_read_seconds)
+            # An outdated result is read again one at a time, which saves memory. After a failure, nobody waits twice.
+            if trace is None and (call.trace or not has_waited):
                 return self._read_and_share(call, name, args)
             read_at = call.read_at
         if trace and can_all_see_call_results(self._runtime, [self._reader], trace.list_call_records()):
@@ -81,20 +86,17 @@ class SharedReads:
                 evidence = self._adopt_trace(trace)
                 self._read_times.append(read_at)
                 return evidence
-        if not self._has_new_deadline:  # the wait for the colleague may have used up the first
-            self._has_new_deadline = True
-            self._turn.limit_cluster_reads(self._runtime.limits.initial_read_seconds)
         return self._runner.call_tool(name, args)
 
     def _find_usable_trace(self, call: SharedCall) -> CallTrace | None:
-        if call.trace is None:
+        if call.trace is None or self._asks_again:
             return None
         namespaces = _list_examined_namespaces(call.trace)
         return call.trace if self._freshness.accepts_read(call.read_at, namespaces) else None
 
     def _read_and_share(self, call: SharedCall, name: str, args: Mapping[str, JsonValue]) -> Evidence:
         call.trace = None
-        call.read_at = self._turn.prompt_time  # a question keeps the objects that it has read since then
+        call.read_at = self._snapshot_at
         try:
             trace = self._runner.trace_call(name, args)
         finally:
@@ -135,3 +137,12 @@ def _list_examined_namespaces(trace: CallTrace) -> set[str]:
     if trace.result.args.get("namespace") or trace.result.args.get("names_only"):
         namespaces.discard("")
     return namespaces
+
+
+def _has_read_cluster(turn: ActiveTurn) -> bool:
+    calls = [
+        call for _, evidence in turn.evidence.list_with_display_ids() for call in evidence.list_call_records()
+    ]
+    return bool(turn.tool_runner.failed_calls) or any(
+        call.find_source_reads(CLUSTER_PREFIX) for call in calls
+    )

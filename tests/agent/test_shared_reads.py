@@ -167,6 +167,14 @@ def test_a_change_anywhere_ends_the_sharing_of_the_whole_cluster(watched_shop, h
     assert ("recent_changes" in service.list_shared_tools(CY, "")) != has_change
 
 
+def test_a_repeated_question_replaces_the_shared_reads(watched_shop):
+    service, _, _ = watched_shop
+    newer_ids = {body["evidence"] for body in service.ask(ANA, "web")[2]}
+    shared_ids = {body["shared_from"] for body in service.ask(CY, "web")[2] if "shared_from" in body}
+    assert shared_ids
+    assert shared_ids <= newer_ids
+
+
 def test_nothing_is_shared_after_a_minute(watched_shop):
     service, _, _ = watched_shop
     service.runtime.clock.offset = timedelta(seconds=60)
