@@ -3,8 +3,8 @@
 The webhook groups alerts by their labels, because it must answer at once. This step diagnoses the namespaces
 of the alerts, merges incidents that have one cause, and moves alerts of another cause into their own incident.
 
-Guarantees: an incident is never merged away during or after its triage, and alerts move only to an incident that
-has the channel of their rule.
+Guarantees: an incident is never merged away during or after its triage, or once somebody has asked in its thread.
+Alerts move only to an incident that has the channel of their rule.
 """
 
 from __future__ import annotations
@@ -208,6 +208,8 @@ class AlertCorrelator:
             if target or new_count <= MAX_NEW_INCIDENTS:
                 changed_ids.append(mover.move_alerts(alerts, incident, target))
         target = find_incident_with_cause(own_alerts)
+        # A person's "stop" or correction reaches only the requests of its own thread.
+        can_merge = can_merge and not self.incidents.has_speakers(connection, incident.thread_conversation)
         if target and can_merge and _rank_incident(target) < _rank_incident(incident):
             mover.merge_incident(incident, target)
             changed_ids.append(target.id)

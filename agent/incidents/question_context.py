@@ -26,9 +26,6 @@ def add_incident_context(runtime: IncidentServices, question: Question) -> Quest
     cluster = runtime.clusters.resolve_alias(incident.cluster)
     if cluster:
         question = replace(question, cluster=cluster, is_cluster_default=False)
-    if incident.conversation and incident.message and incident.message["channel"] == question.channel:
-        conversations = dict.fromkeys([*question.linked_conversations, incident.conversation])
-        question = replace(question, linked_conversations=tuple(conversations))
     alerts = incident.alerts[:MAX_TRIAGED_ALERTS]
     alert_count = max(len(incident.alerts), incident.firing)
     source = f"{len(alerts)} of {alert_count} alerts of incident {incident.id}"

@@ -29,7 +29,7 @@ from interlock.core.formats.json_view import JsonView, parse_json_or_none, view_
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX
 from interlock.core.store import Store
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
-from interlock.core.store.tables import incident, incident_alert, incident_event, posted
+from interlock.core.store.tables import incident, incident_alert, incident_event, posted, speaker
 
 MAX_LOADED_ALERTS = 1_000
 MAX_PRINCIPAL_LENGTH = 256
@@ -112,6 +112,10 @@ class IncidentStore:
         query = select(incident.c.id).where(incident.c.id.in_(current_ids.correlate(None))).limit(1)
         with self.store.read() as connection:
             return connection.execute(query).scalar()
+
+    def has_speakers(self, connection: Connection, conversation: str) -> bool:
+        query = select(speaker.c.principal).where(speaker.c.conversation == conversation).limit(1)
+        return connection.execute(query).first() is not None
 
     def list_firing_ids(
         self, connection: Connection, cluster: str, since: datetime, limit: int

@@ -10,6 +10,7 @@ from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.runtime import open_runtime
 from interlock.core.messaging.leased_jobs import JobQueue
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.settings import Settings
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.incidents.conftest import alert, webhook
@@ -139,6 +140,16 @@ def test_a_merged_incident_leaves_at_most_a_pointer(replay, tmp_path, indexed, c
         assert [(incident.id, incident.triages) for incident in client.list(ANA)] == [(first_id, 1)]
     last_texts = chat.messages.get(f"incident:{second_id}:first", [])[-1:]
     assert last_texts == ([f"Merged: Errors in web is part of incident {first_id}."] if is_posted else [])
+
+
+def test_an_incident_in_whose_thread_somebody_asked_is_not_merged(replay, tmp_path, indexed, chat):
+    with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+        receive_alert(client, build_alert("Crashes", "core", "ledger"))
+        second = client.incidents.get(receive_alert(client, build_alert("Errors", "web", "api")))
+        threads = ThreadStore(client.incidents.store, client.incidents.clock)
+        threads.record_speaker(second.thread_conversation, [ANA.id])
+        deliver()
+        assert list_alerted_namespaces(client) == [["core"], ["web"]]
 
 
 def test_another_cause_gets_its_thread_while_the_first_triage_runs(replay, tmp_path, indexed, chat):

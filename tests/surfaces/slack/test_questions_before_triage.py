@@ -64,7 +64,7 @@ def test_only_readers_of_the_incident_get_its_alerts(team):
     assert "WebDown" not in team.model.prompts[-1]
 
 
-def test_a_merged_thread_knows_the_finding_of_its_successor(team):
+def test_a_merged_thread_knows_the_alerts_of_its_successor(team):
     incidents, incident_id, _ = announce_incident(team, "other")
     with incidents.store.write() as connection:
         incidents.update_fields(connection, incident_id, state=MERGED_STATE)
@@ -75,5 +75,4 @@ def test_a_merged_thread_knows_the_finding_of_its_successor(team):
 
     team.say("ana", "@interlock set value-1", calls=[build_note_request("value-1")])
     assert "PoolFull" in team.model.prompts[-1]
-    assert "pool is too small" in team.model.prompts[-1]
     assert incidents.find_id_by_conversation(team.list_changes()[0].conversation) == successor_id
