@@ -16,6 +16,9 @@ import re
 from pathlib import Path
 
 _ASSETS_DIR = Path(__file__).parent / "assets"
+_SCRIPT_PART_PATTERN = re.compile(
+    r""""[^"\\]*"|`(?:[^`\\{]|\{[^`{}]*\})*`|["'`/].*| ?(?P<sign>=>|!==|(?<=[^+-] )[+-](?= [^+-])|&&|\|\||\?\?|[=,(){}:;?<>*\[\]]) ?"""
+)
 
 
 def _read_assets(*names: str) -> str:
@@ -24,24 +27,28 @@ def _read_assets(*names: str) -> str:
     lines = (line.strip() for text in texts for line in text.splitlines())
     if all(name.endswith(".js") for name in names):  # in CSS, a space after a bracket can select descendants
         lines = (_remove_optional_spaces(line) for line in lines)
-    return "".join(_end_line(line) for line in lines if line and not line.startswith("//"))
+    code_lines = [line for line in lines if line and not line.startswith("//")]
+    return "".join(map(_end_line, code_lines, [*code_lines[1:], ""]))
 
 
 def _remove_optional_spaces(line: str) -> str:
-    """Remove spaces around `=`, `,` and brackets, up to where a string, pattern or comment may start.
+    """Remove spaces around punctuation outside strings, up to where a nested template, pattern or comment may start.
 
     No string in an asset may span lines.
     """
-    code, *rest = re.split(r"""(?=["'`/])""", line, maxsplit=1)
-    return re.sub(r" ?(=>|[=,(){}]) ?", r"\1", code) + "".join(rest)
+    return _SCRIPT_PART_PATTERN.sub(lambda part: part["sign"] or part[0], line)
 
 
-def _end_line(line: str) -> str:
+def _end_line(line: str, next_line: str) -> str:
     """Keep the line break only where it may end a statement or a comment."""
-    return line if line.endswith((";", "{", ",")) and "//" not in line else f"{line}\n"
+    if "//" in line:
+        return f"{line}\n"
+    if next_line.startswith("}"):
+        return line.removesuffix(";")
+    return line if line.endswith((";", "{", ",")) else f"{line}\n"
 
 
-STYLE = re.sub(r"\s?([;{}])\s?|(?<=[:,]) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
+STYLE = re.sub(r"\s?([;{}>])\s?|(?<=[:,]) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
 LOCAL_TIMES_SCRIPT = _read_assets("times.js")
 CHAT_SCRIPT = _read_assets("times.js", "chat.js", "pictures.js", "plots.js", "live.js")
 
