@@ -169,13 +169,15 @@ def test_values_that_cannot_plan_are_refused_with_the_fix(planner: Json, message
     assert message in result.stderr
 
 
-def test_the_released_values_render_what_the_defaults_render() -> None:
-    assert render_release(RELEASED_VALUES) == render_release("")
+def test_the_released_values_render_the_defaults_with_their_own_cpu_request() -> None:
+    assert render_release(RELEASED_VALUES) == render_release("resources: {requests: {cpu: 100m}}")
     assert read_terraform_settings(render_release(RELEASED_VALUES), "chat").binary == "tofu"
 
 
 def test_an_upgrade_that_reuses_the_released_defaults_works_or_names_the_fix(tmp_path: Path) -> None:
-    expected_output = run_helm("template", "interlock", values=TEAM).stdout
+    expected_output = run_helm(
+        "template", "interlock", "--set=resources.requests.cpu=100m", values=TEAM
+    ).stdout
     chart = shutil.copytree(CHART, tmp_path / "chart")
     (chart / "values.yaml").write_text(RELEASED_VALUES)
     command = [str(HELM), "template", "interlock", str(chart), "--namespace=ops", "--values=-"]
