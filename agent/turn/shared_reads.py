@@ -35,15 +35,15 @@ from interlock.tools.tool import ToolCall
 
 def open_shared_reads(turn: ActiveTurn, cluster: str) -> SharedReads | None:
     """Return the shared reads of a cluster, or None if this question must read for itself."""
-    is_first_question = turn.question.can_request_changes and not turn.previous_turns
-    if not is_first_question or turn.is_about_alert or cluster in turn.investigated_clusters:
+    if not turn.question.can_request_changes or turn.is_about_alert:
         return None
     now = turn.tool_runner.clock.now()
     try:
-        asks_again = turn.runtime.conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE)
+        has_recent_turn = turn.runtime.conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE)
         changes = list(iter_executed_changes(turn.runtime, cluster, now - MAX_SHARED_AGE))
     except StoreFailed:
         return None
+    asks_again = has_recent_turn or bool(turn.previous_turns) or cluster in turn.investigated_clusters
     histories = turn.runtime.clusters.histories
     watchers = histories.cache_watchers.get(cluster, {}) if histories else {}
     return SharedReads(turn, cluster, Freshness(now, changes, watchers), asks_again=asks_again)

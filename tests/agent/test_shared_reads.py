@@ -167,9 +167,11 @@ def test_a_change_anywhere_ends_the_sharing_of_the_whole_cluster(watched_shop, h
     assert ("recent_changes" in service.list_shared_tools(CY, "")) != has_change
 
 
-def test_a_repeated_question_replaces_the_shared_reads(watched_shop):
+@pytest.mark.parametrize("is_follow_up", [False, True])
+def test_a_repeated_question_replaces_the_shared_reads(watched_shop, is_follow_up):
     service, _, _ = watched_shop
-    newer_ids = {body["evidence"] for body in service.ask(ANA, "web")[2]}
+    conversation = service.runtime.continue_last(ANA)[0].conversation if is_follow_up else ""
+    newer_ids = {body["evidence"] for body in service.ask(ANA, "web", conversation)[2]}
     shared_ids = {body["shared_from"] for body in service.ask(CY, "web")[2] if "shared_from" in body}
     assert shared_ids
     assert shared_ids <= newer_ids
