@@ -209,7 +209,7 @@ class AlertCorrelator:
                 changed_ids.append(mover.move_alerts(alerts, incident, target))
         target = find_incident_with_cause(own_alerts)
         # A person's "stop" or correction reaches only the requests of its own thread.
-        can_merge = can_merge and not self.incidents.has_speakers(connection, incident.thread_conversation)
+        can_merge = can_merge and not self.incidents.has_questions(connection, incident)
         if target and can_merge and _rank_incident(target) < _rank_incident(incident):
             mover.merge_incident(incident, target)
             changed_ids.append(target.id)

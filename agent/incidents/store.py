@@ -26,7 +26,8 @@ from interlock.agent.incidents.incident import (
 from interlock.core.clock import Clock, format_stored_time
 from interlock.core.errors import NotFound
 from interlock.core.formats.json_view import JsonView, parse_json_or_none, view_json
-from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX
+from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
+from interlock.core.messaging.unread_messages import list_unread_messages
 from interlock.core.store import Store
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.core.store.tables import incident, incident_alert, incident_event, posted, speaker
@@ -113,9 +114,16 @@ class IncidentStore:
         with self.store.read() as connection:
             return connection.execute(query).scalar()
 
-    def has_speakers(self, connection: Connection, conversation: str) -> bool:
-        query = select(speaker.c.principal).where(speaker.c.conversation == conversation).limit(1)
-        return connection.execute(query).first() is not None
+    def has_questions(self, connection: Connection, posted_incident: Incident) -> bool:
+        """Return whether somebody has asked in the incident's thread. The message may still wait in the queue."""
+        if post := posted_incident.message:
+            thread = Thread(str(post["channel"]), str(post["id"]))
+            if any(message.thread == thread for message in list_unread_messages(connection)):
+                return True
+        query = select(speaker.c.principal).where(
+            speaker.c.conversation == posted_incident.thread_conversation
+        )
+        return connection.execute(query.limit(1)).first() is not None
 
     def list_firing_ids(
         self, connection: Connection, cluster: str, since: datetime, limit: int

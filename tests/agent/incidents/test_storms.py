@@ -9,8 +9,10 @@ import pytest
 from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.runtime import open_runtime
+from interlock.core.messaging.inbox import Inbox, NewDelivery
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.messaging.unread_messages import QUESTION_KIND
 from interlock.core.settings import Settings
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.incidents.conftest import alert, webhook
@@ -142,12 +144,20 @@ def test_a_merged_incident_leaves_at_most_a_pointer(replay, tmp_path, indexed, c
     assert last_texts == ([f"Merged: Errors in web is part of incident {first_id}."] if is_posted else [])
 
 
-def test_an_incident_in_whose_thread_somebody_asked_is_not_merged(replay, tmp_path, indexed, chat):
+@pytest.mark.parametrize("is_queued", [False, True])
+def test_an_incident_in_whose_thread_somebody_asked_is_not_merged(replay, tmp_path, indexed, chat, is_queued):
     with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+        incidents = client.incidents
         receive_alert(client, build_alert("Crashes", "core", "ledger"))
-        second = client.incidents.get(receive_alert(client, build_alert("Errors", "web", "api")))
-        threads = ThreadStore(client.incidents.store, client.incidents.clock)
-        threads.record_speaker(second.thread_conversation, [ANA.id])
+        second_id = receive_alert(client, build_alert("Errors", "web", "api"))
+        pass_grouping_delay(client)
+        post_due_incidents(create_incident_worker(client._runtime, client, chat))
+        second = incidents.get(second_id)
+        if is_queued:
+            message = NewDelivery("1", QUESTION_KIND, {"channel": "C1", "root": second.message["id"]})
+            Inbox(incidents.store, incidents.clock, "receiver").store_new_deliveries([message])
+        else:
+            ThreadStore(incidents.store, incidents.clock).record_speaker(second.thread_conversation, [ANA.id])
         deliver()
         assert list_alerted_namespaces(client) == [["core"], ["web"]]
 
