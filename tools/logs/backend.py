@@ -62,6 +62,10 @@ class LogQuery:
     """A store of files hands every matching line to this, in place of returning the newest."""
     redacts_every_line: bool = False
     """Whether lines are redacted as for a search by text. Otherwise `take_line` gets real values."""
+    whole_words: str = ""
+    """A literal that the store must find between word boundaries; see `whole_words`."""
+    returns_raw_lines: bool = False
+    """Whether a remote store returns lines with all their fields, also those that fail its second check."""
 
     @property
     def criteria(self) -> LogQuery:
@@ -183,6 +187,12 @@ class LogPage:
     """In a search by level, the logs in which most lines have no level."""
     remarks: tuple[str, ...] = ()
     """Messages for the user that, unlike `notes`, do not make the search incomplete."""
+    oldest_read: datetime | None = None
+    """The time of the oldest line that the scan read, matching or not."""
+    is_scan_cut: bool = False
+    """Whether the scan stopped at its limit, at `oldest_read`."""
+    has_all_whole_words: bool = False
+    """Whether the lines before a cut were searched for the text as whole words, and none was lost."""
 
 
 @runtime_checkable
