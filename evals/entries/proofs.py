@@ -353,6 +353,12 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "prove-log-tasks",
+        "Ten on-call tasks on three million lines in real VictoriaLogs and OpenSearch, beside another checkout",
+        "evals.prove.log_tasks.proof",
+    ),
+    Entry(
+        "proof",
         "prove-log-stores",
         "Real log stores, named by the variables OPENSEARCH, VICTORIA_LOGS and LOKI",
         "pytest",

@@ -1,6 +1,6 @@
 """Real log stores on loopback, from programs that the caller names: `python -m evals run prove-log-stores`.
 
-Each stores into a temporary folder and reports to nobody. What is not named is not run, and the test says how to get it.
+Each stores into a temporary folder, or into `storage`, and reports to nobody. What is not named is not run, and the test says how to get it.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ discovery.type: single-node
 network.host: 127.0.0.1
 http.port: {port}
 transport.port: {other}
-path.data: {home}/data
+path.data: {storage}
 path.logs: {home}/logs
 cluster.routing.allocation.disk.threshold_enabled: false
 """
@@ -56,7 +56,7 @@ class NotNamed(Exception):
 
 
 @contextmanager
-def opensearch() -> Iterator[str]:
+def opensearch(storage: Path | None = None) -> Iterator[str]:
     """The address of an OpenSearch with 512 MB of memory and without its security plugin; or of one that runs on loopback."""
     if os.environ.get("OPENSEARCH", "").startswith("http://127.0.0.1:"):
         yield os.environ["OPENSEARCH"]
@@ -64,6 +64,10 @@ def opensearch() -> Iterator[str]:
     place, port = named("OPENSEARCH"), free_port()
     own = place / "libexec/opensearch"
     (own / "plugins").mkdir(exist_ok=True)
+    if storage:
+        storage.mkdir(exist_ok=True)
+        if os.geteuid() == 0:
+            shutil.chown(storage, "nobody")
 
     def command(home: Path) -> list[str]:
         for folder in ("config", "data", "logs", "tmp"):
@@ -72,7 +76,9 @@ def opensearch() -> Iterator[str]:
         options = (own / "config/jvm.options").read_text().splitlines()
         kept = "\n".join(line for line in options if "logs/" not in line)
         (home / "config/jvm.options").write_text(kept)
-        settings = _OPENSEARCH.format(port=port, other=free_port(), home=home)
+        settings = _OPENSEARCH.format(
+            port=port, other=free_port(), home=home, storage=storage or home / "data"
+        )
         (home / "config/opensearch.yml").write_text(settings)
         environment = {
             "OPENSEARCH_JAVA_HOME": os.environ.get("JAVA_HOME") or str(place / "lib/jvm"),
@@ -89,12 +95,17 @@ def opensearch() -> Iterator[str]:
 
 
 @contextmanager
-def victoria_logs() -> Iterator[str]:
+def victoria_logs(storage: Path | None = None) -> Iterator[str]:
     """The address of a VictoriaLogs."""
     program, port = str(named("VICTORIA_LOGS")), free_port()
 
     def command(home: Path) -> list[str]:
-        return [program, f"-httpListenAddr=127.0.0.1:{port}", f"-storageDataPath={home / 'data'}"]
+        return [
+            program,
+            f"-httpListenAddr=127.0.0.1:{port}",
+            f"-storageDataPath={storage or home / 'data'}",
+            "-retentionPeriod=1y",
+        ]
 
     with _running(command, f"http://127.0.0.1:{port}", "/health") as url:
         yield url

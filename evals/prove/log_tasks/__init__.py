@@ -1,0 +1,1 @@
+"""On-call tasks on a day of logs in real log stores."""
