@@ -18,6 +18,7 @@ from interlock.index.readers import (
     notebook,
     office,
     pdf,
+    web_archive,
 )
 from interlock.index.splitting import hcl, markdown, plain, rst, yamldocs
 
@@ -26,7 +27,8 @@ Reader = Callable[[bytes], ExtractedText]
 
 MAX_FILE_BYTES = 2 * 1024 * 1024
 OFFICE_SUFFIXES = (".xlsx", ".xlsm", ".pptx")
-_UNSUPPORTED_SUFFIXES = (".xls", ".ppt", ".odt", ".ods", ".odp")
+_UNSUPPORTED_SUFFIXES = (".xls", ".ppt", ".odt", ".ods", ".odp", ".rtf", ".epub", ".one")
+_WEB_ARCHIVE_SUFFIXES = (".doc", ".mht", ".mhtml")
 
 _KIND_AND_SPLITTER_BY_SUFFIX: dict[str, tuple[ContentKind, Splitter]] = {
     ".md": ("runbook", markdown.split_markdown_sections),
@@ -41,6 +43,7 @@ _KIND_AND_SPLITTER_BY_SUFFIX: dict[str, tuple[ContentKind, Splitter]] = {
     ".pdf": ("runbook", pdf.split_pdf_pages),
     ".docx": ("runbook", markdown.split_markdown_sections),
     **dict.fromkeys(OFFICE_SUFFIXES + _UNSUPPORTED_SUFFIXES, ("runbook", markdown.split_markdown_sections)),
+    **dict.fromkeys(_WEB_ARCHIVE_SUFFIXES, ("runbook", markdown.split_markdown_sections)),
     ".ipynb": ("runbook", markdown.split_markdown_sections),
     ".rst": ("runbook", rst.split_rst_sections),
     ".txt": ("runbook", plain.split_plain_text),
@@ -65,6 +68,7 @@ _READER_AND_LIMIT_BY_SUFFIX: dict[str, tuple[Reader, int]] = {
     ".docx": (docx.convert_docx_to_markdown, docx.MAX_BYTES),
     **dict.fromkeys(OFFICE_SUFFIXES, (office.convert_office_file, office.MAX_BYTES)),
     **dict.fromkeys(_UNSUPPORTED_SUFFIXES, (_refuse_unsupported_document, office.MAX_BYTES)),
+    **dict.fromkeys(_WEB_ARCHIVE_SUFFIXES, (web_archive.extract_archived_page, web_archive.MAX_BYTES)),
     ".ipynb": (notebook.convert_notebook_to_markdown, notebook.MAX_BYTES),
 }
 

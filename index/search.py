@@ -48,7 +48,7 @@ _MIN_LONG_NAME_PARTS = 3  # a shorter name, such as PostgreSQL, may be a product
 _MAX_PAGES_WITH_SHORT_NAME = 10  # a short name identifies a page only if at most this many pages contain it
 _MAX_PHRASE_SECTIONS = 128  # sections of the reranked pages that are read for phrases
 _POSSIBLE_LINK_PATTERN = re.compile(
-    r"://|book\w{0,4}\W{0,3}[:=]|\.(?:[qr]?md|markdown|a(?:scii)?doc|htm|pdf|docx|xlsx|pptx|csv|ipynb|rst|txt)",
+    r"://|book\w{0,4}\W{0,3}[:=]|\.(?:[qr]?md|markdown|a(?:scii)?doc|htm|pdf|doc|xlsx|pptx|csv|ipynb|rst|txt)",
     re.IGNORECASE,
 )
 

@@ -13,7 +13,7 @@ _MAX_LINK_CHARS = 2_000
 _INDEX_PAGE_NAMES = frozenset({"readme", "index", "_index"})
 _MARKUP_SUFFIXES = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")
 _PAGE_SUFFIX_PATTERN = re.compile(
-    r"(?:\.html)?\.(?:[qr]?md|markdown|mdx|adoc|asciidoc|html?|pdf|docx|xlsx|pptx|csv|ipynb|rst|txt)(?:\.erb)?"
+    r"(?:\.html)?\.(?:[qr]?md|markdown|mdx|adoc|asciidoc|html?|pdf|docx?|xlsx|pptx|csv|ipynb|rst|txt)(?:\.erb)?"
     r"(?:@[0-9a-f]{7,40})?(?::\d{1,9}(?:-\d{1,9})?)?$",
     re.IGNORECASE,
 )

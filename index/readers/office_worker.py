@@ -15,6 +15,7 @@ import os
 import re
 import signal
 import sys
+import unicodedata
 import zipfile
 from collections.abc import Iterator
 from html import escape
@@ -94,9 +95,26 @@ def _render_cell(cell: Any) -> str:
         text = f"{cell.value:0{len(cell.number_format)}.{decimal_count}f}"
     elif cell.data_type == "n" and (unit := re.fullmatch(r'[0#,.]*[0#][\\ ]*"([^"]*)"', cell.number_format)):
         text = f"{text} {unit[1].strip()}"
+    elif cell.data_type == "n" and (currency := _find_currency(cell.number_format)):
+        text = f"{text} {currency}"
     elif cell.font.name == "Wingdings":
         text = text.translate(_WINGDINGS_MARKS)
     return _render_text(text, is_struck=cell.font.strike, url=cell.hyperlink and cell.hyperlink.target)
+
+
+def _find_currency(number_format: str) -> str:
+    """Return the currency of a format such as `[$€-407]`, `"CHF" 0` or `$0`. A bare `[$-407]` names only a locale."""
+    positive_format = re.sub(r"[_*].", "", number_format.partition(";")[0])  # without its padding
+    if tag := re.search(r"\[\$([^][-]+)", positive_format):
+        return tag[1]
+    visible_format = re.sub(r"\[[^][]*\]", "", positive_format)
+    is_scaled = re.search(
+        r"[0#],(?![0#])", visible_format
+    )  # its text, such as "k", is no unit of the stored value
+    labels = re.findall(r'"([^"]*)"', visible_format)
+    if len(labels) == 1 and not is_scaled and re.search(r"\w", labels[0]):
+        return str(labels[0]).strip()
+    return "".join(sign for sign in visible_format if unicodedata.category(sign) == "Sc")
 
 
 def _iter_presentation_html(content: bytes) -> Iterator[str]:

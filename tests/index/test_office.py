@@ -47,6 +47,27 @@ def test_a_broken_or_huge_file_does_not_stop_its_batch():
     assert readable.text.endswith("# Old (hidden sheet, not read)\n")
 
 
+@pytest.mark.sandbox
+def test_an_amount_keeps_its_currency():
+    from openpyxl import Workbook
+
+    text_by_format = {
+        r"#,##0.00\ [$€-407]": "1200 €",
+        r"[$USD]\ #,##0;[Red]-#,##0": "1200 USD",
+        '_("$"* #,##0.00_);_("$"* "-"??_)': "1200 $",
+        '"CHF" #,##0': "1200 CHF",
+        "£#,##0": "1200 £",
+        '$#,##0,"k"': "1200 $",
+        r"#,##0\ _€": "1200",
+        "[$-407]#,##0": "1200",
+    }
+    workbook = Workbook()
+    for column, number_format in enumerate(text_by_format, 1):
+        workbook.active.cell(1, column, 1200).number_format = number_format
+    extracted = convert_office_file(documents.save_office_document(workbook))
+    assert f"| {' | '.join(text_by_format.values())} |" in extracted.text
+
+
 def test_a_file_names_the_missing_extra_and_installing_it_renews_the_index(load, monkeypatch):
     digest_with_extra = hash_indexing_code()
     monkeypatch.setitem(sys.modules, "openpyxl", None)

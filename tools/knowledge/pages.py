@@ -25,19 +25,6 @@ MAX_EXCERPT_LINES = 60
 _MAX_FILE_WARNINGS = 3
 _WITHDRAWN_MARK = "(WITHDRAWN) "
 _MEDIA_TYPES = ("image/", "audio/", "video/", "font/")
-_DOCUMENT_SUFFIXES = (
-    ".doc",
-    ".xls",
-    ".xlsx",
-    ".ppt",
-    ".pptx",
-    ".odt",
-    ".ods",
-    ".odp",
-    ".rtf",
-    ".epub",
-    ".one",
-)
 OVERFETCH_FACTOR = 4
 """Factor by which more hits are fetched when some hits may be moved to the front."""
 
@@ -238,9 +225,8 @@ def _may_hold_documents(path: str) -> bool:
     """A path without a suffix may be a folder."""
     from interlock.index.formats import select_kind_and_splitter
 
-    suffix = PurePosixPath(path).suffix.lower()
     kind, _ = select_kind_and_splitter(path)
-    return kind == "runbook" or suffix in ("", *_DOCUMENT_SUFFIXES)
+    return kind == "runbook" or not PurePosixPath(path).suffix
 
 
 def _is_media_file(path: str) -> bool:
