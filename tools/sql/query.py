@@ -21,10 +21,10 @@ _MAX_ROWS_WITH_ECHOES = 200
 TABLE_GUIDE = """\
 objects('KIND'): any kind; namespace, name, labels, created_at, doc (all of it: doc->>'$.spec.replicas')
 pods: those and node, workload_kind, workload, phase, status (kubectl's), finished, ready, restarts, AMOUNTS (as the \
-scheduler adds them up; finished pods hold none of theirs), started_at, finished_at, uses (['Secret/db'])
+scheduler adds them up; finished pods hold none of theirs), started_at, finished_at, uses (['Secret/db']), has_memory_limit
 containers: namespace, pod, name, type (main, init, sidecar), image, state, reason, last_reason, exit_code, restarts, \
-AMOUNTS, started_at, finished_at, spec
-AMOUNTS: cpu_request_cores, cpu_limit_cores, memory_request_gib, memory_limit_gib, gpus
+last_exit_code, AMOUNTS, started_at, finished_at, spec
+AMOUNTS: cpu_request_cores, cpu_limit_cores, memory_request_gib, memory_limit_gib, gpus, mig_slices
 nodes: name, labels, doc, ready, unschedulable, cpu_allocatable_cores, memory_allocatable_gib, gpus_allocatable, and of \
 their unfinished pods cpu_request_cores, memory_request_gib, gpus_requested, pod_count
 events: namespace, type, reason, object_kind, object_name, message, occurrences, first_at, last_at

@@ -157,6 +157,19 @@ def test_sql_gets_every_point_and_no_window_that_it_did_not_read(ask):
         ask().call_tool("sql_query", {"query": f"{select} AND ts > now() - INTERVAL 1 DAY"})
 
 
+@pytest.mark.parametrize(
+    ("query", "has_note"),
+    [
+        ("sum(http_requests_total) % 100000", True),
+        ("sum(http_requests_total)", False),
+        (f"-{FAILING}", False),
+    ],
+)
+def test_sql_warns_only_of_a_counter_that_falls(ask, query, has_note):
+    select = f"SELECT max(value) - min(value) FROM metrics('{query}', minutes := 180)"
+    assert ("it was reset" in ask().call_tool("sql_query", {"query": select}).text) == has_note
+
+
 def test_only_a_selector_that_the_policy_narrows_makes_a_total_partial():
     queries = ('up{namespace=~"|shop"}', 'up{namespace="shop",namespace=~"|shop"}', 'up{namespace=~"a|b"}')
     assert [omits_namespaces(query) for query in queries] == [True, False, False]

@@ -19,6 +19,7 @@ from interlock.tools.sql.batches import RowWriter
 from interlock.tools.sql.messages import TEXT, Scan, TableSchema
 from interlock.tools.sql.result import TOOL_NAME
 from interlock.tools.sql.tables import cluster_columns
+from interlock.tools.sql.tables.cluster_cautions import iter_column_notes
 from interlock.tools.sql.tables.cluster_columns import Columns, Node, RowT
 from interlock.tools.sql.tables.table import Coverage, Table
 from interlock.tools.tool import Context
@@ -134,13 +135,18 @@ def _build_table(
     context: Context, title: str, columns: Columns[RowT], list_rows: Callable[[ClusterScope], Iterable[RowT]]
 ) -> Table:
     def read_rows(scan: Scan, writer: RowWriter) -> Coverage:
+        notes: list[str] = []
+
         def read_cluster(scope: ClusterScope) -> None:
             all_columns: Columns[RowT] = {"cluster": (TEXT, lambda _: scope.cluster), **columns}
             getters = [all_columns[name][1] for name in scan.columns]
-            rows = ((get_cell(row) for get_cell in getters) for row in list_rows(scope))
-            writer.add_rows([None if cell == "" else cell for cell in cells] for cells in rows)
+            rows = list(list_rows(scope))
+            notes.extend(iter_column_notes(columns, scan.columns, rows))
+            cells_by_row = ((get_cell(row) for get_cell in getters) for row in rows)
+            writer.add_rows([None if cell == "" else cell for cell in cells] for cells in cells_by_row)
 
-        return Coverage(read_clusters(context, scan, read_cluster))
+        scope_text = read_clusters(context, scan, read_cluster)
+        return Coverage(scope_text, notes)
 
     types = {"cluster": TEXT} | {name: column_type for name, (column_type, _) in columns.items()}
     return Table(title, TableSchema(types), read_rows, is_source=True)

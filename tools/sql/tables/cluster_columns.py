@@ -23,6 +23,7 @@ from interlock.tools.sql.messages import EXACT, FLAG, JSON, REAL, TEXT, TIME, WH
 RowT = TypeVar("RowT")
 Columns: TypeAlias = Mapping[str, tuple[str, Callable[[RowT], object]]]
 """The type of each column, and how to get its cell."""
+_MIG_PREFIX = "nvidia.com/mig-"
 
 
 @dataclass(frozen=True)
@@ -122,6 +123,30 @@ def _sum_node_requests(row: Node, resource: str) -> Decimal:
     return sum((_read_pod_request(pod, resource) for pod in row.pods), Decimal(0))
 
 
+def _has_pod_amount(name: str, pod: KubeObject) -> bool:
+    """Return whether the pod, or else each of its main and sidecar containers, sets an amount such as `limits.cpu`."""
+    if parse_quantity(get_container_amount(pod.get_child("spec"), name)):
+        return True
+    specs = (container.spec for container in iter_containers(pod) if container.type != "init")
+    return all(parse_quantity(get_container_amount(spec, name)) for spec in specs)
+
+
+def _list_mig_profiles(amounts: JsonView) -> list[str]:
+    return [resource for resource in amounts.raw if resource.startswith(_MIG_PREFIX)]
+
+
+def _count_mig_slices(amounts: JsonView) -> int:
+    return int(sum(parse_quantity(amounts.get_text(profile)) or 0 for profile in _list_mig_profiles(amounts)))
+
+
+def _count_pod_mig_slices(pod: KubeObject) -> int:
+    profiles: set[str] = set()
+    for container in iter_containers(pod):
+        # Kubernetes accepts no request for a device without an equal limit.
+        profiles.update(_list_mig_profiles(container.spec.get_child("resources", "limits")))
+    return int(sum(_read_pod_request(pod, profile) for profile in profiles))
+
+
 OBJECT_COLUMNS: Columns[KubeObject] = {
     "namespace": (TEXT, lambda row: row.namespace),
     "name": (TEXT, lambda row: row.name),
@@ -144,6 +169,11 @@ POD_COLUMNS: Columns[KubeObject] = {
     "started_at": (TIME, lambda pod: pod.get_time("status", "startTime")),
     "finished_at": (TIME, _find_end_time),
     "uses": (f"{TEXT}[]", _list_used_objects),
+    "has_cpu_request": (FLAG, partial(_has_pod_amount, "requests.cpu")),
+    "has_memory_request": (FLAG, partial(_has_pod_amount, "requests.memory")),
+    "has_cpu_limit": (FLAG, partial(_has_pod_amount, "limits.cpu")),
+    "has_memory_limit": (FLAG, partial(_has_pod_amount, "limits.memory")),
+    "mig_slices": (WHOLE, _count_pod_mig_slices),
 }
 CONTAINER_COLUMNS: Columns[Container] = {
     "namespace": (TEXT, lambda row: row.pod.namespace),
@@ -161,10 +191,14 @@ CONTAINER_COLUMNS: Columns[Container] = {
     "started_at": (TIME, lambda row: row.state.get_time("startedAt")),
     "finished_at": (TIME, lambda row: row.state.get_time("finishedAt")),
     "spec": (JSON, lambda row: row.spec.raw),
+    "last_exit_code": (WHOLE, lambda row: row.status.get_int("lastState", "terminated", "exitCode")),
+    "last_finished_at": (TIME, lambda row: row.status.get_time("lastState", "terminated", "finishedAt")),
+    "mig_slices": (WHOLE, lambda row: _count_mig_slices(row.spec.get_child("resources", "limits"))),
 }
 NODE_LOAD_COLUMNS: Columns[Node] = {
     **_build_amount_columns("request", _sum_node_requests, "gpus_requested"),
     "pod_count": (WHOLE, lambda row: len(row.pods)),
+    "mig_slices_requested": (WHOLE, lambda row: sum(map(_count_pod_mig_slices, row.pods))),
 }
 NODE_COLUMNS: Columns[Node] = {
     "name": (TEXT, lambda row: row.node.name),
@@ -175,6 +209,10 @@ NODE_COLUMNS: Columns[Node] = {
     "unschedulable": (FLAG, lambda row: bool(row.node.get_bool("spec", "unschedulable"))),
     **_build_amount_columns("allocatable", _read_allocatable_amount, "gpus_allocatable"),
     **NODE_LOAD_COLUMNS,
+    "mig_slices_allocatable": (
+        WHOLE,
+        lambda row: _count_mig_slices(row.node.get_child("status", "allocatable")),
+    ),
 }
 EVENT_COLUMNS: Columns[KubeObject] = {
     "namespace": (TEXT, lambda event: event.namespace),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from datetime import UTC, datetime, timedelta
+from itertools import pairwise
 
 from pydantic import JsonValue
 
@@ -29,6 +30,9 @@ _USUAL_SCRAPE_SECONDS = 60
 _SAMPLING_NOTE = (
     "The values are {} seconds apart. For what lies between, use PromQL's max_over_time or increase."
 )
+_RESET_NOTE = "A series falls. If it is a counter, it was reset, and a difference of its values is wrong: use PromQL's increase."
+_COUNTER_PATTERN = re.compile(r"_(?:total|count|sum|bucket)(?![\w:])")
+_MATCHERS_PATTERN = re.compile(r"\{[^{}]*\}")
 _MODULE_PATTERN = re.compile(r"(?:module\.[\w-]+(?:\[[^\]]*\])?\.)+")
 
 
@@ -110,9 +114,20 @@ def _open_series(title: str, evidence: Evidence) -> Table:
     scope = f"{len(report.series)} series, {window}{f', unit {report.unit}' if report.unit else ''}"
     start = datetime.fromisoformat(report.start) - timedelta(seconds=report.step)
     notes = [("value", _SAMPLING_NOTE.format(report.step))] if report.step > _USUAL_SCRAPE_SECONDS else []
+    if _has_counter_reset(report):
+        notes.append(("value", _RESET_NOTE))
     if omits_namespaces(report.query):
         report_gap("metrics", "restricted", "the series of namespaces that the policy keeps from you")
     return limit_to_window(build_record_table(title, records, schema, scope, notes), start)
+
+
+def _has_counter_reset(report: MetricReport) -> bool:
+    """A counter is known by Prometheus' naming rules. Its rate over a range, or a ratio, may fall without a reset."""
+    expression = _MATCHERS_PATTERN.sub("", report.query)
+    if "[" in expression or "/" in expression or not _COUNTER_PATTERN.search(report.query):
+        return False
+    steps = (step for series in report.series for step in pairwise(series.points))
+    return any(later_value < value for (_, value), (_, later_value) in steps)
 
 
 def _open_reviewed_changes(title: str, evidence: Evidence) -> Table:
