@@ -81,7 +81,7 @@ def test_a_search_that_finds_nothing_says_so(folder: Path, calls: MakeCalls) -> 
     )
     assert (
         found.text
-        == "0 log lines found: text=nobody said this in the last 60 minutes (read 142 lines); secrets and card numbers are not searched, and an e-mail address or IBAN is found only as a whole"
+        == "0 log lines found: text=nobody said this in the last 60 minutes (read 142 lines; oldest line read: 2026-03-02T10:00:42Z); secrets and card numbers are not searched, and an e-mail address or IBAN is found only as a whole"
     )
 
 

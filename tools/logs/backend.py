@@ -56,6 +56,8 @@ class LogQuery:
     """A last test, which a line must pass before it is returned or counted."""
     line_filter: LineFilter | None = field(default=None, compare=False)
     """Redacts the lines and then matches the asker's criteria. `text` and `regex` only hold what the store may see."""
+    word_text: str = ""
+    """A longer literal around `text`, to search for as whole words where the scan ends."""
     has_fixed_text: bool = False
     """Whether a fixed check took `text` from the name of an existing object, so that it is nobody's guess."""
     take_line: Callable[[LogLine], None] | None = field(default=None, compare=False)
@@ -71,6 +73,11 @@ class LogQuery:
     def criteria(self) -> LogQuery:
         """The query with the asker's `text` and `regex`, whether or not the store may see them."""
         return self.line_filter.criteria if self.line_filter else self
+
+    @property
+    def merges_traces(self) -> bool:
+        """Whether a stack trace joins its error. In a table, each line stays a row under every condition."""
+        return bool(self.level) and self.take_line is None
 
     @property
     def has_content_filter(self) -> bool:

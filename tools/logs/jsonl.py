@@ -120,6 +120,7 @@ class JsonLinesLogs:
                 for line_number, raw_line in iter_numbered_lines(file, collector):
                     if raw_line is None or raw_line.strip():
                         collector.add_line(_parse_raw_log_line(raw_line, path.name, line_number, collector))
+                        collector.note_first_time(collector.previous_time)
         except OSError as error:
             collector.notes.append(
                 report_partial_read("logs", f"{path.name} was not read: {error.strerror or error}")
@@ -174,6 +175,8 @@ class JsonLinesLogs:
             collector.add_line(line)
         collector.settle_queued_lines(is_end=True)
         collector.scanned = scanned_before + block_index.line_count
+        if collector.query.needs_total:
+            collector.note_first_time(block_index.starts[0][2])
 
 
 @dataclass
@@ -193,6 +196,7 @@ class LineCollector:
     withheld_count: int = 0
     invalid_utf8_count: int = 0
     newest_outside_window: datetime | None = None
+    oldest_read: datetime | None = None
     has_more: bool = False
     undated_count: int = 0
     logs_without_levels: list[str] = field(default_factory=list)
@@ -228,10 +232,14 @@ class LineCollector:
         ):
             return
         self._flush_pending_trace()
-        if self.query.level and is_level_at_least(line.level, self.query.level):
+        if self.query.merges_traces and is_level_at_least(line.level, self.query.level):
             self.trace, self._trace_at = StackTrace(line), timestamp
         else:
             self._collect_line_if_matching(line, timestamp, passed_prefilter=passed_prefilter)
+
+    def note_first_time(self, timestamp: datetime | None) -> None:
+        """Note where the read of a file starts. A later line must not decide this, because a prefilter chose it."""
+        self.oldest_read = min(filter(None, (self.oldest_read, timestamp)), default=None)
 
     def add_neighbour(self, line: LogLine) -> None:
         """Add a line that cannot match, but that can mark a later one as secret."""
@@ -302,6 +310,7 @@ class LineCollector:
             notes=tuple(self.notes),
             invalid_utf8_count=self.invalid_utf8_count,
             has_more=self.has_more,
+            oldest_read=self.oldest_read,
             undated_count=self.undated_count,
             logs_without_levels=tuple(self.logs_without_levels),
         )

@@ -176,6 +176,7 @@ class PodLogStore:
             tuple(newest_lines), len(lines_in_window), sum(map(len, logs)), complete=not self._notes, outside_window_count=len(times_outside_window),
             newest_outside_window=max(times_outside_window, default=None), notes=tuple(self._notes),
             has_more=bool(self._cut_runs), pods_read=pods_read, remarks=(*(missing_log_notes if is_harmless else ()), *deletion_notes, *_describe_retained_logs(retained_logs)),
+            oldest_read=min((log[0].at for log in logs if log and log[0].at), default=None),
             logs_without_levels=tuple(log[0].path for log in logs if query.level and is_mostly_without_levels(log)),
         )  # fmt: skip
 

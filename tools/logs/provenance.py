@@ -117,7 +117,12 @@ def describe_empty_result(page: LogPage, query_description: str, query: LogQuery
 
 
 def describe_search_coverage(page: LogPage) -> str:
-    """Describe which stores, or how many lines and pods, the search read."""
+    """Describe which stores, or how many lines and pods, the search read, and how far back."""
+    reach = f"; oldest line read: {format_time(page.oldest_read)}" if page.oldest_read else ""
+    return _describe_read_amount(page) + reach
+
+
+def _describe_read_amount(page: LogPage) -> str:
     if page.pods_read:
         return f"read {format_count(page.scanned, 'line')} of {format_count(len(page.pods_read), 'pod')}"
     if not page.searched_stores:

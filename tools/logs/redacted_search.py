@@ -76,7 +76,8 @@ def search_with_store_filter(
     for other_page in other_pages:
         page = _merge_pages(page, other_page, query.limit)
     if line_filter.has_criteria and not (page.unparsed_count or page.invalid_utf8_count):
-        return replace(page, scanned=page.total)  # the store has also sent the hidden matches
+        # The store has also sent the hidden matches.
+        return replace(page, scanned=page.total, oldest_read=page.lines[0].at if page.lines else None)
     return page
 
 

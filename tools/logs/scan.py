@@ -109,6 +109,7 @@ class FileScan:
         """
         rows = [row for row in block.content[:_EDGE_BYTES].split(b"\n")[:_MAX_UNDATED_ROWS] if row.strip()]
         self._collector.previous_time = self._find_first_timestamp(iter(rows))
+        self._collector.note_first_time(self._collector.previous_time)
         lines = filter(None, (self._parse_line(0, row) for row in rows))
         if self._collector.query.level and is_mostly_without_levels(lines):
             self._collector.logs_without_levels.append(self._path)

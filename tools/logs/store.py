@@ -227,7 +227,9 @@ def collect_newest_matches(
     def iter_candidates() -> Iterator[tuple[LogLine, _Candidate | None]]:
         scanned_lines = iter_lines_up_to_scan_limit()
         for line in (
-            merge_stack_traces_newest_first(scanned_lines, query.level) if query.level else scanned_lines
+            merge_stack_traces_newest_first(scanned_lines, query.level)
+            if query.merges_traces
+            else scanned_lines
         ):
             is_match = match_line_against_query(line, remaining_query) == "yes" and extra_filter(line)
             yield line, _Candidate(scanned_count, can_show_line(line, may_see)) if is_match else None
@@ -246,6 +248,8 @@ def collect_newest_matches(
 
 def choose_scan_limit(query: LogQuery) -> int:
     """Return the most lines to read from a store that pages, and that charges nothing for it."""
+    if query.take_line:
+        return MAX_UNFILTERED_LINES
     return MAX_UNFILTERED_LINES if query.hides_criteria and query.needs_total else MAX_SCANNED_LINES
 
 
@@ -303,7 +307,7 @@ def _drop_irrelevant_fields(line: LogLine, query: LogQuery) -> LogLine:
         has_text = criteria.text and criteria.text.casefold() in text.casefold()
         return bool(has_text or (criteria.regex and compile_user_pattern(criteria.regex).search(text)))
 
-    if not line.fields:
+    if query.take_line or not line.fields:
         return line
     return replace(
         line, fields={name: value for name, value in line.fields.items() if is_relevant_field(name)}

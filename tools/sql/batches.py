@@ -7,6 +7,7 @@ import time
 import zlib
 from collections.abc import Callable, Iterable, Sequence
 from itertools import islice
+from string import ascii_letters, digits
 
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import BadInput
@@ -18,18 +19,26 @@ MAX_READ_SECONDS = 300
 _MAX_PACKED_BYTES = 100_000_000
 _BATCH_BYTES = 500_000
 _PROGRESS_ROWS = 100_000
-_DIGITS, _WIDE_DIGITS = "0123456789", "".join(map(chr, range(0xFF10, 0xFF1A)))
-_TO_WIDE, _TO_PLAIN = str.maketrans(_DIGITS, _WIDE_DIGITS), str.maketrans(_WIDE_DIGITS, _DIGITS)
+_TO_WIDE = {ord(sign): ord(sign) + 0xFEE0 for sign in ascii_letters + digits}
+_TO_PLAIN = {wide: plain for plain, wide in _TO_WIDE.items()}
+_MARKER_WORDS_PATTERN = re.compile(
+    r"<(?:secret:connection-string#[0-9]{1,12} [a-z0-9]++|secret:[a-z0-9-]*+|card:[a-z]*+"
+    r"|(?:secret|card|email|iban)(?=[#>%']))"
+)
+"""Also matches the start of a marker in a query. A card's last digits and a connection's target stay."""
 _MARKER_NUMBER_PATTERN = re.compile(r"#\d{12}(?=[> ])")
+_MASKED_MARKER_PATTERN = re.compile(r"<[\uff21-\uff5a][\uff10-\uff5a0-9:# -]*+|#\d{12}(?=[> ])")
 
 
 def mask_marker_numbers(text: str) -> str:
-    """Write the markers' numbers in other digits, so that `LIKE '%500%'` cannot match one."""
-    return _MARKER_NUMBER_PATTERN.sub(lambda number: number[0].translate(_TO_WIDE), text)
+    """Write the markers' words and numbers in other signs, so that `LIKE '%email%'` or `'%500%'` cannot match one."""
+    for pattern in (_MARKER_WORDS_PATTERN, _MARKER_NUMBER_PATTERN):
+        text = pattern.sub(lambda part: part[0].translate(_TO_WIDE), text)
+    return text
 
 
 def restore_marker_numbers(text: str) -> str:
-    return _MARKER_NUMBER_PATTERN.sub(lambda number: number[0].translate(_TO_PLAIN), text)
+    return _MASKED_MARKER_PATTERN.sub(lambda marker: marker[0].translate(_TO_PLAIN), text)
 
 
 class ReadBudget:
@@ -84,4 +93,4 @@ class RowWriter:
         for index, batch in enumerate(self.batches):
             content = zlib.decompress(batch)
             if (new_content := rewrite_json(content)) != content:
-                self.batches[index] = zlib.compress(new_content, 1)
+                self.batches[index] = zlib.compress(mask_marker_numbers(new_content.decode()).encode(), 1)

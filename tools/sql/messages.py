@@ -41,6 +41,8 @@ class Scan:
     start_seconds: float | None = None
     end_seconds: float | None = None
     spans_clusters: bool = False
+    patterns: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    """What a column's cells must contain in some letter case. `%` and `_` can be the wildcards of LIKE."""
 
     @property
     def start(self) -> datetime | None:

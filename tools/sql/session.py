@@ -14,6 +14,7 @@ from dataclasses import replace
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.evidence.gaps import list_current_gaps
+from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
 from interlock.tools.sql.batches import ReadBudget, RowWriter, mask_marker_numbers, restore_marker_numbers
 from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import Scan, TableCall, TableSchema
@@ -53,12 +54,14 @@ class QuerySession:
         self._tables: dict[str, Table] = {}
         self._reads: list[TableRead] = []
         self._notes: list[str] = []
+        self._written_values: dict[str, str] = {}
         self._readers = _OTHER_READERS
         self._held_places = ExitStack()
 
     def run_query(self, query: str) -> SqlResult:
         context = self._context
         question_text = (context.get_backend(QueryInputs) or QueryInputs()).question_text
+        self._written_values = dict(context.redaction.hidden_values.redactor.iter_personal_values(query))
         try:
             answer = run_engine(
                 self.open_table,
@@ -138,7 +141,18 @@ class QuerySession:
             if all(re.fullmatch(r"[\w.:/@-]+", text) for text in texts)
             and redactor.clean_texts(texts) == [*texts]
         }
-        return replace(scan, values=values)
+        patterns = {
+            column: tuple(map(self._resolve_pattern, texts)) for column, texts in scan.patterns.items()
+        }
+        return replace(scan, values=values, patterns=patterns)
+
+    def _resolve_pattern(self, pattern: str) -> str:
+        """Return the address or IBAN that a pattern names, because a reader cannot search for its marker."""
+        marker = PERSONAL_MARKER_PATTERN.search(restore_marker_numbers(pattern))
+        if marker is None:
+            return pattern
+        spellings = self._context.redaction.hidden_values.list_typed_spellings(marker[0])
+        return spellings[0] if spellings else self._written_values.get(marker[0], pattern)
 
     def _restore_cell(self, cell: Cell) -> Cell:
         """A computed number can pass for a card number. No card was in the rows, so it gets separators instead."""

@@ -73,11 +73,12 @@ def test_a_search_that_was_cut_is_not_called_empty(
 
 
 def test_a_search_that_read_everything_says_what_it_read(tmp_path: Path, command: Command) -> None:
-    source = files(tmp_path, f"{minutes_ago(1).isoformat()} INFO up")
+    time_text = f"{minutes_ago(1):%Y-%m-%dT%H:%M:%SZ}"
+    source = files(tmp_path, f"{time_text} INFO up")
     assert command(source, "logs", "--level", "error") == (
         0,
         "",
-        "0 log lines found: level=error in the last 60 minutes (searched prod, 1 line checked)\n",
+        f"0 log lines found: level=error in the last 60 minutes (searched prod, 1 line checked; oldest line read: {time_text})\n",
     )
 
 

@@ -21,6 +21,8 @@ CONDITIONS = (
     "namespace LIKE 'n%'", "upper(pod) = 'P1'", "pod IS NOT DISTINCT FROM 'p2'", "pod COLLATE NOCASE = 'P1'", "status = 3",
     "ts > '1970-01-01 00:00:20'", "ts <= to_timestamp(40)", "ts BETWEEN to_timestamp(5) AND to_timestamp(9)",
     "date_trunc('minute', ts) = to_timestamp(0)", "fields->>'size' = '7'", "pod IN ('p1', NULL)",
+    "pod LIKE 'p1%'", "pod ILIKE '%P_'", "pod NOT LIKE '%1'", "contains(namespace, '2')", "contains('p1 p2', pod)",
+    "pod >= 'p0' AND pod < 'p2'", "replace(pod, 'p', 'q') LIKE '%q1%'", "(fields->>'size') LIKE '%1%'",
 )  # fmt: skip
 SHAPES = (
     "SELECT count(*) FROM logs WHERE {} AND {} AND {}",
@@ -61,6 +63,9 @@ def test_reading_only_the_scan_gives_the_result_of_reading_everything(database, 
         select = format_select(database, tree)
         for scan in plan_scans(database, select, names).values():
             conditions = [f"{column} IN {list(values)}" for column, values in scan.values.items()]
+            conditions += [
+                f"{name}::TEXT ILIKE '%{text}%'" for name in scan.patterns for text in scan.patterns[name]
+            ]
             conditions.append(f"ts BETWEEN '{scan.start or '-infinity'}' AND '{scan.end or 'infinity'}'")
             fill_logs(database, ", ".join(scan.columns) or "NULL AS pod", " AND ".join(conditions))
         assert database.execute(select).fetchall() == expected_rows, query
@@ -71,6 +76,22 @@ def test_a_scan_has_only_what_the_query_needs(database):
     query = "WITH recent AS (FROM logs WHERE ts > to_timestamp(5)) SELECT count(*) FROM recent WHERE pod IN ('a', 'b')"
     scan = plan_scans(database, query, ["logs"])["logs"]
     assert (scan.columns, scan.values, scan.start_seconds) == (("pod", "ts"), {"pod": ("a", "b")}, 5)
+
+
+@pytest.mark.parametrize(
+    ("condition", "patterns"),
+    [
+        ("pod LIKE 'ab%'", {"pod": ("ab",)}),
+        ("lower(pod) LIKE '%a_b%'", {"pod": ("%a_b%",)}),
+        ("pod = 'a' AND (fields->>'path') = '/pay'", {"pod": ("a",), "fields": ("/pay",)}),
+    ],
+)
+def test_a_scan_has_the_texts_that_its_rows_need(database, condition, patterns):
+    fill_logs(database, condition="false")
+    assert (
+        plan_scans(database, f"SELECT status FROM logs WHERE {condition}", ["logs"])["logs"].patterns
+        == patterns
+    )
 
 
 def trace_constants(database, query):

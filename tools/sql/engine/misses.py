@@ -87,7 +87,8 @@ class MissFinder:
         """Name each used value that holds markers. A document counts only if it is used as a whole."""
         accesses = [(node, access) for node in iter_nodes(tree) if (access := self._parse_access(node))]
         parent_ids = {id(operand) for node, _ in accesses for operand in list_operands(node)}
-        query = "SELECT '' FROM found WHERE regexp_matches(value, '<(secret:|card:|email|iban)') LIMIT 1"
+        # A marker's letters are the full-width ones; see `batches`.
+        query = "SELECT '' FROM found WHERE regexp_matches(value, '<[\uff41-\uff5a]{4}') LIMIT 1"
         for access in dict.fromkeys(access for node, access in accesses if id(node) not in parent_ids):
             if self._select_values(access, query):
                 yield f"{access} holds hidden values. No part of one can match, and those without a number all look equal."

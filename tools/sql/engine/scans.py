@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
+from interlock.tools.sql.engine.required_texts import iter_expression_texts, iter_filter_texts
 from interlock.tools.sql.engine.syntax import ROW_FUNCTIONS, Node, fetch_text, iter_nodes
 from interlock.tools.sql.messages import TEXT, TIME_COLUMN, Scan
 
@@ -29,23 +30,33 @@ def plan_scans(connection: DuckDBPyConnection, query: str, table_names: Collecti
     if plan["error"]:
         raise BadInput(plan["error_message"])
     scans_by_table = defaultdict(list)
+    conditions_by_node_id = {}
     for node in iter_nodes(plan):
+        if node.get("type") == "LOGICAL_FILTER":
+            conditions_by_node_id[id(node["children"][0])] = node["expressions"]
         if node.get("type") != "LOGICAL_GET" or node["qname"]["path"][-1] in ROW_FUNCTIONS:
             continue
         name = node.get("function_data", {}).get("table")
         if name not in table_names:
             raise BadInput("the engine's own tables cannot be read", hint="DESCRIBE pods lists columns")
-        scans_by_table[name].append(_parse_scan(node))
+        scans_by_table[name].append(_parse_scan(node, conditions_by_node_id.get(id(node), ())))
     return {name: _merge_scans(scans_by_table[name]) for name in table_names if name in scans_by_table}
 
 
-def _parse_scan(node: Node) -> Scan:
+def _parse_scan(node: Node, later_conditions: Sequence[Node]) -> Scan:
     names = dict(enumerate(node["names"]))
     columns = [names.get(column["index"], "") for column in node["column_indexes"]]
     filters = {columns[entry["key"]]: entry["value"] for entry in node["table_filters"].get("filters", ())}
     values = {column: _list_allowed_texts(condition) for column, condition in filters.items()}
     time_filter = filters.get(TIME_COLUMN, {})
+    patterns = {column: tuple(iter_filter_texts(condition)) for column, condition in filters.items()}
+    output_columns = [columns[index] for index in node["projection_ids"]] or columns
+    for condition in later_conditions:
+        for position, text in iter_expression_texts(condition):
+            column = output_columns[position]
+            patterns[column] = (*patterns.get(column, ()), text)
     return Scan(
+        patterns=patterns,
         columns=tuple(filter(None, columns)),
         values={column: texts for column, texts in values.items() if texts},
         start_seconds=max(_iter_time_bounds(time_filter, "COMPARE_GREATERTHAN"), default=None),
@@ -89,6 +100,12 @@ def _merge_scans(scans: Sequence[Scan]) -> Scan:
             column: tuple(sorted({text for scan in scans for text in scan.values[column]}))
             for column in scans[0].values
             if all(column in scan.values for scan in scans)
+        },
+        patterns={
+            column: tuple(
+                text for text in texts if all(text in scan.patterns.get(column, ()) for scan in scans)
+            )
+            for column, texts in scans[0].patterns.items()
         },
         start_seconds=min(starts) if len(starts) == len(scans) else None,
         end_seconds=max(ends) if len(ends) == len(scans) else None,

@@ -51,7 +51,7 @@ def iter_log_rows(
     needs_duration = "duration_ms" in columns
     for at, text in lines:
         cells[TIME_COLUMN] = at
-        cells["message"] = text
+        cells["message"] = known_cells.get("message", text)
         if needs_level:
             cells["level"] = parse_log_line(text).level or None
         if needs_fields:

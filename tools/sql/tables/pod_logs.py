@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from datetime import datetime, timedelta
 from functools import partial
 
 from interlock.core.cancellation import map_in_threads
+from interlock.core.clock import format_time
 from interlock.core.clusters.log_redaction import redact_log
 from interlock.core.clusters.reader import is_log_cut
 from interlock.core.errors import BadInput, InterlockError, NotServed, UnknownName
@@ -26,22 +28,39 @@ FIRST_PAGE_BYTES, _PAGE_BYTES = 2_000_000, 16_000_000
 _PARALLEL_READS = 8
 _CLOCK_MARGIN_SECONDS = 5
 _REDACTED_LINES, _NEIGHBOUR_LINES = 4_000, 200
+_USUAL_SILENCE = timedelta(minutes=10)
 _Run = tuple[Container, bool]
 """A container, and whether its previous run is meant."""
 
 
 def read_pod_logs(context: Context, scan: Scan, writer: RowWriter) -> Coverage:
     all_containers: list[Container] = []
+    first_times: list[tuple[_Run, datetime]] = []
 
     def read_cluster(scope: ClusterScope) -> None:
         containers = _select_containers(scope)
         all_containers.extend(containers)
-        _read_runs(scope, [run for container in containers for run in _list_runs(container, scan)], writer)
+        runs = [run for container in containers for run in _list_runs(container, scan)]
+        first_times.extend(_read_runs(scope, runs, writer))
 
     place = read_clusters(context, scan, read_cluster)
     pod_count = len({id(container.pod) for container in all_containers})
     origin = f"what the cluster still keeps of {format_count(pod_count, 'pod')}"
-    return Coverage("; ".join(filter(None, (origin, place))), _describe_limits(all_containers, scan))
+    reach = f"oldest line read: {format_time(min(at for _, at in first_times))}" if first_times else ""
+    notes = [*_describe_limits(all_containers, scan), *_describe_late_starts(first_times, scan)]
+    return Coverage("; ".join(filter(None, (origin, place, reach))), notes)
+
+
+def _describe_late_starts(first_times: Sequence[tuple[_Run, datetime]], scan: Scan) -> Iterator[str]:
+    """The API does not say whether a log was rotated. One that starts long after its container may have been."""
+    late_logs = []
+    for (container, is_previous), first_time in first_times:
+        state = container.status.get_child("lastState", "terminated") if is_previous else container.state
+        started_at = state.get_time("startedAt") or first_time
+        if scan.start and first_time - max(started_at, scan.start) > _USUAL_SILENCE:
+            late_logs.append(f"{container.pod.name}/{container.name} at {format_time(first_time)}")
+    if late_logs:
+        yield f"This may be partial: some logs start late, as they were silent or rotated: {format_name_list(late_logs, 3)}."
 
 
 def _name_container(container: Container) -> dict[str, str]:
@@ -105,8 +124,10 @@ def _describe_limits(containers: Sequence[Container], scan: Scan) -> list[str]:
     return notes
 
 
-def _read_runs(scope: ClusterScope, runs: Sequence[_Run], writer: RowWriter) -> None:
+def _read_runs(scope: ClusterScope, runs: Sequence[_Run], writer: RowWriter) -> list[tuple[_Run, datetime]]:
+    """Write the rows, and return the time of each log's first line."""
     scan = scope.scan
+    first_times = []
     failures: dict[str, InterlockError] = {}
     fetch_first_page = partial(_fetch_page, scope, start_seconds=scan.start_seconds, size=FIRST_PAGE_BYTES)
     for offset in range(0, len(runs), _PARALLEL_READS):
@@ -114,6 +135,8 @@ def _read_runs(scope: ClusterScope, runs: Sequence[_Run], writer: RowWriter) -> 
         for run, page in zip(group, map_in_threads(fetch_first_page, group, _PARALLEL_READS), strict=True):
             container, is_previous = run
             cells = {"cluster": scope.cluster, **_name_container(container)}
+            if isinstance(page, str) and (first_time := parse_time_or_none(page[:40].partition(" ")[0])):
+                first_times.append((run, first_time))
             errors: list[InterlockError] = []
             lines = _iter_lines(scope, run, page, errors)
             if FREE_TEXT_COLUMNS.intersection(scan.columns):
@@ -124,6 +147,7 @@ def _read_runs(scope: ClusterScope, runs: Sequence[_Run], writer: RowWriter) -> 
     if failures:
         reason = next(iter(failures.values())).message
         report_gap("pod logs", "cut", f"the logs of {format_name_list(list(failures))} ({reason})")
+    return first_times
 
 
 def _fetch_page(
