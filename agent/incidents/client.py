@@ -10,6 +10,7 @@ from __future__ import annotations
 import logging
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
@@ -21,7 +22,7 @@ from interlock.agent.incidents.answers import restrict_incident_to_reader
 from interlock.agent.incidents.fix import Fix, describe_fix
 from interlock.agent.incidents.grouping import compute_alert_fingerprint
 from interlock.agent.incidents.incident import Incident
-from interlock.agent.incidents.intake import AlertIntake, IntakeSummary
+from interlock.agent.incidents.intake import AlertDelivery, AlertIntake, IntakeSummary
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.routing.target_cluster import find_alert_cluster
@@ -32,6 +33,7 @@ from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.policy import AuthzRequest, authorize, enforce
+from interlock.core.store.group_commit import GroupCommitter
 
 if TYPE_CHECKING:
     from interlock.agent.incidents.answers import IncidentServices
@@ -51,7 +53,8 @@ class IncidentClient:
         self.settings = runtime.settings.get_section(AlertsSettings)
         self.incidents = IncidentStore(runtime.store, SystemClock())
         jobs = JobQueue(runtime.store, self.incidents.clock, "alerts")
-        self._intake = AlertIntake(self.incidents, jobs, self.settings, self._resolve_alert_cluster)
+        intake = AlertIntake(self.incidents, jobs, self.settings, self._resolve_alert_cluster)
+        self._committer = GroupCommitter(self.incidents.lock_alerts, partial(self._ingest_and_audit, intake))
 
     def receive_alerts(
         self, alerts: Sequence[Alert], sender: Principal, *, is_authenticated: bool = False
@@ -62,34 +65,36 @@ class IncidentClient:
 
         Raises StoreFailed if the alerts could not be stored.
         """
-        return self._ingest_and_audit(self._intake, alerts, sender, is_authenticated=is_authenticated)
+        delivery = AlertDelivery(self._redact_alerts(alerts), sender.id, is_authenticated)
+        summary, record = self._committer.commit_request(delivery)
+        self._runtime.audit.written(record)
+        return summary
 
     def _ingest_and_audit(
-        self, alert_intake: AlertIntake, alerts: Sequence[Alert], sender: Principal, *, is_authenticated: bool
-    ) -> IntakeSummary:
-        records: list[Record] = []
-
-        def append_audit_record(connection: Connection, intake: IntakeSummary) -> None:
+        self, intake: AlertIntake, connection: Connection, deliveries: Sequence[AlertDelivery]
+    ) -> list[tuple[IntakeSummary, Record]]:
+        summaries = intake.ingest_deliveries(connection, deliveries)
+        entries = []
+        for delivery, summary in zip(deliveries, summaries, strict=True):
             audit_fields: dict[str, JsonValue] = {
-                "principal": sender.id,
-                "alerts": len(alerts),
-                "incidents": list(intake.incidents),
-                "dropped": intake.dropped,
+                "principal": delivery.sender,
+                "alerts": len(delivery.alerts),
+                "incidents": list(summary.incidents),
+                "dropped": summary.dropped,
             }
-            records.append(self._runtime.audit.append_in(connection, "alerts.received", audit_fields))
-
-        intake = alert_intake.ingest_alerts(
-            self._redact_alerts(alerts), append_audit_record, is_authenticated=is_authenticated
-        )
-        self._runtime.audit.written(records[0])
-        return intake
+            entries.append(("alerts.received", audit_fields))
+        records = self._runtime.audit.append_all_in(connection, entries)
+        return list(zip(summaries, records, strict=True))
 
     def store_own_alert(self, alert: Alert, cluster: str, sender: Principal) -> str:
         """Store an alert that Interlock raised itself, without a triage. Return the id of its incident, or ''."""
         settings = self.settings.model_copy(update={"rules": (TriageRule(care="list"),)})
         jobs = JobQueue(self._runtime.store, self.incidents.clock, "alerts")
         intake = AlertIntake(self.incidents, jobs, settings, lambda _: cluster)
-        self._ingest_and_audit(intake, [alert], sender, is_authenticated=False)
+        delivery = AlertDelivery(self._redact_alerts([alert]), sender.id)
+        with self.incidents.lock_alerts() as connection:
+            [(_, record)] = self._ingest_and_audit(intake, connection, [delivery])
+        self._runtime.audit.written(record)
         return self.incidents.find_id_by_fingerprint(compute_alert_fingerprint(alert))
 
     def fetch_pagerduty_labels(self, incident: str) -> Mapping[str, str]:

@@ -2,15 +2,15 @@
 nothing.
 
 An alert is identified by its fingerprint and start time, so a repeated, duplicated or late delivery changes
-nothing. A resolution that arrives before its alert is stored for a day without an incident. Deliveries are
-processed one at a time across all processes. Each changed incident gets its background jobs.
+nothing. A resolution that arrives before its alert is stored for a day without an incident. One process
+writes at a time, for all deliveries that wait in it. Each changed incident gets its background jobs.
 """
 
 from __future__ import annotations
 
 import json
 import secrets
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
@@ -71,6 +71,15 @@ class IntakeSummary:
     dropped: int
 
 
+@dataclass(frozen=True)
+class AlertDelivery:
+    """The redacted alerts of one webhook call. With `is_authenticated`, they count for the night rule."""
+
+    alerts: Sequence[Alert]
+    sender: str = ""
+    is_authenticated: bool = False
+
+
 class AlertIntake:
     """The entry point for incoming alerts. `resolve_cluster` returns the cluster that an alert is about."""
 
@@ -86,34 +95,24 @@ class AlertIntake:
         self._settings = settings
         self._resolve_cluster = resolve_cluster
 
-    def ingest_alerts(
-        self,
-        alerts: Sequence[Alert],
-        before_commit: Callable[[Connection, IntakeSummary], None],
-        *,
-        is_authenticated: bool = False,
-    ) -> IntakeSummary:
-        """Store redacted alerts and assign them to incidents.
-
-        `before_commit` can write in the same transaction. With `is_authenticated`, the alerts count for the night rule.
-
-        Raises StoreFailed if nothing could be stored. The sender should then try again.
-        """
-        now = self._incidents.clock.now()
-        with self._incidents.lock_alerts() as connection:
-            delivery = _Delivery(self._incidents, connection, self._settings, now)
-            delivery.load_known_alerts_and_incidents(alerts)
-            for alert in sorted(
-                alerts, key=lambda incoming: rank_severity(incoming.labels.get(SEVERITY_LABEL, ""))
-            ):
-                delivery.process_alert(alert, self._resolve_cluster(alert))
-            delivery.save_and_schedule_incidents(self._jobs)
-            update_firing_alerts(
-                connection, self._map_vouched_alerts(alerts if is_authenticated else ()), now
+    def ingest_deliveries(
+        self, connection: Connection, deliveries: Sequence[AlertDelivery]
+    ) -> list[IntakeSummary]:
+        """Store the alerts and assign them to incidents, in a transaction of `IncidentStore.lock_alerts`."""
+        summaries: list[IntakeSummary] = []
+        for batch_deliveries in _split_into_batches(deliveries):
+            now = self._incidents.clock.now()
+            batch = _Batch(self._incidents, connection, self._settings, now)
+            batch.load_known_alerts_and_incidents(
+                [alert for delivery in batch_deliveries for alert in delivery.alerts]
             )
-            summary = delivery.build_intake_summary()
-            before_commit(connection, summary)
-        return summary
+            vouched_alerts: list[Alert] = []
+            for delivery in batch_deliveries:
+                summaries.append(batch.process_alerts(delivery.alerts, self._resolve_cluster))
+                vouched_alerts += delivery.alerts if delivery.is_authenticated else ()
+            batch.save_and_schedule_incidents(self._jobs)
+            update_firing_alerts(connection, self._map_vouched_alerts(vouched_alerts), now)
+        return summaries
 
     def _map_vouched_alerts(self, alerts: Sequence[Alert]) -> dict[str, tuple[Alert, str]]:
         vouched_alerts = {}
@@ -125,21 +124,37 @@ class AlertIntake:
         return vouched_alerts
 
 
+def _split_into_batches(deliveries: Sequence[AlertDelivery]) -> list[list[AlertDelivery]]:
+    """Keep the order, and begin a new batch wherever a delivery depends on the stored result of an earlier one."""
+    batches: list[list[AlertDelivery]] = []
+    batch_fingerprints: set[str] = set()
+    batch_statuses: set[str] = set()
+    for delivery in deliveries:
+        fingerprints = set(map(compute_alert_fingerprint, delivery.alerts))
+        statuses = {alert.status for alert in delivery.alerts}
+        if not batches or fingerprints & batch_fingerprints or len(statuses | batch_statuses) > 1:
+            batches.append([])
+            batch_fingerprints, batch_statuses = set(), set()
+        batches[-1].append(delivery)
+        batch_fingerprints |= fingerprints
+        batch_statuses |= statuses
+    return batches
+
+
 @dataclass
 class _IncidentUpdate:
-    """The changes that one delivery made to one incident."""
+    """The changes that one batch made to one incident."""
 
     begun: list[Alert] = field(default_factory=list)
     rules: list[TriageRule] = field(default_factory=list)
-    resolved: int = 0
 
     def find_worst_severity(self, old_severity: str) -> str:
         new_severities = [alert.labels.get(SEVERITY_LABEL, "")[:64] for alert in self.begun]
         return min([old_severity, *new_severities], key=rank_severity)
 
 
-class _Delivery:
-    """Processes one webhook delivery inside its transaction."""
+class _Batch:
+    """Processes deliveries that share no alert, with one set of queries."""
 
     def __init__(
         self, incidents: IncidentStore, connection: Connection, settings: AlertsSettings, now: datetime
@@ -154,7 +169,8 @@ class _Delivery:
         self._updates_by_incident: defaultdict[str, _IncidentUpdate] = defaultdict(_IncidentUpdate)
         self._new_alert_rows: list[dict[str, JsonValue]] = []
         self._seen_fingerprints: set[str] = set()
-        self._repeated_count = self._dropped_count = 0
+        self._delivery_counts = Counter[str]()
+        self._delivery_incidents: list[str] = []
 
     def load_known_alerts_and_incidents(self, alerts: Sequence[Alert]) -> None:
         """Load the newest stored row of each of these alerts, and the incidents that still accept alerts."""
@@ -190,13 +206,26 @@ class _Delivery:
             for row in rows
         }
 
-    def process_alert(self, alert: Alert, cluster: str) -> None:
+    def process_alerts(
+        self, alerts: Sequence[Alert], resolve_cluster: Callable[[Alert], str]
+    ) -> IntakeSummary:
+        """Process one delivery, the most severe alerts first."""
+        counts = self._delivery_counts = Counter[str]()
+        self._delivery_incidents = []
+        for alert in sorted(alerts, key=lambda alert: rank_severity(alert.labels.get(SEVERITY_LABEL, ""))):
+            self._process_alert(alert, resolve_cluster(alert))
+        incident_ids = tuple(dict.fromkeys(self._delivery_incidents))
+        return IntakeSummary(
+            incident_ids, counts["begun"], counts["resolved"], counts["repeated"], counts["dropped"]
+        )
+
+    def _process_alert(self, alert: Alert, cluster: str) -> None:
         """Process one alert. A second alert with the same fingerprint in one delivery counts as a repeat."""
         fingerprint, columns = compute_alert_fingerprint(alert), incident_alert.c
         known_alert = self._known_alerts.get(fingerprint)
         starts_at = format_stored_time(alert.starts_at) if alert.starts_at else ""
         if fingerprint in self._seen_fingerprints:
-            self._repeated_count += 1
+            self._delivery_counts["repeated"] += 1
             return
         self._seen_fingerprints.add(fingerprint)
         if alert.status == "resolved":
@@ -204,7 +233,7 @@ class _Delivery:
         elif known_alert and (
             starts_at <= known_alert.starts_at if starts_at else known_alert.status == "firing"
         ):
-            self._repeated_count += 1
+            self._delivery_counts["repeated"] += 1
         else:
             early_resolution = self._early_resolutions.get(fingerprint)
             if early_resolution:
@@ -230,17 +259,6 @@ class _Delivery:
             for kind, due_at in self._update_incident_and_plan_jobs(old_row, incident_update).items():
                 jobs.schedule_job(self._connection, f"{kind}:{incident_id}", due_at)
 
-    def build_intake_summary(self) -> IntakeSummary:
-        """Return the ids of the changed incidents and the number of alerts with each outcome."""
-        incident_updates = self._updates_by_incident.values()
-        return IntakeSummary(
-            incidents=tuple(self._updates_by_incident),
-            begun=sum(len(incident_update.begun) for incident_update in incident_updates),
-            resolved=sum(incident_update.resolved for incident_update in incident_updates),
-            repeated=self._repeated_count,
-            dropped=self._dropped_count,
-        )
-
     def _process_resolved_alert(self, alert: Alert, known_alert: Row[Any] | None, starts_at: str) -> None:
         ends_at = format_stored_time(alert.ends_at or self._now)
         if (
@@ -250,7 +268,7 @@ class _Delivery:
         ):
             self._mark_alert_resolved(known_alert, ends_at)
         else:
-            self._repeated_count += 1
+            self._delivery_counts["repeated"] += 1
         # The firing alert may still arrive later. If the alert is already known, a timestamp that we chose
         # ourselves is too weak to show a new one.
         newest_start = max(
@@ -279,7 +297,9 @@ class _Delivery:
         self._connection.execute(
             update(incident_alert).where(condition).values(status="resolved", ends_at=ends_at)
         )
-        self._updates_by_incident[known_alert.incident].resolved += 1
+        self._updates_by_incident.setdefault(known_alert.incident, _IncidentUpdate())
+        self._delivery_counts["resolved"] += 1
+        self._delivery_incidents.append(known_alert.incident)
 
     def _assign_new_alert_to_incident(
         self,
@@ -291,7 +311,7 @@ class _Delivery:
     ) -> None:
         rule = find_matching_triage_rule(alert, cluster, self._settings.rules)
         if rule.care == "drop":
-            self._dropped_count += 1
+            self._delivery_counts["dropped"] += 1
             return
         group_key = build_alert_group_key(alert, self._settings)
         # No resolution arrived: some senders never send one.
@@ -312,6 +332,8 @@ class _Delivery:
         )
         self._updates_by_incident[open_incident.id].begun.append(alert)
         self._updates_by_incident[open_incident.id].rules.append(rule)
+        self._delivery_counts["begun"] += 1
+        self._delivery_incidents.append(open_incident.id)
         self._new_alert_rows.append(
             self._build_alert_row(alert, starts_at, open_incident.id, group_key, ends_at)
         )

@@ -73,7 +73,7 @@ class AuditLog:
         self._spool = spool
         self._pseudonyms = Pseudonyms()
         self._observers: list[Callable[[Record], None]] = []
-        self._committer = GroupCommitter(store, self._write_requests)
+        self._committer = GroupCommitter(store.write, self._write_requests)
 
     @property
     def store(self) -> Store:
@@ -148,6 +148,10 @@ class AuditLog:
         """
         return self._insert_records(connection, [(kind, body)], at)[0]
 
+    def append_all_in(self, connection: Connection, entries: Sequence[AuditEntry]) -> list[Record]:
+        """Write several records as `append_in` does."""
+        return self._insert_records(connection, entries)
+
     def _write_requests(
         self, connection: Connection, requests: Sequence[_AppendRequest]
     ) -> list[list[Record]]:
@@ -202,7 +206,7 @@ class AuditLog:
         They are read from the database as they are consumed.
         """
         query = select(audit).where(audit.c.seq > seq).order_by(audit.c.seq)
-        with self._store.read() as connection:
+        with self._store.read(streams_rows=True) as connection:
             limited_query = query.limit(most) if most else query
             with connection.execution_options(yield_per=_PAGE_SIZE).execute(limited_query) as rows:
                 for row in rows:
@@ -279,7 +283,7 @@ class AuditLog:
         checkpoints_by_size = {checkpoint.size: checkpoint for checkpoint in checkpoints or ()}
         query = select(audit).order_by(audit.c.seq)
         with (
-            self._store.read() as connection,
+            self._store.read(streams_rows=True) as connection,
             connection.execution_options(yield_per=_PAGE_SIZE).execute(query) as rows,
         ):
             valid_count, previous_hash, problem = _verify_chain_rows(rows, checkpoints_by_size)

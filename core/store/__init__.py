@@ -91,10 +91,15 @@ class Store:
             lock.release()
 
     @contextmanager
-    def read(self) -> Iterator[Connection]:
-        """Open a connection for reading. Raises StoreFailed if connecting or a query fails."""
+    def read(self, *, streams_rows: bool = False) -> Iterator[Connection]:
+        """Open a connection for reading. Raises StoreFailed if connecting or a query fails.
+
+        On PostgreSQL each query has its own snapshot anyway, so only a cursor is worth a transaction's round trips.
+        """
         try:
             with self._connect_with_retries(self.wait_seconds).execution_options(reading=True) as connection:
+                if self.is_shared and not streams_rows:
+                    connection.execution_options(isolation_level="AUTOCOMMIT")
                 yield connection
         except SQLAlchemyError as error:
             raise _convert_to_store_error(error) from error

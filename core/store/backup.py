@@ -122,7 +122,7 @@ def restore_database_backup(store: Store, path: Path) -> BackupSummary:
 
 def _dump_database_as_lines(store: Store) -> Iterator[bytes]:
     yield _encode_json_line({"form": BACKUP_FORMAT, "schema": HEAD_REVISION})
-    with store.read() as connection:
+    with store.read(streams_rows=True) as connection:
         if connection.dialect.name == "postgresql":
             # Read all tables from one snapshot, so that rows added during the backup are not included.
             connection.execute(text("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"))

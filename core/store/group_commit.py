@@ -9,12 +9,12 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
+from contextlib import AbstractContextManager
 from typing import Generic, TypeVar
 
 from sqlalchemy import Connection
 
 from interlock.core.errors import StoreAway, StoreFailed
-from interlock.core.store import Store
 
 Request = TypeVar("Request")
 Result = TypeVar("Result")
@@ -24,9 +24,11 @@ class GroupCommitter(Generic[Request, Result]):
     """`write_requests` returns one result for each request. After a rollback, it may get a request again."""
 
     def __init__(
-        self, store: Store, write_requests: Callable[[Connection, Sequence[Request]], Sequence[Result]]
+        self,
+        open_transaction: Callable[[], AbstractContextManager[Connection]],
+        write_requests: Callable[[Connection, Sequence[Request]], Sequence[Result]],
     ) -> None:
-        self._store = store
+        self._open_transaction = open_transaction
         self._write_requests = write_requests
         self._condition = threading.Condition()
         self._queued_requests: dict[Future[Result], Request] = {}
@@ -52,7 +54,7 @@ class GroupCommitter(Generic[Request, Result]):
     def _commit_group(self, group: dict[Future[Result], Request]) -> None:
         is_writing = False
         try:
-            with self._store.write() as connection:
+            with self._open_transaction() as connection:
                 is_writing = True
                 results = self._write_requests(connection, list(group.values()))
                 # A commit that reports a failure may have happened, so it is never repeated.

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from interlock.agent.alerts.alert import Alert
-from interlock.agent.incidents.intake import AlertIntake
+from interlock.agent.incidents.intake import AlertDelivery, AlertIntake
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.core.audit.keys import format_public_key_pem, load_or_create_signing_key
@@ -51,4 +51,5 @@ def deliver_alert(store: Store, clock: Clock, alert: Alert, *, is_authenticated:
         AlertsSettings(),
         resolve_cluster=lambda delivered_alert: delivered_alert.labels["cluster"],
     )
-    intake.ingest_alerts([alert], lambda *_: None, is_authenticated=is_authenticated)
+    with store.write() as connection:
+        intake.ingest_deliveries(connection, [AlertDelivery([alert], is_authenticated=is_authenticated)])

@@ -12,7 +12,7 @@ from interlock.agent.incidents.announcer import (
     IncidentAnnouncer,
 )
 from interlock.agent.incidents.incident import AlertCause
-from interlock.agent.incidents.intake import AlertIntake
+from interlock.agent.incidents.intake import AlertDelivery, AlertIntake
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.thread import IncidentThread
@@ -57,7 +57,9 @@ class Replica:
         payload = webhook(
             alert(f"Errors{number}", labels={"namespace": f"team-{number}", "severity": severity})
         )
-        return self.intake.ingest_alerts(extract_alerts(payload)[0].members, lambda *_: None).incidents[0]
+        delivery = AlertDelivery(extract_alerts(payload)[0].members)
+        with self.incidents.lock_alerts() as connection:
+            return self.intake.ingest_deliveries(connection, [delivery])[0].incidents[0]
 
     def post_after(self, delay=timedelta()):
         self.clock.advance(delay)

@@ -15,7 +15,7 @@ import pytest
 
 from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.incident import Incident
-from interlock.agent.incidents.intake import AlertIntake, IntakeSummary
+from interlock.agent.incidents.intake import AlertDelivery, AlertIntake, IntakeSummary
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.core.messaging.leased_jobs import JobQueue
@@ -49,7 +49,8 @@ class Senders:
     def send(self, *alerts: dict[str, Any], after: timedelta = timedelta()) -> IntakeSummary:
         self.clock.at += after
         members = extract_alerts(webhook(*alerts))[0].members
-        return self._intake.ingest_alerts(members, lambda *_: None)
+        with self.incidents.lock_alerts() as connection:
+            return self._intake.ingest_deliveries(connection, [AlertDelivery(members)])[0]
 
     def known(self) -> Sequence[Incident]:
         return [self.incidents.get(each.id) for each in self.incidents.list()]
