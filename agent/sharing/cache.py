@@ -10,6 +10,7 @@ from datetime import datetime
 
 from interlock.agent.sharing.freshness import MAX_SHARED_AGE
 from interlock.core.cancellation import raise_if_stopped
+from interlock.core.slots import release_slots_while_waiting
 from interlock.tools.call_trace import CallTrace
 
 MAX_SHARED_CALLS = 500
@@ -25,6 +26,10 @@ class SharedCall:
     trace: CallTrace | None = None
     lock: threading.Lock = field(default_factory=threading.Lock)
 
+    def acquire_lock(self) -> None:
+        while not self.lock.acquire(timeout=_STOP_POLL_SECONDS):
+            raise_if_stopped()
+
 
 class SharedCalls:
     """The calls of the last minute. Thread-safe."""
@@ -33,6 +38,14 @@ class SharedCalls:
         self._lock = threading.Lock()
         self._calls: dict[Hashable, SharedCall] = {}
 
+    def wait_without_slot(self, key: Hashable) -> None:
+        """Let other questions compute while a colleague makes this call."""
+        call = self._calls.get(key)
+        if call and call.lock.locked():
+            with release_slots_while_waiting():
+                call.acquire_lock()
+                call.lock.release()
+
     @contextmanager
     def hold_call(self, key: Hashable, now: datetime) -> Iterator[SharedCall]:
         """Provide a call to one thread at a time, so that the others wait for its read."""
@@ -40,8 +53,7 @@ class SharedCalls:
             if key not in self._calls:
                 self._drop_old_calls(now)
             call = self._calls.setdefault(key, SharedCall(read_at=now, ended_at=now - MAX_SHARED_AGE))
-        while not call.lock.acquire(timeout=_STOP_POLL_SECONDS):
-            raise_if_stopped()
+        call.acquire_lock()
         try:
             yield call
         finally:

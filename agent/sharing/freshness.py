@@ -23,9 +23,14 @@ class Freshness:
     """What happened in one cluster during the minute before `now`."""
 
     def __init__(
-        self, now: datetime, signed_changes: Sequence[SignedChange], watchers: Mapping[str, ResourceWatcher]
+        self,
+        now: datetime,
+        signed_changes: Sequence[SignedChange],
+        watchers: Mapping[str, ResourceWatcher],
+        asked_again_at: datetime | None,
     ) -> None:
         self.now = now
+        self._asked_again_at = asked_again_at
         self._signed_changes = signed_changes
         self._change_times = [
             watchers[resource].copy_change_times() for resource in _SETTLED_RESOURCES if resource in watchers
@@ -34,6 +39,8 @@ class Freshness:
     def accepts_read(self, read_at: datetime, namespaces: AbstractSet[str]) -> bool:
         """Return whether a read of these namespaces may be used. The namespace '' stands for all."""
         if read_at < self.now - MAX_SHARED_AGE:
+            return False
+        if self._asked_again_at and read_at <= self._asked_again_at:
             return False
         for change in self._signed_changes:
             # A change takes effect gradually, so even a later read of its namespace is soon outdated.

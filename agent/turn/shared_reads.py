@@ -3,8 +3,8 @@
 Threat: a shared result shows somebody more than they may read, or calls a broken thing healthy.
 
 Mechanism: results are kept by the rights of their reader, and each new reader is checked like a channel's
-audience. A diagnosis without a problem is never shared. Alerts, follow-ups and whoever has just got an answer
-always read anew.
+audience. A diagnosis without a problem is never shared. Alerts always read anew. A follow-up, and whoever has
+just got an answer, takes only a read that began after the question arrived.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.errors import StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CLUSTER_PREFIX
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.tools.call_trace import CallTrace
 from interlock.tools.diagnose.problem import parse_problems
@@ -39,20 +40,27 @@ def open_shared_reads(turn: ActiveTurn, cluster: str) -> SharedReads | None:
         return None
     now = turn.tool_runner.clock.now()
     try:
-        has_recent_turn = turn.runtime.conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE)
+        asked_again_at = now if cluster in turn.investigated_clusters else _find_repetition_time(turn)
         changes = list(iter_executed_changes(turn.runtime, cluster, now - MAX_SHARED_AGE))
     except StoreFailed:
         return None
-    asks_again = has_recent_turn or bool(turn.previous_turns) or cluster in turn.investigated_clusters
     histories = turn.runtime.clusters.histories
     watchers = histories.cache_watchers.get(cluster, {}) if histories else {}
-    return SharedReads(turn, cluster, Freshness(now, changes, watchers), asks_again=asks_again)
+    return SharedReads(turn, cluster, Freshness(now, changes, watchers, asked_again_at))
+
+
+def _find_repetition_time(turn: ActiveTurn) -> datetime | None:
+    """Return when the person asked, if they may be asking again."""
+    conversations = turn.runtime.conversations
+    if turn.previous_turns or conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE):
+        return WorkQueue.read_arrival_time() or turn.prompt_time
+    return None
 
 
 class SharedReads:
     """The calls of one investigation. `read_at` is the time of its oldest result."""
 
-    def __init__(self, turn: ActiveTurn, cluster: str, freshness: Freshness, *, asks_again: bool) -> None:
+    def __init__(self, turn: ActiveTurn, cluster: str, freshness: Freshness) -> None:
         self._turn = turn
         self._runtime = turn.runtime
         self._reader = turn.question.principal
@@ -61,7 +69,6 @@ class SharedReads:
         self._freshness = freshness
         self._rights = describe_read_rights(turn.runtime.settings, turn.runtime.policy, self._reader)
         self._read_times = [freshness.now]
-        self._asks_again = asks_again
         # A question keeps the objects that it has read.
         self._snapshot_at = turn.prompt_time if _has_read_cluster(turn) else freshness.now
 
@@ -72,6 +79,8 @@ class SharedReads:
     def call_tool(self, name: str, args: Mapping[str, JsonValue]) -> Evidence:
         key = self._rights, self._cluster, self._turn.question.sources, ToolCall(name, args).key
         asked_at = self._runner.clock.now()
+        if name == "diagnose":
+            self._runtime.shared_calls.wait_without_slot(key)
         with self._runtime.shared_calls.hold_call(key, asked_at) as call:
             trace = self._find_usable_trace(call)
             has_waited = call.ended_at > asked_at
@@ -89,7 +98,7 @@ class SharedReads:
         return self._runner.call_tool(name, args)
 
     def _find_usable_trace(self, call: SharedCall) -> CallTrace | None:
-        if call.trace is None or self._asks_again:
+        if call.trace is None:
             return None
         namespaces = _list_examined_namespaces(call.trace)
         return call.trace if self._freshness.accepts_read(call.read_at, namespaces) else None

@@ -284,6 +284,12 @@ class Inbox:
             )
         return _convert_row_to_delivery(row)
 
+    def read_last_arrival(self, lane: str) -> datetime | None:
+        query = select(func.max(inbox.c.received_at)).where(inbox.c.lane == lane)
+        with self._store.read() as connection:
+            received_at = connection.execute(query).scalar()
+        return datetime.fromisoformat(received_at) if received_at else None
+
     def end_announcement(self, delivery: Delivery) -> None:
         self._update_owned_delivery(delivery, owner=None, leased_until=None)
 

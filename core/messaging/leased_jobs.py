@@ -19,9 +19,11 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from functools import lru_cache
+from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, func, or_, select, text, true, update
+from sqlalchemy import Connection, Select, bindparam, func, or_, select, text, update
 from sqlalchemy.exc import IntegrityError
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
@@ -58,6 +60,19 @@ class Job:
     payload: dict[str, JsonValue]
     attempts: int
     due_at: str = ""
+
+
+_IS_UNLEASED = func.coalesce(job.c.leased_until, "") <= bindparam("now")
+
+
+@lru_cache
+def _build_next_job_query(kinds: tuple[str, ...] | None) -> Select[*tuple[Any, ...]]:
+    """Every idle worker polls with this query, and building it costs more than running it."""
+    query = select(job).where(job.c.due_at <= bindparam("now"), _IS_UNLEASED)
+    if kinds is not None:
+        prefix_tests = (job.c.name.startswith(f"{kind}:", autoescape=True) for kind in kinds)
+        query = query.where(or_(job.c.name.in_(kinds), *prefix_tests))
+    return query.order_by(job.c.due_at).limit(1)
 
 
 class JobQueue:
@@ -109,27 +124,20 @@ class JobQueue:
         of their name before the first `:`. By default all jobs qualify.
         """
         now = self._clock.now()
-        is_unleased = or_(job.c.leased_until.is_(None), job.c.leased_until <= format_stored_time(now))
-        matches_kinds = (
-            true()
-            if kinds is None
-            else or_(
-                job.c.name.in_(kinds), *(job.c.name.startswith(f"{kind}:", autoescape=True) for kind in kinds)
-            )
-        )
+        parameters = {"now": format_stored_time(now)}
+        query = _build_next_job_query(None if kinds is None else tuple(kinds))
+        with self._store.read() as connection:
+            if connection.execute(query, parameters).first() is None:
+                return None
         with self._store.write() as connection:
-            row = connection.execute(
-                select(job)
-                .where(job.c.due_at <= format_stored_time(now), is_unleased, matches_kinds)
-                .order_by(job.c.due_at)
-                .limit(1)
-            ).first()
+            row = connection.execute(query, parameters).first()
             if row is None:
                 return None
             update_result = connection.execute(
                 update(job)
-                .where(job.c.name == row.name, job.c.due_at == row.due_at, is_unleased)
-                .values(owner=self._worker_id, leased_until=format_stored_time(now + lease_duration))
+                .where(job.c.name == row.name, job.c.due_at == row.due_at, _IS_UNLEASED)
+                .values(owner=self._worker_id, leased_until=format_stored_time(now + lease_duration)),
+                parameters,
             )
         return Job(row.name, row.payload, row.attempts, row.due_at) if update_result.rowcount == 1 else None
 

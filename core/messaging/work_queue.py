@@ -21,7 +21,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from datetime import timedelta
+from datetime import datetime, timedelta
 from functools import partial
 
 from sqlalchemy import Connection
@@ -30,7 +30,7 @@ from interlock.core.cancellation import Stop, use_stop_signal
 from interlock.core.clock import Clock, format_stored_time
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import StoreFailed
-from interlock.core.messaging.inbox import Delivery, Inbox, NewDelivery, QueueEntry
+from interlock.core.messaging.inbox import MAX_PLACE, Delivery, Inbox, NewDelivery, QueueEntry
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.messaging.work_kinds import (
     OutcomeWrite,
@@ -44,6 +44,8 @@ from interlock.core.store import Store
 
 POLL_SECONDS = 0.5
 _MIN_PAUSE_SECONDS = 0.02
+_PAUSE_SECONDS_PER_ENTRY = 0.0005
+"""Each poll reads the whole queue, so a long one is polled less often."""
 _RENEWAL_SECONDS = 3.0
 _TAKEOVER_DELAY = timedelta(seconds=10)
 """After an outage of the database, living owners get this long to renew their expired leases."""
@@ -350,7 +352,9 @@ class WorkQueue:
             self.wake_dispatcher()
 
     def _dispatch_until_stopped(self) -> None:
-        while not self._stopping.wait(_MIN_PAUSE_SECONDS):
+        while not self._stopping.wait(
+            _MIN_PAUSE_SECONDS + _PAUSE_SECONDS_PER_ENTRY * min(len(self._entries), MAX_PLACE)
+        ):
             self._wakeup.clear()
             try:
                 self.dispatch_work()
@@ -369,6 +373,14 @@ class WorkQueue:
             return None
         queue, _ = current_run
         return queue._store
+
+    @staticmethod
+    def read_arrival_time() -> datetime | None:
+        """Return when the newest message of the current question's thread arrived, or None outside a queue."""
+        if not (current_run := _CURRENT_RUN.get()):
+            return None
+        queue, run = current_run
+        return queue.inbox.read_last_arrival(run.delivery.lane) if run.delivery else None
 
     @staticmethod
     def claim_provider(seconds: float) -> None:

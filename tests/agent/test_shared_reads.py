@@ -14,8 +14,12 @@ from interlock.agent.runtime import Question
 from interlock.agent.sharing.rights import describe_read_rights
 from interlock.core.errors import Forbidden
 from interlock.core.identity import Principal
+from interlock.core.messaging.inbox import NewDelivery
+from interlock.core.messaging.work_kinds import WorkKind
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.policy import LocalReadPolicy
 from interlock.core.settings import Settings
+from interlock.core.slots import WorkSlots
 from tests.core.history.recording import ShiftedClock, open_product, put_config_map, record
 from tests.fakes.changing import bundle
 from tests.fakes.watched_kube import WatchedKube
@@ -175,6 +179,29 @@ def test_a_repeated_question_replaces_the_shared_reads(watched_shop, is_follow_u
     shared_ids = {body["shared_from"] for body in service.ask(CY, "web")[2] if "shared_from" in body}
     assert shared_ids
     assert shared_ids <= newer_ids
+
+
+@pytest.mark.parametrize("adds_message", [False, True])
+def test_whoever_asks_again_takes_only_a_read_that_began_after_their_last_message(watched_shop, adds_message):
+    service, _, _ = watched_shop
+    shared_tools = []
+    queue = WorkQueue(service.runtime.store, service.runtime.clock, start_work=lambda work: work())
+    queue.register_kind(
+        WorkKind(
+            name="question",
+            handle=lambda _: shared_tools.append(service.list_shared_tools(ANA, "web")),
+            slots=WorkSlots(1),
+            report_stopped=print,
+            report_failure=print,
+        )
+    )
+    queue.enqueue(NewDelivery("first", "question", {}, lane="thread"))
+    service.ask(CY, "web")
+    service.ask(CY, "web")
+    if adds_message:
+        queue.enqueue(NewDelivery("second", "question", {}, lane="thread"))
+    queue.dispatch_work()
+    assert ("recent_changes" in shared_tools[0]) != adds_message
 
 
 def test_nothing_is_shared_after_a_minute(watched_shop):
