@@ -6,6 +6,7 @@ diagnosis takes ten times as long. So other heavy work waits for it, but only fo
 
 from __future__ import annotations
 
+import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -18,6 +19,23 @@ MAX_WAIT_SECONDS = 10.0
 _POLL_SECONDS = 0.1
 _HAS_PRECEDENCE: ContextVar[bool] = ContextVar("has_precedence", default=False)
 _RUNNING_BLOCKS: set[object] = set()
+_TURN_LOCK_BY_PRECEDENCE = {False: threading.RLock(), True: threading.RLock()}
+_MAX_TURN_WAIT_SECONDS = 5.0
+
+
+@contextmanager
+def take_processor_turn() -> Iterator[None]:
+    """Run a short computation, which waits for nothing, while other such computations sleep.
+
+    Together they would be no faster, and each database call of the process would wait for all of them.
+    """
+    lock = _TURN_LOCK_BY_PRECEDENCE[_HAS_PRECEDENCE.get()]
+    has_turn = lock.acquire(timeout=_MAX_TURN_WAIT_SECONDS)
+    try:
+        yield
+    finally:
+        if has_turn:
+            lock.release()
 
 
 @contextmanager

@@ -15,6 +15,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from typing import NamedTuple
 
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import KubeObject
@@ -48,8 +49,7 @@ class PodLogQuery:
     """Tests whether a line has the text of `contains`."""
 
 
-@dataclass(frozen=True)
-class PodLogLine:
+class PodLogLine(NamedTuple):
     """One log line.
 
     `number` is its position among the lines that were read. `timestamp` is its leading time, or '' if it has

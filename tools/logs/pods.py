@@ -20,6 +20,7 @@ from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.history.retained_logs import RetainedLog
+from interlock.core.precedence import take_processor_turn
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.wording import format_name_list
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
@@ -33,7 +34,7 @@ from interlock.tools.kubernetes.podlogs import (
 from interlock.tools.kubernetes.retained_logs import MAX_RETAINED_LOGS, list_retained_logs
 from interlock.tools.kubernetes.workload_pods import find_workload_pods, sort_pods_failing_first
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
-from interlock.tools.logs.lines import ParsedLine, parse_log_line
+from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import match_line_against_query
 from interlock.tools.logs.older_pod_lines import select_lines_before_tail
 from interlock.tools.logs.redacted_search import search_local_lines
@@ -309,28 +310,37 @@ def _build_tags(namespace: str, node: str, workload: str) -> tuple[str, ...]:
     return (f"namespace:{namespace}", *([f"node:{node}"] if node else []), f"workload:{workload}")
 
 
+@take_processor_turn()
 def _parse_container_log(
     raw_log: str, service: str, pod: str, path: str, tags: tuple[str, ...]
 ) -> list[LogLine]:
     lines = []
     for line in parse_log_lines(strip_control_characters(raw_log).text):
-        parsed_line = _parse_level_and_tags(line.text) if line.at and service else parse_log_line(line.text)
+        line_time = line.at
+        if line_time and service:
+            level, line_tags = _parse_level_and_tags(line.text)
+            line_service = service
+        else:
+            parsed_line = parse_log_line(line.text)
+            level, line_tags = parsed_line.level, parsed_line.tags
+            line_time = line_time or parsed_line.at
+            line_service = service or parsed_line.service
         lines.append(LogLine(
-            line.at or parsed_line.at, parsed_line.level, service or parsed_line.service, pod, line.text,
-            (*tags, *parsed_line.tags), path, line.number, native_id=line.timestamp,
+            line_time, level, line_service, pod, line.text, tags + line_tags, path, line.number,
+            native_id=line.timestamp,
         ))  # fmt: skip
     return lines
 
 
-def _parse_level_and_tags(text: str) -> ParsedLine:
+def _parse_level_and_tags(text: str) -> tuple[str, tuple[str, ...]]:
     cache_key = compute_content_key(text)
     level = _LEVEL_CACHE.get_value(cache_key)
     if level is not None:
-        return ParsedLine(text, text, level=level)
+        return level, ()
     parsed_line = parse_log_line(text)
     if not parsed_line.tags:
         _LEVEL_CACHE.store_value(cache_key, parsed_line.level, estimated_bytes=0)
-    return parsed_line
+    return parsed_line.level, parsed_line.tags
 
 
 def _parse_retained_log(log: RetainedLog, service: str) -> list[LogLine]:

@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import dataclass
 from datetime import datetime
+from functools import lru_cache
 from statistics import median
 
+from interlock.core.precedence import take_processor_turn
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.inputs.log_history import TIME_BUCKET_COUNT, LogHistory, MessageGroup
 
@@ -60,6 +62,15 @@ class Series:
 
 def extract_number_series(message_group: MessageGroup) -> list[Series]:
     """Return a series for each named number that appears in at least half of the group's newest lines."""
+    # Several checks need them, so they stay with the group.
+    attributes = vars(message_group)
+    if "number_series" not in attributes:
+        attributes["number_series"] = _build_number_series(message_group)
+    return list(attributes["number_series"])
+
+
+@take_processor_turn()
+def _build_number_series(message_group: MessageGroup) -> list[Series]:
     points_by_key: dict[tuple[str, float], list[tuple[datetime, float]]] = defaultdict(list)
     lines = message_group.lines[-_MAX_LINES:]
     for line in lines:
@@ -91,6 +102,7 @@ def _extract_named_numbers(text: str) -> dict[tuple[str, float], float]:
     return numbers
 
 
+@lru_cache(maxsize=1_024)
 def _infer_milliseconds_per_unit(name: str) -> float:
     """Return the length in milliseconds of the unit that a field name implies, or 0 if it is not a duration.
 

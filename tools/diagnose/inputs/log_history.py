@@ -12,8 +12,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import cached_property
+from operator import attrgetter
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.precedence import take_processor_turn
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.logs.message import extract_log_message
@@ -164,6 +166,7 @@ def build_log_histories(lines: Iterable[WorkloadLogLine], now: datetime) -> dict
     }
 
 
+@take_processor_turn()
 def _build_workload_log_history(
     workload: ObjectRef, lines: list[WorkloadLogLine], now: datetime
 ) -> LogHistory | None:
@@ -197,7 +200,7 @@ def _group_lines_by_template(lines: Sequence[WorkloadLogLine]) -> Iterable[Messa
         group_lines = [
             line for fingerprint in group.fingerprints for line in lines_by_fingerprint[fingerprint]
         ]
-        group_lines.sort(key=lambda line: str(line.at))
+        group_lines.sort(key=attrgetter("at"))
         yield MessageGroup(group.template, tuple(group_lines))
 
 
