@@ -17,6 +17,7 @@ from pydantic import JsonValue
 
 from interlock.core.evidence.model import Evidence, QueryLocator
 from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.tools.sql.files.packing import DecodedFile
 from interlock.tools.sql.inputs import Attachment
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -40,12 +41,21 @@ _MAX_NOTICE_LENGTH = 450
 
 
 @dataclass(frozen=True)
+class Upload:
+    """A file that is still to be read. If its conversation has stored it under `key`, it is not loaded again."""
+
+    name: str
+    load_content: Callable[[], bytes] | None = None
+    key: str = ""
+
+
+@dataclass(frozen=True)
 class Quote:
     """One piece of quoted text.
 
     `source` describes it, such as `file export.log`. `unread_reason` says why all or part of the text is
     missing. `byline` gives the author and the time. A picture has `load_picture` instead of text, until a model
-    has made its transcript.
+    has made its transcript. Once an `upload` is read, `text` is what a model sees of it, and `load_file` gives all.
     """
 
     origin: Origin
@@ -56,6 +66,8 @@ class Quote:
     load_picture: Callable[[], bytes] | None = None
     is_transcript: bool = False
     author_ids: tuple[str, ...] = ()
+    upload: Upload | None = None
+    load_file: Callable[[], DecodedFile] | None = None
 
     @property
     def label(self) -> str:
@@ -120,8 +132,15 @@ def convert_alert_payload_to_evidence(alert: Alert | None, tool_runner: ToolRunn
 
 
 def list_attachments(quotes: Sequence[Quote]) -> list[Attachment]:
-    """Return the quotes that SQL can read as files."""
-    return [Attachment(quote.source, quote.text, quote.unread_reason) for quote in quotes if quote.text]
+    """Return the quotes that SQL can read as files, oldest first.
+
+    A refused file is among them, so that an earlier one of its name is not taken for it.
+    """
+    return [
+        Attachment(quote.source, quote.text, quote.unread_reason, quote.load_file)
+        for quote in sorted(quotes, key=lambda quote: quote.origin == "question")
+        if quote.text or quote.upload
+    ]
 
 
 def format_unread_notices(quotes: Sequence[Quote]) -> list[str]:

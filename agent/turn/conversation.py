@@ -6,6 +6,7 @@ Each kind of model is imported when it is asked, because loading it is most of t
 from __future__ import annotations
 
 from collections.abc import Generator, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -78,6 +79,13 @@ def _start_turn(
         if runtime.limits.read_pictures:
             yield StatusEvent(text="reading pictures")
         question = PictureReader(runtime, question, conversation, spend).transcribe_pictures(models)
+    if any(quote.upload for quote in question.quotes):
+        from interlock.agent.question.uploads import read_uploads
+
+        yield StatusEvent(text="reading files")
+        question = replace(
+            question, quotes=read_uploads(runtime, question.quotes, conversation, question.principal.id)
+        )
     if models and not runtime.model:
         preload_model_libraries(runtime, model_name)
     if target.fleet_question and target.fleet_question.possible_names:

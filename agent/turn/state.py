@@ -194,6 +194,12 @@ class ActiveTurn:
 
     def _add_backends(self) -> None:
         attachments = list_attachments(self.question.quotes)
+        if self.previous_turns and not self.question.shared:  # a chat thread brings its files again
+            from interlock.agent.question.uploads import list_earlier_files
+
+            attachments[:0] = list_earlier_files(
+                self.runtime.store, self.conversation, self.question.principal.id
+            )
         query_inputs = QueryInputs(attachments, self.evidence.find_by_display_id, self.question_text)
         self.tool_runner.add_backend(query_inputs)
         self.tool_runner.add_backend(self.drafts)

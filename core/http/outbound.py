@@ -13,6 +13,7 @@ header.
 
 from __future__ import annotations
 
+import io
 import os
 import re
 import time
@@ -88,12 +89,12 @@ class OutboundClient:
         """
         return self._send_with_retries("POST", url, body, {"content-type": content_type, **(headers or {})})
 
-    def get(self, url: str) -> bytes:
+    def get(self, url: str, *, max_bytes: int = MAX_RESPONSE_BYTES) -> bytes:
         """Send a GET request and return the response body.
 
         Raises Unreachable if there is no 2xx response after all attempts.
         """
-        return self._send_with_retries("GET", url, b"", {})
+        return self._send_with_retries("GET", url, b"", {}, max_bytes)
 
     def send_request_without_retry(self, method: str, url: str, body: bytes = b"") -> tuple[int, bytes]:
         """Send one JSON request and return the status and body of the response, whatever the status is.
@@ -130,7 +131,14 @@ class OutboundClient:
             timeout=self._timeout_seconds, verify=tls, proxy=proxy, trust_env=False, follow_redirects=False
         )
 
-    def _send_with_retries(self, method: str, url: str, body: bytes, headers: Mapping[str, str]) -> bytes:
+    def _send_with_retries(
+        self,
+        method: str,
+        url: str,
+        body: bytes,
+        headers: Mapping[str, str],
+        max_bytes: int = MAX_RESPONSE_BYTES,
+    ) -> bytes:
         import httpx  # noqa: TID251 - the one room beside core/clusters that may
 
         require_secure_url(url, allow_plain_http=self._allow_plain_http)
@@ -149,7 +157,7 @@ class OutboundClient:
                         compute_retry_delay({}, attempt, _MAX_RETRY_DELAY_SECONDS),
                     )
                 else:
-                    response_body = _read_response_body(response)
+                    response_body = _read_response_body(response, max_bytes)
                     if response.is_success:
                         return response_body
                     problem, retry_delay = (
@@ -216,16 +224,16 @@ def format_url_for_display(url: str) -> str:
     return f"{parts.scheme}://{parts.hostname or ''}{f':{parts.port}' if parts.port else ''}{parts.path}"
 
 
-def _read_response_body(response: httpx.Response) -> bytes:
+def _read_response_body(response: httpx.Response, max_bytes: int = MAX_RESPONSE_BYTES) -> bytes:
     import httpx  # noqa: TID251 - for its error type
 
-    body = bytearray()
+    body = io.BytesIO()  # it returns its bytes without a copy
     try:
         for chunk in response.iter_bytes():
-            body += chunk
-            if len(body) > MAX_RESPONSE_BYTES:
+            body.write(chunk)
+            if body.tell() > max_bytes:
                 raise Unreachable(
-                    f"{format_url_for_display(str(response.url))} answered more than {MAX_RESPONSE_BYTES} bytes"
+                    f"{format_url_for_display(str(response.url))} answered more than {max_bytes} bytes"
                 )
     except httpx.HTTPError as error:
         raise Unreachable(
@@ -233,7 +241,7 @@ def _read_response_body(response: httpx.Response) -> bytes:
         ) from None
     finally:
         response.close()
-    return bytes(body)
+    return body.getvalue()
 
 
 def build_bearer_header(token: SecretStr | None) -> dict[str, str]:

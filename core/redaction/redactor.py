@@ -18,12 +18,14 @@ from __future__ import annotations
 import hashlib
 import os
 import re
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from copy import copy
 from functools import cache
+from itertools import accumulate, chain, islice
 from pathlib import Path
 from typing import Literal
 
@@ -52,12 +54,14 @@ from interlock.core.redaction.model import (
     SecretMatch,
     Span,
 )
+from interlock.core.redaction.references import exclude_references
 from interlock.core.redaction.rule import is_standalone_token
 from interlock.core.redaction.rules.addresses import (
     CONNECTION_STRING_KIND,
     extract_connection_address,
     narrow_connection_strings,
 )
+from interlock.core.redaction.rules.documents import find_decoded_cell_secrets
 from interlock.core.redaction.rules.people import read_marked_value
 from interlock.core.redaction.scan import (
     decode_base64_text,
@@ -76,7 +80,6 @@ _PROCESS_KEY = os.urandom(32)
 _MATCH_BYTES = 200
 MAX_COUNTED_TEXT_BYTES = 50_000
 _TEXT_SEPARATOR = "\n\x00\n"
-_BREAKS_TO_SPACES = str.maketrans("\t\n", "  ")
 _JSON_TEXT_PATTERN = re.compile(rb'"(?:[^"\\]++|\\.)*+"')
 _SCAN_CACHE: ContentCache[tuple[SecretMatch, ...]] = ContentCache(max_bytes=8 << 20)
 """The positions and kinds of the secrets in recent texts, without their values."""
@@ -249,25 +252,61 @@ class Redactor:
 
     def clean_rows(self, rows: Sequence[Sequence[str]]) -> list[list[str]]:
         """Redact the decoded cells of a table, each alone and with its row and column. The table keeps its shape."""
-        rows = [[strip_control_characters(cell).text for cell in row] for row in rows if row]
-        cells_text = _TEXT_SEPARATOR.join(cell for row in rows for cell in row)
-        # The separators have the same length in both texts, so that the offsets agree.
-        table_text = "  \n".join(
-            " \t ".join(cell.translate(_BREAKS_TO_SPACES) for cell in row) for row in rows
-        )
-        matches = [
-            match for text in (cells_text, table_text) for match in self._redact_until_stable(text, ())[1]
+        visible_cells = {cell: strip_control_characters(cell).text for cell in set(chain.from_iterable(rows))}
+        rows = [list(map(visible_cells.__getitem__, row)) for row in rows if row]
+        cells = list(chain.from_iterable(rows))
+        matches_by_index, copy_values = self._find_secrets_across_cells(rows)
+        # Equal cells are redacted once, unless their row or column hides a part of one.
+        distinct_cells = list(dict.fromkeys(cells))
+        texts = [*(cells[index] for index in matches_by_index), *distinct_cells]
+        known_matches = [
+            match._replace(start=offset + match.start, end=offset + match.end)
+            for offset, matches in zip(_iter_cell_offsets(texts), matches_by_index.values(), strict=False)
+            for match in matches
         ]
-        raw = cells_text.encode()
-        matches = _convert_to_byte_matches(cells_text, matches)
-        matches = merge_overlapping_matches(
-            exclude_markers_from_matches(matches, [*_iter_separator_spans(raw)], raw)
-        )
+        redacted_texts = self._redact_cells(texts, known_matches, copy_values)
+        redacted_by_cell = dict(zip(distinct_cells, redacted_texts[len(matches_by_index) :], strict=False))
+        cells = list(map(redacted_by_cell.__getitem__, cells))
+        for index, text in zip(matches_by_index, redacted_texts, strict=False):
+            cells[index] = text
+        remaining_cells = iter(cells)
+        return [list(islice(remaining_cells, len(row))) for row in rows]
+
+    def _find_secrets_across_cells(
+        self, rows: Sequence[Sequence[str]]
+    ) -> tuple[dict[int, list[SecretMatch]], set[str]]:
+        """Read the rows as lines. Return the matches within each cell by its index, and the secrets that may have copies."""
+        lines = (" \0 ".join(row).replace("\t", " ").replace("\n", " ") for row in rows)
+        raw = "  \n".join(lines).replace("\0", "\t").encode()
+        line_redactor = copy(self)
+        line_redactor._skipped_rule_ids |= {"csv-column", "email"}  # these read the decoded cells instead
+        matches, copy_values = line_redactor._apply_rules(raw, depth=0)
+        matches += exclude_references(raw, list(find_decoded_cell_secrets(rows, raw, len(_TEXT_SEPARATOR))))
+        if not matches:
+            return {}, copy_values
+        copy_values |= _select_distinctive_values(raw, matches)
+        offsets = list(_iter_cell_offsets(chain.from_iterable(rows)))
+        marker_spans, _ = markers.find_markers_and_imitations(raw, [self._own_secrets_pattern])
+        matches_by_index: dict[int, list[SecretMatch]] = {}
+        for match in exclude_markers_from_matches(
+            widen_matches_to_char_boundaries(raw, matches), sorted(marker_spans), raw
+        ):
+            for index in range(bisect_right(offsets, match.start) - 1, bisect_right(offsets, match.end)):
+                start = max(match.start - offsets[index], 0)
+                end = min(match.end, offsets[index + 1] - len(_TEXT_SEPARATOR)) - offsets[index]
+                if start < end:
+                    matches_by_index.setdefault(index, []).append(match._replace(start=start, end=end))
+        return matches_by_index, copy_values
+
+    def _redact_cells(
+        self, cells: Sequence[str], known_matches: Sequence[SecretMatch], copy_values: Collection[str]
+    ) -> list[str]:
+        text = _TEXT_SEPARATOR.join(cells)
+        raw = text.encode()
+        _, cell_matches = self._redact_until_stable(text, copy_values)
+        matches = merge_overlapping_matches([*known_matches, *_convert_to_byte_matches(text, cell_matches)])
         marker_texts = self._build_markers_for_matches(raw, matches, [self._own_secrets_pattern])
-        cells = iter(
-            replace_matches_with_markers(raw, matches, marker_texts).raw.decode().split(_TEXT_SEPARATOR)
-        )
-        return [[next(cells) for _ in row] for row in rows]
+        return replace_matches_with_markers(raw, matches, marker_texts).raw.decode().split(_TEXT_SEPARATOR)
 
     def clean_value(self, value: JsonValue) -> tuple[JsonValue, Mapping[str, int]]:
         """Return a parsed JSON document with its secrets redacted, and the number of redactions per kind.
@@ -413,6 +452,15 @@ def _list_secret_spellings(
     The secrets are `copy_values` and the distinctive values of `matches`, but not personal data or matches
     based only on appearance. Only the `_MAX_COPY_VALUES` longest are included.
     """
+    secrets = {*copy_values, *_select_distinctive_values(raw, matches)}
+    return [
+        encoding.encode()
+        for secret in sorted(secrets, key=lambda secret: (-len(secret), secret))[:_MAX_COPY_VALUES]
+        for encoding in structure.list_copy_encodings(secret)
+    ]
+
+
+def _select_distinctive_values(raw: bytes, matches: Iterable[SecretMatch]) -> set[str]:
     matched_values = {
         raw[match.start : match.end]
         for match in matches
@@ -421,15 +469,11 @@ def _list_secret_spellings(
         and not match.kind.startswith(_PERSONAL_DATA_KINDS)
     }
     texts = (value.decode("utf-8", "replace") for value in matched_values)
-    secrets = {
-        *copy_values,
-        *(value for value in texts if structure.should_redact_copies(value, strict=True)),
-    }
-    return [
-        encoding.encode()
-        for secret in sorted(secrets, key=lambda secret: (-len(secret), secret))[:_MAX_COPY_VALUES]
-        for encoding in structure.list_copy_encodings(secret)
-    ]
+    return {value for value in texts if structure.should_redact_copies(value, strict=True)}
+
+
+def _iter_cell_offsets(cells: Iterable[str]) -> Iterator[int]:
+    return accumulate((len(cell.encode()) + len(_TEXT_SEPARATOR) for cell in cells), initial=0)
 
 
 def _select_repeated_spellings(

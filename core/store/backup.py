@@ -26,7 +26,7 @@ from interlock.core.store import Store
 from interlock.core.store.earlier_revision import forget_earlier_revision, record_earlier_revision
 from interlock.core.store.marker_key import MARKER_KEY_NAME
 from interlock.core.store.stored_secrets import mask_stored_secrets
-from interlock.core.store.tables import HEAD_REVISION, metadata, noted, typed_value
+from interlock.core.store.tables import HEAD_REVISION, attached_file, metadata, noted, typed_value
 
 BACKUP_FORMAT = "interlock-backup-1"
 OLDEST_RESTORABLE_SCHEMA = "r0007"
@@ -128,6 +128,8 @@ def _dump_database_as_lines(store: Store) -> Iterator[bytes]:
             connection.execute(text("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"))
         for table in metadata.sorted_tables:
             if table is typed_value:  # unredacted, and needed only for days
+                continue
+            if table is attached_file:  # large, and people have the originals
                 continue
             query = select(table).order_by(*table.primary_key.columns)
             with connection.execution_options(yield_per=_BATCH_ROWS).execute(query) as rows:

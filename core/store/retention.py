@@ -17,6 +17,7 @@ from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.store import Store
 from interlock.core.store.erasure import erase_person_references, find_linked_principal_ids
 from interlock.core.store.tables import (
+    attached_file,
     evidence,
     feedback,
     follow_up,
@@ -141,9 +142,10 @@ class Retention:
             )
             _delete_feedback_for_turns(connection, is_expired_turn)
             _delete_shares_ending_at_turns(connection, is_expired_turn)
-            connection.execute(
-                delete(signin).where(signin.c.at < cutoff, signin.c.principal.notin_(held_subjects))
-            )
+            for table in (signin, attached_file):
+                connection.execute(
+                    delete(table).where(table.c.at < cutoff, table.c.principal.notin_(held_subjects))
+                )
             connection.execute(
                 delete(signin_name).where(signin_name.c.principal.notin_(select(signin.c.principal)))
             )
@@ -190,6 +192,7 @@ class Retention:
                 )
             for table in (spending, token, feedback, signin, signin_name, watch, team_note, typed_value):
                 connection.execute(delete(table).where(table.c.principal.in_(linked_ids)))
+            connection.execute(delete(attached_file).where(attached_file.c.principal.in_(linked_ids)))
             erase_person_references(connection, linked_ids)
             _delete_feedback_for_turns(connection, turn.c.principal.in_(linked_ids))
             _delete_shares_ending_at_turns(connection, turn.c.principal.in_(linked_ids))

@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0027"
+HEAD_REVISION = "r0028"
 metadata = MetaData()
 
 evidence = Table(
@@ -456,6 +456,18 @@ typed_value = Table(
     Column("marker", String(32), primary_key=True),
     Column("value", Text, nullable=False),
     Column("expires_at", String(40), nullable=False),
+)
+attached_file = Table(
+    "attached_file",
+    metadata,
+    Column("conversation", String(64), primary_key=True),
+    Column("digest", String(64), primary_key=True),
+    Column("principal", String(256), nullable=False),
+    Column("name", Text, nullable=False),
+    Column("at", String(40), nullable=False),
+    Column("preview", Text, nullable=False),
+    Column("unread_reason", Text, nullable=False),
+    Column("content", LargeBinary, nullable=False),
 )
 receipt = Table(
     "receipt",

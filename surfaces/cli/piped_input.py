@@ -18,12 +18,19 @@ from pathlib import Path
 import click
 
 from interlock.agent.question.pictures import detect_picture_type
-from interlock.agent.question.quotes import Quote
+from interlock.agent.question.quotes import Quote, Upload
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import ENCODING_SAMPLE_BYTES, detect_encoding
 from interlock.core.text.wording import format_count
+from interlock.tools.sql.inputs import (
+    GZIP_START,
+    MAX_FILE_BYTES,
+    MAX_TEXT_BYTES,
+    TOO_LARGE_REASON,
+    needs_decoding,
+)
 
-MAX_INPUT_BYTES = 2_000_000
+MAX_INPUT_BYTES = MAX_TEXT_BYTES
 _SCRIPT_WAIT_SECONDS, _TERMINAL_WAIT_SECONDS = 3.0, 10.0
 _MAX_STREAM_SECONDS = 10.0
 _SHELL_PATTERN = re.compile(r"(?:ba|da|z|k|mk|a|c|tc|fi)?sh[\d.-]*|busybox")
@@ -48,7 +55,7 @@ def read_question_input(path: str | None, question: str = "") -> tuple[Quote, ..
     name = _STDIN_NAME if path == "-" else f"file {path}"
     try:
         with click.open_file(path, "rb") as file:
-            quotes = _convert_bytes_to_quotes(file.read(MAX_INPUT_BYTES + 1), name, is_complete=True)
+            quotes = _convert_bytes_to_quotes(file.read(MAX_FILE_BYTES + 1), name, is_complete=True)
     except OSError as error:
         raise BadInput(f"cannot read {name}: {error.strerror}") from None
     if not quotes:
@@ -86,11 +93,11 @@ def _read_piped_input(question: str) -> tuple[Quote, ...]:
 def read_until_idle(descriptor: int, idle_seconds: float, max_seconds: float) -> tuple[bytes, bool]:
     """Read until the input ends, is silent for `idle_seconds`, or has streamed for `max_seconds`.
 
-    Return the bytes and whether the input ended. Reading also stops just past `MAX_INPUT_BYTES`.
+    Return the bytes and whether the input ended. Reading also stops just past `MAX_FILE_BYTES`.
     """
     raw_bytes = bytearray()
     deadline = None
-    while len(raw_bytes) <= MAX_INPUT_BYTES:
+    while len(raw_bytes) <= MAX_FILE_BYTES:
         timeout = idle_seconds if deadline is None else min(idle_seconds, deadline - time.monotonic())
         if timeout < 0 or not select.select([descriptor], [], [], timeout)[0]:
             break
@@ -114,11 +121,17 @@ def _convert_bytes_to_quotes(raw_bytes: bytes, name: str, *, is_complete: bool) 
         if not is_complete:
             return (Quote("question", name, unread_reason="the picture did not end"),)
         return (Quote("question", name, load_picture=lambda: raw_bytes),)
-    if len(raw_bytes) > MAX_INPUT_BYTES:
-        raise BadInput(
-            f"{name} is too large: more than {MAX_INPUT_BYTES:,} bytes",
-            hint="send a part of it, for example with `tail -n 5000` or `kubectl logs --tail=5000`",
-        )
+    if len(raw_bytes) > MAX_FILE_BYTES:
+        raise BadInput(f"{name} is too large: {TOO_LARGE_REASON}")
+    is_long_or_packed = len(raw_bytes) > MAX_INPUT_BYTES or raw_bytes.startswith(GZIP_START)
+    if is_long_or_packed and not is_complete:
+        raise BadInput(f"{name} did not end", hint=_WAIT_HINT)
+    if is_long_or_packed or (name != _STDIN_NAME and raw_bytes.strip() and needs_decoding(name)):
+        return (Quote("question", name, upload=Upload(name.removeprefix("file "), lambda: raw_bytes)),)
+    return _decode_short_text(raw_bytes, name, is_complete=is_complete)
+
+
+def _decode_short_text(raw_bytes: bytes, name: str, *, is_complete: bool) -> tuple[Quote, ...]:
     encoding = detect_encoding(raw_bytes[:ENCODING_SAMPLE_BYTES])
     text = re.sub("\r\n?", "\n", raw_bytes.decode(encoding, errors="replace")).removeprefix("\ufeff")
     nul_count = text.count("\0")

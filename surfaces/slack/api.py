@@ -173,15 +173,14 @@ class SlackApi:
         header = next((value for name, value in headers.items() if name.lower() == "x-oauth-scopes"), "")
         return frozenset(scope.strip() for scope in str(header).split(",") if scope.strip())
 
-    def download_file(self, url: str) -> bytes:
+    def download_file(self, url: str, max_bytes: int) -> bytes:
         """Download a file from Slack: https://docs.slack.dev/reference/objects/file-object#auth.
 
         Raises BadInput if the URL is not Slack's, so that the token is never sent elsewhere. Raises
         Unreachable if Slack does not return the file.
         """
-        return self._build_file_client(url, {"authorization": f"Bearer {self.retrying_client.token}"}).get(
-            url
-        )
+        client = self._build_file_client(url, {"authorization": f"Bearer {self.retrying_client.token}"})
+        return client.get(url, max_bytes=max_bytes)
 
     def upload_file(self, thread: Thread, name: str, content: bytes) -> str:
         """Share a file in a thread, and return its id: https://docs.slack.dev/messaging/working-with-files."""

@@ -16,6 +16,7 @@ from interlock.agent.question.pictures import PICTURE_TYPES
 from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 from interlock.surfaces.slack.markup import UserMessage, convert_markup_to_plain_text, format_link
+from interlock.tools.sql.inputs import needs_decoding
 
 MAX_TEXT_LENGTH = 40_000
 """Slack's own limit for the text of a message."""
@@ -159,8 +160,8 @@ def _build_file_piece(file: JsonView, author: str) -> Piece:
         or file.get_text("mode") == "snippet"
     )
     is_picture = mime_type in PICTURE_TYPES
-    if not is_text and not is_picture:
-        return Piece(source=source, unread="I read text only")
+    if not (is_text or is_picture or needs_decoding(file.get_text("name"))):
+        return Piece(source=source, unread="I read only text, tables and documents")
     return Piece(
         source=source,
         text=file.get_text("preview"),

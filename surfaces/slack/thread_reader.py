@@ -14,9 +14,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from hashlib import sha256
 
 from interlock.agent.question.pictures import MAX_PICTURE_BYTES, TOO_LARGE_REASON
-from interlock.agent.question.quotes import Origin, Quote
+from interlock.agent.question.quotes import Origin, Quote, Upload
 from interlock.core.clock import format_short_age
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
@@ -33,8 +34,12 @@ from interlock.surfaces.slack.content import (
 )
 from interlock.surfaces.slack.markup import convert_markup_to_plain_text
 from interlock.surfaces.slack.people import SlackPeople
+from interlock.tools.sql.inputs import MAX_FILE_BYTES, needs_decoding
+from interlock.tools.sql.inputs import TOO_LARGE_REASON as LARGE_FILE_REASON
 
-MAX_REPLIES, MAX_FILES, MAX_FILE_BYTES = 50, 3, 500_000
+MAX_REPLIES, MAX_FILES = 50, 3
+_MAX_SNIPPET_BYTES = 1 << 20
+"""People can edit a snippet, so a file up to this size is downloaded for each question."""
 _MAX_LAST_MESSAGES = 6
 FILES_SCOPE = "files:read"
 BYSTANDER_REASON = "by people who did not ask me, so that they can still approve"
@@ -161,10 +166,15 @@ class ThreadReader:
     def _download_picture(self, file: Piece) -> bytes:
         if file.size > MAX_PICTURE_BYTES:
             raise BadInput(TOO_LARGE_REASON)
+        return self._download_file(file)
+
+    def _download_file(self, file: Piece) -> bytes:
+        if file.size > MAX_FILE_BYTES:
+            raise BadInput(LARGE_FILE_REASON)
         if FILES_SCOPE not in self._api.fetch_token_scopes():
             raise BadInput(f"the app lacks the scope {FILES_SCOPE}")
         try:
-            return self._api.download_file(file.url)
+            return self._api.download_file(file.url, MAX_FILE_BYTES)
         except InterlockError:
             raise BadInput("Slack did not hand it out") from None
 
@@ -224,21 +234,21 @@ class ThreadReader:
         ]
 
     def _download_file_as_quote(self, origin: Origin, file: Piece, *, is_within_file_limit: bool) -> Quote:
-        """Return a quote of the full text file.
+        """Return a quote of a short text, or else of an upload that the turn reads.
 
-        If the file cannot be read, return its preview and the reason.
+        If a text cannot be read, return its preview and the reason.
         """
+        is_long = file.size > _MAX_SNIPPET_BYTES
         try:
-            if file.size > MAX_FILE_BYTES:
-                reason = f"it has more than {MAX_FILE_BYTES // 1000} kB"
-            elif not is_within_file_limit:
-                reason = f"I read {MAX_FILES} files a question"
-            elif FILES_SCOPE not in self._api.fetch_token_scopes():
-                reason = f"the app lacks the scope {FILES_SCOPE}"
-            else:
-                return Quote(
-                    origin, file.source, decode_text_with_warning(self._api.download_file(file.url))[0]
-                )
+            if not is_within_file_limit and file.size <= MAX_FILE_BYTES:
+                raise BadInput(f"I read {MAX_FILES} files a question")
+            if is_long or needs_decoding(file.file_name):
+                key = sha256(f"{file.url} {file.size}".encode()).hexdigest() if is_long else ""
+                upload = Upload(file.file_name, partial(self._download_file, file), key)
+                return Quote(origin, file.source, file.text, upload=upload)
+            return Quote(origin, file.source, decode_text_with_warning(self._download_file(file))[0])
+        except BadInput as error:
+            reason = error.message
         except InterlockError:
             reason = "Slack did not hand it out"
         return Quote(

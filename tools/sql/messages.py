@@ -6,6 +6,8 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Literal
 
+from interlock.tools.sql.files.packing import PackedTable
+
 TEXT, WHOLE, REAL, FLAG, TIME, JSON = "VARCHAR", "BIGINT", "DOUBLE", "BOOLEAN", "TIMESTAMPTZ", "JSON"
 EXACT = "DECIMAL(24,9)"
 TIME_COLUMN = "ts"
@@ -30,6 +32,8 @@ class TableSchema:
 
     types: dict[str, str]
     constants: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    untyped_cells: PackedTable | None = None
+    """The columns whose types the engine chooses."""
 
 
 @dataclass(frozen=True)

@@ -34,7 +34,7 @@ log_counts('STORE', by := 'namespace,LABEL', minutes := 60, step_seconds := 60, 
 metrics('PromQL, or a question of metrics_measure', minutes := N (required; 0: now), and that tool's other arguments, such as namespace := 'x'): ts, labels, value
 plan('workspace or attached file'): address, module, type, action (no-op, read, create, update, replace, delete); a \
 file also has before, after
-file('NAME'): an attached CSV (numbers are parsed), JSON or log. evidence('E3'): an earlier result
+file('NAME'): an attached CSV, Excel, JSON (all typed) or log. evidence('E3'): an earlier result
 Use the column cluster to read all clusters. Also: labels->>'team', quantity('2Gi'), quantile_cont(x, 0.95), now() in UTC"""
 
 

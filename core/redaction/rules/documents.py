@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import accumulate, chain
 
+from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.engine import compile_re2_pattern
 from interlock.core.redaction.guards import is_random_looking
 from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
@@ -63,10 +65,7 @@ def find_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 def find_csv_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
     """Find the values under or beside a secret's name in CSV. At the start of a text, its rows may be uneven."""
-    for sheet in iter_sheets(raw):
-        rows = ([(start, raw[start:end]) for start, end in row] for row in sheet.rows)
-        if _NAME_STEM_PATTERN.search(raw[sheet.rows[0][0][0] : sheet.rows[-1][-1][1]].lower()):
-            yield from _iter_cell_secrets(rows)
+    yield from _iter_sheet_secrets(raw)
     yield from _iter_single_column_secrets(raw)
     header_end = raw.find(b"\n", 0, _MAX_HEADER_BYTES)
     if header_end < 0:
@@ -75,6 +74,36 @@ def find_csv_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
     delimiter = max((b",", b";", b"\t"), key=header.count)
     if delimiter in header and not _CODE_OR_LOG_PATTERN.search(header):
         yield from _iter_table_secrets(raw, delimiter, 0)
+
+
+def find_decoded_cell_secrets(
+    rows: Sequence[Sequence[str]], raw: bytes, gap_bytes: int
+) -> Iterator[SecretMatch]:
+    """Do the same for decoded cells, which `raw` joins with `gap_bytes` between them. They can hold lines of CSV."""
+    yield from _iter_sheet_secrets(raw.replace(b"\t", b" "))
+    names = {cell.encode(): name for cell, name in map_secret_names(chain.from_iterable(rows)).items()}
+    if names:
+        offsets = accumulate((len(cell.encode()) + gap_bytes for row in rows for cell in row), initial=0)
+        yield from _iter_cell_secrets(
+            ([(next(offsets), cell.encode()) for cell in row] for row in rows), names.get
+        )
+
+
+def map_secret_names(cells: Iterable[str]) -> dict[str, str]:
+    """Return the name in each cell that names a secret."""
+    names = {
+        cell: _read_secret_name(" ".join(strip_control_characters(cell).text.split()).encode())
+        for cell in set(cells)
+        if cell.strip("0123456789.-: ")
+    }
+    return {cell: name for cell, name in names.items() if name}
+
+
+def _iter_sheet_secrets(raw: bytes) -> Iterator[SecretMatch]:
+    for sheet in iter_sheets(raw):
+        rows = ([(start, raw[start:end]) for start, end in row] for row in sheet.rows)
+        if _NAME_STEM_PATTERN.search(raw[sheet.rows[0][0][0] : sheet.rows[-1][-1][1]].lower()):
+            yield from _iter_cell_secrets(rows, _read_secret_name)
 
 
 def find_labelled_secrets(raw: bytes) -> Iterator[SecretMatch]:
@@ -111,10 +140,12 @@ def _iter_table_secrets(table: bytes, delimiter: bytes, offset: int) -> Iterator
             yield [(row_start + cell.start(1), cell[1]) for cell in cells]
             row_start += len(row) + 1
 
-    return _iter_cell_secrets(iter_rows(offset))
+    return _iter_cell_secrets(iter_rows(offset), _read_secret_name)
 
 
-def _iter_cell_secrets(rows: Iterable[Iterable[tuple[int, bytes]]]) -> Iterator[SecretMatch]:
+def _iter_cell_secrets(
+    rows: Iterable[Iterable[tuple[int, bytes]]], read_name: Callable[[bytes], str | None]
+) -> Iterator[SecretMatch]:
     """A sheet has no fixed header, so any cell may name the rest of its row and of its column.
 
     Such a cell may also be a step, as `Rotate password` is. It hides only cells that look like nothing but a secret.
@@ -127,7 +158,7 @@ def _iter_cell_secrets(rows: Iterable[Iterable[tuple[int, bytes]]]) -> Iterator[
             name = header_names.get(column) or possible_names.get(column) or row_name
             if name and (column in header_names or _looks_like_bare_secret(cell)):
                 yield from _iter_secret_words(name, cell, offset)
-            if cell_name := _read_secret_name(cell):
+            if cell_name := read_name(cell):
                 row_name = possible_names[column] = cell_name
         if row_number == 0:
             header_names = dict(possible_names)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 import click
@@ -12,6 +13,8 @@ from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 if TYPE_CHECKING:
+    from interlock.agent.question.quotes import Quote
+    from interlock.core.redaction import Redactor
     from interlock.tools.sql.result import SqlResult
 
 _EXIT_INCOMPLETE = 6
@@ -31,7 +34,7 @@ _EXIT_INCOMPLETE = 6
     "paths",
     multiple=True,
     metavar="FILE",
-    help="A CSV, JSON, plan or log for file('FILE'); - is standard input (repeatable).",
+    help="A CSV, JSON, Excel, gzip, plan or log for file('FILE'); - is standard input (repeatable).",
 )
 @click.option("--csv", "as_csv", is_flag=True, help="Print CSV.")
 @add_source_and_demo_options
@@ -56,6 +59,7 @@ def sql(query: str, paths: tuple[str, ...], as_csv: bool, source: RuntimeOptions
     quotes = [quote for path in paths for quote in read_question_input(path)]
     with source.open_runtime() as runtime, listen_to_progress(_print_progress):
         runner = runtime.calls(runtime.principal, "")
+        quotes = [_decode_upload(quote, runtime.redactor) for quote in quotes]
         runner.add_backend(QueryInputs(list_attachments(quotes), question_text=query))
         evidence = runner.call_tool(TOOL_NAME, {"query": query})
     result = evidence.parse_data(SqlResult)
@@ -65,6 +69,19 @@ def sql(query: str, paths: tuple[str, ...], as_csv: bool, source: RuntimeOptions
         _print_result(result, query, as_csv=as_csv)
     if result.missing:
         raise click.exceptions.Exit(_EXIT_INCOMPLETE)
+
+
+def _decode_upload(quote: Quote, redactor: Redactor) -> Quote:
+    """A query has no follow-up, so its files are not stored."""
+    from interlock.tools.sql.files.decoding import decode_file
+
+    if not (quote.upload and quote.upload.load_content):
+        return quote
+    try:
+        file = decode_file(quote.upload.name, quote.upload.load_content(), redactor)
+    except BadInput as error:
+        raise BadInput(f"cannot read {quote.source}: {error.message}", hint=error.hint) from None
+    return replace(quote, text=file.text, upload=None, load_file=lambda: file)
 
 
 def _print_result(result: SqlResult, query: str, *, as_csv: bool) -> None:

@@ -8,7 +8,8 @@ import sys
 import pytest
 
 from interlock.core.errors import BadInput
-from interlock.surfaces.cli.piped_input import MAX_INPUT_BYTES, read_question_input, read_until_idle
+from interlock.surfaces.cli.piped_input import read_question_input, read_until_idle
+from interlock.tools.sql.inputs import MAX_FILE_BYTES
 from tests.support.database.migrated import migrated
 
 LOG = "2026-11-19 INFO Müller password=hunter2abc9xyz\n2026-11-19 ERROR \x1b]0;x\x07disk quota exceeded on /data\n"
@@ -41,12 +42,12 @@ def test_bytes_of_a_legacy_code_page_are_counted(pipe_to_stdin):
 
 
 @pytest.mark.parametrize(
-    ("raw_bytes", "reason"),
-    [(b"x\n" * MAX_INPUT_BYTES, "too large"), (b"\x1f\x8b\x08\0abcdefgh", "not text")],
+    ("raw_bytes", "count", "reason"),
+    [(b"x", MAX_FILE_BYTES + 1, "too large"), (b"PK\x03\x04\0abcdefgh", 1, "not text")],
     ids=["large", "binary"],
 )
-def test_input_that_is_too_large_or_no_text_is_refused(pipe_to_stdin, raw_bytes, reason):
-    pipe_to_stdin(raw_bytes)
+def test_input_that_is_too_large_or_no_text_is_refused(pipe_to_stdin, raw_bytes, count, reason):
+    pipe_to_stdin(raw_bytes * count)
     with pytest.raises(BadInput, match=reason):
         read_question_input(None)
 

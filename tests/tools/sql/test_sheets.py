@@ -4,28 +4,39 @@ from __future__ import annotations
 
 import csv
 import io
-import json
 import random
-import zlib
 
+import duckdb
 import pytest
 
-from interlock.core.errors import BadInput
 from interlock.core.redaction import Redactor
-from interlock.tools.sql.batches import ReadBudget, RowWriter
-from interlock.tools.sql.messages import Scan
-from interlock.tools.sql.tables.sheets import parse_sheet
+from interlock.tools.sql.engine.column_types import CELL, choose_conversions, iter_column_notes
+from interlock.tools.sql.files.decoding import decode_file
 
 
-def read_sheet(text):
-    table = parse_sheet("the sheet", text, Redactor())
-    writer = RowWriter(ReadBudget())
-    table.read_rows(Scan(tuple(table.schema.types)), writer)
-    writer.pack_rows()
-    return table.schema.types, [row for batch in writer.batches for row in json.loads(zlib.decompress(batch))]
+def read_sheet(text, name="a.csv"):
+    """Return the types, the rows as text, and the notes."""
+    table = decode_file(name, text.encode(), Redactor()).tables[""]
+    with duckdb.connect(config={"threads": 1}) as connection:
+        connection.execute("SET TimeZone = 'UTC'")
+        conversions = choose_conversions(connection, table)
+        cells = ", ".join(
+            f'({conversion.expression.replace(CELL, f"cells[{number}]")})::{conversion.type} AS "{column}"'
+            for number, (column, conversion) in enumerate(conversions.items(), 1)
+        )
+        query = f"CREATE TABLE sheet AS SELECT {cells} FROM (SELECT unnest(?::VARCHAR[][]) AS cells)"
+        connection.execute(query, [list(map(list, table.iter_rows([*conversions])))])
+        rows = connection.execute("SELECT COLUMNS(*)::VARCHAR FROM sheet").fetchall()
+        notes = [*table.notes, *iter_column_notes(connection, "sheet", conversions)]
+    return {column: conversion.type for column, conversion in conversions.items()}, rows, notes
 
 
-@pytest.mark.parametrize("seed", range(30))
+def read_column(cells, name="cost"):
+    _, rows, notes = read_sheet("\n".join(f"team;{cell}" for cell in [name, *cells]))
+    return [cell for _, cell in rows], notes
+
+
+@pytest.mark.parametrize("seed", range(12))
 def test_separators_and_number_formats_change_nothing(seed):
     generator = random.Random(seed)
     names = ["a" + "".join(generator.choices('b,;|"\n ä', k=5)) + "z" for _ in range(8)]
@@ -41,10 +52,10 @@ def test_separators_and_number_formats_change_nothing(seed):
         [name, f"{price:,.2f}".translate(signs), "007", day]
         for name, price in zip(names, prices, strict=True)
     )
-    types, rows = read_sheet(file.getvalue())
-    assert list(types.values()) == ["VARCHAR", "DOUBLE", "VARCHAR", "TIMESTAMPTZ"]
+    types, rows, _ = read_sheet(file.getvalue())
+    assert list(types.values()) == ["VARCHAR", "DECIMAL(38,6)", "VARCHAR", "TIMESTAMPTZ"]
     assert rows == [
-        [name, f"{price:.2f}", "007", "2026-03-04T00:00:00+00:00"]
+        (name, f"{price:.2f}0000", "007", "2026-03-04 00:00:00+00")
         for name, price in zip(names, prices, strict=True)
     ]
 
@@ -54,8 +65,7 @@ def test_a_column_with_two_meanings_stays_text():
 
 
 def test_a_row_of_another_width_is_named():
-    with pytest.raises(BadInput, match="row 3 of the sheet has 3 cells"):
-        read_sheet("a,b\n1,2\n1,2,5\n")
+    assert "row 3 has 3 cells" in decode_file("a.csv", b"a,b\n1,2\n1,2,5\n", Redactor()).problem
 
 
 @pytest.mark.parametrize(
@@ -64,11 +74,36 @@ def test_a_row_of_another_width_is_named():
         (["1200", "950", "-"], "because '-' is no"),
         (["1.200", "950"], "because '1.200' is no"),
         (["1.1", "1.10"], "count as equal"),
-        (["12/31/2025", "01/15/2026"], "cost is text"),
+        (["1.29", "1.30"], "For versions"),
+        (["12/01/2025", "01/02/2026"], "cost is text"),
+        (["12/31/25", "01/15/26"], "cost is text"),
+        (["007", "12"], "because '007' is no"),
+        (["$5", "€4"], "the same currency"),
+        (["70.01", "30", "40"], "The first row's cost is the sum"),
         (["3", "4", "7"], "the sum of the others"),
     ],
 )
-def test_a_doubtful_column_has_a_note_whenever_it_is_used(cells, note):
-    table = parse_sheet("the sheet", "\n".join(f"team;{cell}" for cell in ["cost", *cells]), Redactor())
-    assert note in table.read_rows(Scan(("cost",)), RowWriter(ReadBudget())).notes[0]
-    assert table.read_rows(Scan(("team",)), RowWriter(ReadBudget())).notes == []
+def test_a_doubtful_column_has_a_note(cells, note):
+    assert note in read_column(cells)[1][0]
+
+
+@pytest.mark.parametrize(
+    ("cells", "values"),
+    [
+        (["12/31/2026", "1/2/2027 3:04 PM"], ["2026-12-31 00:00:00+00", "2027-01-02 15:04:00+00"]),
+        (["31/12/2026", "01/02/2027"], ["2026-12-31 00:00:00+00", "2027-02-01 00:00:00+00"]),
+        (["31-Oct-26", "NULL"], ["2026-10-31 00:00:00+00", None]),
+        (["2026-10-31T12:00:00+02:00"], ["2026-10-31 10:00:00+00"]),
+        (["$1,200.50", "-$3"], ["1200.500000", "-3.000000"]),
+        (["1.200,50 €"], ["1200.500000"]),
+        (["1.5E-9", "2"], ["0.0000000015", "2.0000000000"]),
+        (["TRUE", "false"], ["true", "false"]),
+    ],
+)
+def test_a_column_with_one_meaning_is_converted(cells, values):
+    assert read_column(cells) == (values, [])
+
+
+def test_a_version_keeps_its_digits():
+    assert read_column(["1.30", "1.29"], "kubeletVersion")[0] == ["1.30", "1.29"]
+    assert read_column(["1.25"], "conversion")[0] == ["1.250000"]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 import os
+import re
 import signal
 import sys
 import zlib
@@ -22,6 +23,7 @@ import duckdb
 from interlock.core.errors import BadInput
 from interlock.core.process.confined_calls import ask_parent
 from interlock.tools.sql.engine.cautions import iter_empty_cell_notes, iter_unmet_conditions
+from interlock.tools.sql.engine.column_types import CELL, Conversion, choose_conversions, iter_column_notes
 from interlock.tools.sql.engine.constants import ConstantTracer
 from interlock.tools.sql.engine.misses import MissFinder
 from interlock.tools.sql.engine.scans import plan_scans
@@ -41,6 +43,7 @@ from interlock.tools.sql.messages import (
     EngineAnswer,
     EngineColumn,
     Scan,
+    TableCall,
     TableSchema,
 )
 
@@ -70,6 +73,8 @@ CREATE MACRO quantity(amount) AS
 """
 _MAX_WAIT_SECONDS = 6 * MAX_CPU_SECONDS
 _SIGNIFICANT_DIGITS = 12
+_LOCAL_TIME_PATTERN = re.compile(r"""(?i)\btimezone"?\((?!'UTC')""")
+"""DuckDB writes `AT TIME ZONE` as this function."""
 _ColumnType = Literal["number", "time", "boolean", "text"]
 
 
@@ -79,10 +84,11 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
     connection = duckdb.connect(config=_CONFIG)
     connection.execute(_SET_UP.format(now=now))
     schemas: dict[str, TableSchema] = {}
+    conversions: dict[str, dict[str, Conversion]] = {}
     try:
         tree = parse_select(connection, query)
         for name, call in replace_table_calls(tree).items():
-            schemas[name] = ask_parent("open_table", TableSchema, name=name, call=call)
+            schemas[name], conversions[name] = _open_table(connection, name, call)
             connection.execute(f"CREATE TABLE {_format_table(name, schemas[name])}")
         select = format_select(connection, tree)
         _start_time_limit()
@@ -90,10 +96,15 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
         spans_clusters = "cluster" in list_column_names(tree)
         scans = plan_scans(connection, select, schemas)
         scans = {name: replace(scan, spans_clusters=spans_clusters) for name, scan in scans.items()}
-        filled_tables = _fill_tables(connection, schemas, scans)
+        filled_tables = _fill_tables(connection, schemas, scans, conversions)
         connection.execute("SET lock_configuration = true")
         _start_time_limit()
         notes, absent_values = _check_query(connection, tree, filled_tables)
+        for name, types in filled_tables.items():
+            read_conversions = {
+                column: conversions[name][column] for column in types if column in conversions[name]
+            }
+            notes[:0] = iter_column_notes(connection, name, read_conversions)
         tracer = ConstantTracer(schemas.values(), asked_numbers)
         constants = tracer.trace_columns(tree["statements"][0]["node"], column_names)
         _start_time_limit()
@@ -108,6 +119,15 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
     except duckdb.Error as error:
         tables = "; ".join(_format_table(name, schema).replace('"', "") for name, schema in schemas.items())
         raise BadInput(str(error)[:1000], hint=tables or None) from None
+
+
+def _open_table(
+    connection: duckdb.DuckDBPyConnection, name: str, call: TableCall
+) -> tuple[TableSchema, dict[str, Conversion]]:
+    schema = ask_parent("open_table", TableSchema, name=name, call=call)
+    conversions = choose_conversions(connection, schema.untyped_cells) if schema.untyped_cells else {}
+    chosen_types = {column: conversion.type for column, conversion in conversions.items()}
+    return replace(schema, types=schema.types | chosen_types, untyped_cells=None), conversions
 
 
 def _check_query(
@@ -135,7 +155,10 @@ def _format_table(name: str, schema: TableSchema) -> str:
 
 
 def _fill_tables(
-    connection: duckdb.DuckDBPyConnection, schemas: Mapping[str, TableSchema], scans: Mapping[str, Scan]
+    connection: duckdb.DuckDBPyConnection,
+    schemas: Mapping[str, TableSchema],
+    scans: Mapping[str, Scan],
+    conversions: Mapping[str, Mapping[str, Conversion]],
 ) -> dict[str, dict[str, str]]:
     """Store only the columns that are read. Return their types, for each table that has rows."""
     signal.setitimer(signal.ITIMER_PROF, 0)
@@ -146,7 +169,10 @@ def _fill_tables(
         types = {column: all_types[column] for column in scans[name].columns}
         stored_name = f"{name} rows"
         connection.execute(f"CREATE TABLE {_format_table(stored_name, TableSchema(types or {'_': 'BOOL'}))}")
-        cells = ", ".join(f"cells[{number}]" for number in range(1, max(len(types), 1) + 1))
+        expressions = [conversions[name].get(column, Conversion()).expression for column in types] or [CELL]
+        cells = ", ".join(
+            text.replace(CELL, f"cells[{number}]") for number, text in enumerate(expressions, 1)
+        )
         insert = f"""INSERT INTO {quote_name(stored_name)} SELECT {cells} FROM (SELECT unnest(from_json(?, '[["VARCHAR"]]')) AS cells)"""
         while batches:
             connection.execute(insert, [zlib.decompress(batches.pop(0)).decode()])
@@ -168,7 +194,10 @@ def _fetch_answer(
     constants: list[tuple[str, ...]],
 ) -> EngineAnswer:
     relation = connection.sql(select)
-    types = [_classify_type(str(column_type.id)) for column_type in relation.types]
+    has_local_times = bool(_LOCAL_TIME_PATTERN.search(select))
+    types = [
+        _classify_type(str(column_type.id), has_local_times=has_local_times) for column_type in relation.types
+    ]
     casts = {"time": "::TIMESTAMP", "text": "::VARCHAR"}
     cells = ", ".join(f"#{number}{casts.get(kind, '')}" for number, kind in enumerate(types, 1))
     cursor = connection.execute(f"SELECT {cells} FROM ({select})")
@@ -183,7 +212,10 @@ def _fetch_answer(
     return EngineAnswer(list(map(EngineColumn, relation.columns, types, constants)), rows, row_count)
 
 
-def _classify_type(type_id: str) -> _ColumnType:
+def _classify_type(type_id: str, *, has_local_times: bool) -> _ColumnType:
+    """A time in a result is in UTC, so a local time becomes text."""
+    if has_local_times and type_id in ("timestamp", "date"):
+        return "text"
     if type_id.endswith(("int", "integer", "float", "double", "decimal")):
         return "number"
     if type_id.startswith(("timestamp", "date")):
@@ -200,5 +232,7 @@ def _convert_cell(cell: float | str | Decimal | datetime | None) -> bool | int |
     if not math.isfinite(cell):
         return str(cell)
     whole_digits = math.floor(math.log10(math.fabs(cell) or 1)) + 1
-    number = round(float(cell), max(_SIGNIFICANT_DIGITS - whole_digits, 2))
+    number = float(cell)
+    if isinstance(cell, float):
+        number = round(cell, max(_SIGNIFICANT_DIGITS - whole_digits, 2))
     return int(number) if number.is_integer() and abs(number) < 2**53 else number

@@ -21,7 +21,7 @@ from interlock.tools.metrics.report import MetricReport
 from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import FLAG, JSON, REAL, TEXT, TIME, TIME_COLUMN, TableSchema
 from interlock.tools.sql.result import TOOL_NAME, SqlResult
-from interlock.tools.sql.tables.files import PLAN_TYPES, list_attachments, open_document, open_file
+from interlock.tools.sql.tables.files import PLAN_TYPES, list_attached_plans, open_document, open_file
 from interlock.tools.sql.tables.table import Table, build_record_table, limit_to_window, number_repeated_names
 from interlock.tools.tool import Context
 
@@ -53,7 +53,7 @@ def open_metrics(context: Context, query: str, **options: str) -> Table:
 
 
 def open_plan(context: Context, workspace: str = "", pull_request: str = "0") -> Table:
-    plans = [file for file in list_attachments(context, workspace) if '"resource_changes"' in file.text]
+    plans = list_attached_plans(context, workspace)
     if plans:
         return open_file(context, plans[0].name if len(plans) == 1 else workspace)
     return _open_result(

@@ -9,9 +9,8 @@ from datetime import datetime, timedelta
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput
 from interlock.tools.sql.batches import RowWriter
-from interlock.tools.sql.messages import FLAG, JSON, REAL, TEXT, WHOLE, Scan, TableSchema
+from interlock.tools.sql.messages import Scan, TableSchema
 
-MAX_COLUMNS = 300
 _CLOCK_MARGIN = timedelta(minutes=1)
 
 
@@ -36,18 +35,11 @@ class Table:
 def build_record_table(
     title: str,
     records: Sequence[Mapping[str, object]],
-    schema: TableSchema | None = None,
+    schema: TableSchema,
     scope: str = "",
     notes: Sequence[tuple[str, str]] = (),
 ) -> Table:
-    """Without a schema, each key is a column, with the type of its values.
-
-    Each of `notes` names the column that it is about, or '' for the whole table.
-    """
-    if schema is None:
-        names = dict.fromkeys(name for record in records for name in record)
-        require_few_columns(title, len(names))
-        schema = TableSchema({name: _infer_type(record.get(name) for record in records) for name in names})
+    """Each of `notes` names the column that it is about, or '' for the whole table."""
 
     def read_rows(scan: Scan, writer: RowWriter) -> Coverage:
         writer.add_rows([record.get(column) for column in scan.columns] for record in records)
@@ -68,11 +60,6 @@ def limit_to_window(table: Table, start: datetime) -> Table:
     return replace(table, read_rows=read_rows)
 
 
-def require_few_columns(title: str, count: int) -> None:
-    if not 0 < count <= MAX_COLUMNS:
-        raise BadInput(f"{title} has {count} columns, and a table has 1 to {MAX_COLUMNS}")
-
-
 def number_repeated_names(names: Iterable[str]) -> list[str]:
     unique_names: dict[str, str] = {}
     for position, name in enumerate(names, 1):
@@ -81,9 +68,3 @@ def number_repeated_names(names: Iterable[str]) -> list[str]:
             unique_name += f"_{position}"
         unique_names[unique_name.lower()] = unique_name
     return list(unique_names.values())
-
-
-def _infer_type(values: Iterable[object]) -> str:
-    kinds = {type(value) for value in values if value is not None} or {str}
-    candidates = (({bool}, FLAG), ({int}, WHOLE), ({int, float}, REAL), ({dict, list}, JSON))
-    return next((column_type for allowed_kinds, column_type in candidates if kinds <= allowed_kinds), TEXT)

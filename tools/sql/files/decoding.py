@@ -1,0 +1,187 @@
+"""Turns the bytes of a file into redacted tables, and into the text that a model sees.
+
+Threat: an encoding hides a secret from the redactor, or a small file unpacks to a huge one.
+Mechanism: the unpacked size is checked first. Values are redacted after they are decoded, and cut only after that.
+"""
+
+from __future__ import annotations
+
+import gzip
+import io
+import json
+import zlib
+from contextlib import suppress
+from dataclasses import replace
+from typing import BinaryIO, TextIO, cast
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import parse_json_or_none
+from interlock.core.formats.text_file import ENCODING_SAMPLE_BYTES, detect_encoding
+from interlock.core.redaction import Redactor
+from interlock.index.formats import select_file_reader
+from interlock.index.readers import REFLOW_NOTE, decode_plain_text
+from interlock.tools.logs.lines import parse_log_line
+from interlock.tools.sql.files.json_records import read_json_lines, read_json_lists
+from interlock.tools.sql.files.packing import DecodedFile, PackedTable
+from interlock.tools.sql.files.preview import MAX_WHOLE_CHARS, format_preview
+from interlock.tools.sql.files.row_batches import BATCH_BYTES, iter_lines, iter_overlapping_batches
+from interlock.tools.sql.files.sheets import find_separator, pack_sheet, read_csv
+from interlock.tools.sql.files.workbooks import read_workbook
+from interlock.tools.sql.inputs import (
+    GZIP_START,
+    JSON_SUFFIXES,
+    MAX_FILE_BYTES,
+    MAX_TEXT_BYTES,
+    SHEET_SUFFIXES,
+    TOO_LARGE_REASON,
+)
+
+LINE_COLUMN = "message"
+_SAMPLE_CHARS = 500_000
+
+
+def decode_file(name: str, content: bytes, redactor: Redactor) -> DecodedFile:
+    """Raises BadInput with a reason that calls the file "it"."""
+    name = name.lower().removesuffix(".gz")
+    stream, size = _unpack_content(content)
+    if name.endswith((".xlsx", ".xlsm")):
+        return _decode_workbook(stream.read(), redactor)
+    extract_text, max_bytes = select_file_reader(name)
+    if extract_text is decode_plain_text:
+        return _decode_text(name, stream, size, redactor)
+    if size > max_bytes:
+        raise BadInput(f"a document of its kind may have {max_bytes >> 20} MB")
+    document = extract_text(stream.read())
+    if not document.text:
+        raise BadInput(document.note.removeprefix("not read: ") or "it has no text")
+    text_bytes = document.text.encode(errors="replace")
+    file = _decode_text("", io.BytesIO(text_bytes), len(text_bytes), redactor)
+    return replace(
+        file, unread_reason=redactor.clean_text(document.note.replace(REFLOW_NOTE, "").strip("; "))
+    )
+
+
+def _unpack_content(content: bytes) -> tuple[BinaryIO, int]:
+    stream: BinaryIO = io.BytesIO(content)
+    size = len(content)
+    if size <= MAX_FILE_BYTES and content.startswith(GZIP_START):
+        stream = cast(BinaryIO, gzip.GzipFile(fileobj=stream))
+        try:
+            size = stream.seek(MAX_FILE_BYTES + 1)  # unpacks up to there, and keeps nothing
+        except (OSError, EOFError, zlib.error):
+            raise BadInput("it is broken or incomplete gzip") from None
+        stream.seek(0)
+    if size > MAX_FILE_BYTES:
+        raise BadInput(TOO_LARGE_REASON)
+    return stream, size
+
+
+def _decode_workbook(content: bytes, redactor: Redactor) -> DecodedFile:
+    redactor = redactor.copy_for_call()
+    sheets = read_workbook(content)
+    tables: dict[str, PackedTable] = {
+        redactor.clean_text(sheet.title): pack_sheet(sheet.iter_rows(), redactor)
+        for sheet in sheets
+        if sheet.content
+    }
+    if not tables:
+        raise BadInput("it has no visible cell")
+    _hide_secret_copies(tables, redactor)
+    if len(tables) < len(sheets):
+        for table in tables.values():
+            table.notes.append("The workbook's hidden sheets were not read.")
+    return _describe_tables(tables)
+
+
+def _decode_text(name: str, content: BinaryIO, size: int, redactor: Redactor) -> DecodedFile:
+    encoding = detect_encoding(content.read(ENCODING_SAMPLE_BYTES))
+    content.seek(0)
+    stream = io.TextIOWrapper(content, encoding, errors="replace")
+    invalid_count = 0
+    while block := stream.read(_SAMPLE_CHARS):
+        invalid_count += block.count("\ufffd")
+        if invalid_count and "\0" in block:
+            raise BadInput("it is not text, gzip, a workbook or a document")
+    stream.seek(0)
+    try:
+        if size <= MAX_TEXT_BYTES:
+            file = _decode_short_text(name, stream.read().removeprefix("\ufeff"), redactor)
+        else:
+            file = _describe_tables(read_text_tables(name, stream, redactor))
+    except (RecursionError, UnicodeError):
+        raise BadInput("its JSON is nested too deeply, or has half of a character") from None
+    reason = f"{invalid_count} characters that are not valid {encoding.removesuffix('-sig').upper()}"
+    return replace(file, unread_reason=reason) if invalid_count else file
+
+
+def _decode_short_text(name: str, text: str, redactor: Redactor) -> DecodedFile:
+    """A model can read all of a short log or document, and of a broken table."""
+    if not text.strip():
+        raise BadInput("it is empty")
+    document = parse_json_or_none(text)
+    is_json_document = isinstance(document, dict) and not name.endswith((".jsonl", ".ndjson"))
+    if is_json_document or (isinstance(document, list) and len(text) < MAX_WHOLE_CHARS):
+        indent = 1 if "\n" in text.strip() else None
+        return DecodedFile(json.dumps(redactor.clean_value(document)[0], indent=indent, ensure_ascii=False))
+    try:
+        tables = read_text_tables(name, io.StringIO(text), redactor)
+    except BadInput as error:
+        return DecodedFile(redactor.clean_text(text), problem=error.message)
+    if "" in tables and tables[""].kind == "log":
+        return DecodedFile("\n".join(line for (line,) in tables[""].iter_rows([LINE_COLUMN])), tables)
+    if not name.endswith(SHEET_SUFFIXES + JSON_SUFFIXES):
+        return DecodedFile(redactor.clean_text(text), tables)
+    return _describe_tables(tables)
+
+
+def read_text_tables(name: str, stream: TextIO, redactor: Redactor) -> dict[str, PackedTable]:
+    redactor = redactor.copy_for_call()
+    tables = _read_by_format(name.lower(), stream, redactor)
+    _hide_secret_copies(tables, redactor)
+    return tables
+
+
+def _read_by_format(name: str, stream: TextIO, redactor: Redactor) -> dict[str, PackedTable]:
+    sample = stream.read(_SAMPLE_CHARS)
+    stream.seek(0)
+    first_line = sample.lstrip().partition("\n")[0]
+    starts_as_json = first_line.startswith(("{", "["))
+    if name.endswith(SHEET_SUFFIXES):
+        return {"": read_csv(stream, sample, redactor)}
+    if isinstance(parse_json_or_none(first_line), dict):
+        if name.endswith(JSON_SUFFIXES) and not parse_log_line(first_line).has_explicit_level:
+            with suppress(BadInput):  # a log can mix JSON with other lines
+                return {"": read_json_lines(stream, redactor)}
+    elif starts_as_json:
+        try:
+            return read_json_lists(stream, redactor)
+        except BadInput:
+            if name.endswith(JSON_SUFFIXES):
+                raise
+    elif not parse_log_line(first_line).at and find_separator(sample):
+        return {"": read_csv(stream, sample, redactor)}
+    stream.seek(0)
+    return {"": _read_log(stream, redactor)}
+
+
+def _read_log(stream: TextIO, redactor: Redactor) -> PackedTable:
+    table = PackedTable("log")
+    rows = ([line.rstrip("\r\n")] for line in iter_lines(stream))
+    for earlier_rows, batch, later_rows in iter_overlapping_batches(rows, BATCH_BYTES):
+        text = "\n".join(line for (line,) in [*earlier_rows, *batch, *later_rows])
+        lines = redactor.clean_text(text).split("\n")[len(earlier_rows) :][: len(batch)]
+        table.add_columns({LINE_COLUMN: lines}, len(lines))
+    return table
+
+
+def _hide_secret_copies(tables: dict[str, PackedTable], redactor: Redactor) -> None:
+    """A secret that one batch names can stand without a name in another."""
+    batch_count = sum(len(table.batch_sizes) for table in tables.values())
+    if batch_count > 1 and (hide_copies := redactor.take_copy_hider()):
+        for table in tables.values():
+            table.rewrite_cells(hide_copies)
+
+
+def _describe_tables(tables: dict[str, PackedTable]) -> DecodedFile:
+    previews = [format_preview(table, key if len(tables) > 1 else "") for key, table in tables.items()]
+    return DecodedFile("\n\n".join(previews), tables)

@@ -1,0 +1,112 @@
+"""Decodes and redacts a CSV file as people save it. The engine gives the cells their types."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from collections.abc import Iterable, Iterator
+from itertools import chain, islice
+from typing import TextIO
+
+from interlock.core.errors import BadInput
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.rules.documents import map_secret_names
+from interlock.tools.sql.files.packing import PackedTable, require_table_size
+from interlock.tools.sql.files.row_batches import BATCH_BYTES, Rows, iter_lines, iter_overlapping_batches
+from interlock.tools.sql.tables.table import number_repeated_names
+
+_SEPARATOR_LINE_PATTERN = re.compile(r"sep=(.)\r?\n")
+_NO_NAME_PATTERN = re.compile(r"[-+]?[\d., ]*")
+_EMPTY_CELLS = frozenset({"", "NULL"})
+_SAMPLE_LINES = 20
+
+
+def find_separator(text: str) -> str:
+    """Return the sign that gives the first rows the same, largest number of cells, or '' if none does."""
+    if declaration := _SEPARATOR_LINE_PATTERN.match(text):
+        return declaration[1]
+    widths = {}
+    for separator in "\t;,|":
+        try:
+            rows = zip(
+                range(_SAMPLE_LINES),
+                filter(None, csv.reader(io.StringIO(text, newline=""), delimiter=separator)),
+                strict=False,
+            )
+            lengths = {len(row) for _, row in rows}
+        except csv.Error:
+            continue
+        if len(lengths) == 1 and lengths != {1}:
+            widths[separator] = lengths.pop()
+    return max(widths, key=widths.__getitem__, default="")
+
+
+def read_csv(stream: TextIO, sample: str, redactor: Redactor) -> PackedTable:
+    first_line = sample.lstrip().partition("\n")[0]
+    separator = find_separator(sample) or max(";,\t", key=first_line.count)
+    if _SEPARATOR_LINE_PATTERN.match(sample):
+        stream.readline()
+    try:
+        table = pack_sheet(csv.reader(iter_lines(stream), delimiter=separator, strict=True), redactor)
+    except csv.Error as error:
+        raise BadInput(f"it is not valid CSV: {error}") from None
+    table.decimal_sign = "." if separator == "," else ""
+    return table
+
+
+def pack_sheet(rows: Iterable[list[str]], redactor: Redactor, batch_bytes: int = BATCH_BYTES) -> PackedTable:
+    numbered_rows = ((number, row) for number, row in enumerate(rows, 1) if any(map(str.strip, row)))
+    first_rows = list(islice(numbered_rows, _SAMPLE_LINES))
+    if not first_rows:
+        raise BadInput("it is empty")
+    title_count = _count_title_rows([row for _, row in first_rows])
+    header_number, header = first_rows[title_count]
+    require_table_size(len(header), 0)
+    table = PackedTable("sheet")
+    if title_count:
+        table.notes.append(f"Row {header_number} was taken as the header. The titles above it were left out.")
+    if any(map(_NO_NAME_PATTERN.fullmatch, header)):
+        table.notes.append("The first row was taken as the header, but has a number or an empty cell.")
+    body = _iter_even_rows(chain(first_rows[title_count + 1 :], numbered_rows), len(header))
+    for redacted_header, batch in _iter_redacted_batches(header, body, redactor, batch_bytes):
+        names = [*table.columns] or number_repeated_names(map(str.strip, redacted_header))
+        columns = [
+            [None if cell in _EMPTY_CELLS else cell for cell in map(str.strip, cells)]
+            for cells in zip(*batch, strict=True)
+        ]
+        table.add_columns(dict(zip(names, columns, strict=True)), len(batch))
+    if not table.columns:
+        names = number_repeated_names(map(str.strip, redactor.clean_rows([header])[0]))
+        table.add_columns(dict.fromkeys(names, ()), 0)
+    return table
+
+
+def _count_title_rows(rows: Rows) -> int:
+    """A title has only a first cell, and stands above a row of names. A secret's name is never left out."""
+    for index, row in enumerate(rows):
+        if any(row[1:]) or map_secret_names(row):
+            is_header = len(row) > 1 and not any(map(_NO_NAME_PATTERN.fullmatch, row))
+            return index if is_header else 0
+    return 0
+
+
+def _iter_even_rows(numbered_rows: Iterable[tuple[int, list[str]]], width: int) -> Iterator[list[str]]:
+    for number, row in numbered_rows:
+        if len(row) != width:
+            raise BadInput(f"row {number} has {len(row)} cells, and its header has {width}")
+        yield row
+
+
+def _iter_redacted_batches(
+    header: list[str], rows: Iterable[list[str]], redactor: Redactor, batch_bytes: int
+) -> Iterator[tuple[list[str], Rows]]:
+    """Any cell can name a secret for the rest of its column, so each batch starts with the latest such names."""
+    latest_names = [""] * len(header)
+    for earlier_rows, batch, later_rows in iter_overlapping_batches(rows, batch_bytes):
+        leading_rows = [header, latest_names, *earlier_rows] if earlier_rows else [header]
+        redacted_rows = redactor.clean_rows([*leading_rows, *batch, *later_rows])
+        yield redacted_rows[0], redacted_rows[len(leading_rows) :][: len(batch)]
+        if later_rows and (names := map_secret_names(chain.from_iterable(batch))):
+            for row in batch:
+                latest_names = list(map(names.get, row, latest_names))

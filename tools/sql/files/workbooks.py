@@ -1,0 +1,118 @@
+"""Decodes the sheets of an Excel workbook into rows.
+
+Threat: a workbook exploits or exhausts its parser. Mechanism: openpyxl runs in a confined process with limits on
+time, memory and output. The rows are redacted outside it.
+"""
+
+from __future__ import annotations
+
+import gzip
+import io
+import json
+import mimetypes
+import re
+import sys
+import zipfile
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from typing import Any
+
+from interlock.core.errors import BadInput
+from interlock.core.extensions.extras import format_install_command, is_extra_installed
+from interlock.core.process.confined_calls import ConfinedCaller
+from interlock.core.process.confined_python import (
+    ANSWER_SCRIPT,
+    build_python_sandbox,
+    raise_if_failed,
+    run_python,
+)
+from interlock.tools.sql.files.packing import require_table_size
+from interlock.tools.sql.files.row_batches import iter_lines
+from interlock.tools.sql.inputs import MAX_FILE_BYTES, TOO_LARGE_REASON
+
+_MAX_PROCESS_BYTES = 200_000_000
+_MAX_SECONDS = 300
+_MAX_SHEETS = 50
+_PADDED_FORMAT_PATTERN = re.compile("00+")
+
+
+@dataclass(frozen=True)
+class Worksheet:
+    """`content` is gzip, with one JSON list of cells a line. A hidden sheet has none."""
+
+    title: str
+    width: int = 0
+    content: bytes = b""
+
+    def iter_rows(self) -> Iterator[list[str]]:
+        require_table_size(self.width, 0)
+        with gzip.open(io.BytesIO(self.content), "rt") as stream:
+            for cells in map(json.loads, iter_lines(stream)):
+                yield cells + [""] * (self.width - len(cells))
+
+
+def read_workbook(content: bytes) -> list[Worksheet]:
+    if not is_extra_installed("office"):
+        raise BadInput(f"it needs the extra `office`: {format_install_command('openpyxl')}")
+    caller = ConfinedCaller(_run_confined_process, MAX_FILE_BYTES, failure_hint="save it as CSV")
+    return caller.call_function(f"{__name__}:{parse_workbook.__name__}", list[Worksheet], content=content)
+
+
+def _run_confined_process(descriptor: int) -> None:
+    sandbox = replace(build_python_sandbox(), used_memory=_MAX_PROCESS_BYTES)
+    script = ANSWER_SCRIPT.format(descriptor=descriptor)
+    raise_if_failed(run_python(script, sandbox, (descriptor,), _MAX_SECONDS))
+
+
+def parse_workbook(content: bytes) -> list[Worksheet]:
+    """Runs in the confined process."""
+    sys.modules["numpy"] = None  # type: ignore[assignment] # openpyxl would load it
+    mimetypes.knownfiles.clear()  # Landlock shows /etc/mime.types, but denies it
+    try:
+        with zipfile.ZipFile(io.BytesIO(content)) as archive:
+            if sum(member.file_size for member in archive.infolist()) > MAX_FILE_BYTES:
+                raise BadInput(TOO_LARGE_REASON)
+        return list(_iter_worksheets(content))
+    except (BadInput, MemoryError):
+        raise
+    except Exception:  # openpyxl passes on the errors of all its parsers
+        raise BadInput("it is a broken or encrypted workbook") from None
+
+
+def _iter_worksheets(content: bytes) -> Iterator[Worksheet]:
+    from openpyxl import load_workbook
+
+    workbook = load_workbook(io.BytesIO(content), read_only=True, data_only=True, keep_links=False)
+    if len(workbook.worksheets) > _MAX_SHEETS:
+        raise BadInput(f"it has more than {_MAX_SHEETS} sheets")
+    byte_count = 0
+    for sheet in workbook.worksheets:
+        if sheet.sheet_state != "visible":
+            yield Worksheet(sheet.title)
+            continue
+        sheet.reset_dimensions()  # some writers declare too few rows
+        width = 0
+        output = io.BytesIO()
+        with gzip.open(output, "wt", compresslevel=1) as stream:
+            for number, row in enumerate(sheet.iter_rows()):
+                cells = list(map(_format_cell, row))
+                while cells and not cells[-1]:
+                    cells.pop()
+                width = max(width, len(cells))
+                require_table_size(width or 1, number)
+                byte_count += sum(map(len, cells))
+                if byte_count > MAX_FILE_BYTES:  # many cells can share one long text
+                    raise BadInput(TOO_LARGE_REASON)
+                stream.write(f"{json.dumps(cells)}\n")
+        if width:
+            yield Worksheet(sheet.title, width, output.getvalue())
+
+
+def _format_cell(cell: Any) -> str:  # noqa: ANN401 - openpyxl has no types
+    value = cell.value
+    if isinstance(value, float):
+        # Excel keeps 15 digits. A whole number keeps all, so that the redactor recognizes a card number.
+        return f"{value:.0f}" if value.is_integer() else f"{value:.15g}"
+    if isinstance(value, int) and _PADDED_FORMAT_PATTERN.fullmatch(cell.number_format):
+        return str(value).zfill(len(cell.number_format))
+    return "" if value is None else str(value)
