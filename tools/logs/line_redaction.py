@@ -12,6 +12,7 @@ from pydantic import JsonValue
 
 from interlock.core.redaction import Redactor
 from interlock.tools.logs.backend import LogLine, format_logfmt_pair
+from interlock.tools.logs.neighbours import can_be_row
 
 _TAG_NAME_PATTERN = re.compile(r"^[\w.@/-]+:(?!/)")
 
@@ -21,7 +22,13 @@ def redact_line_runs(runs: Sequence[Sequence[LogLine]], redactor: Redactor) -> l
 
     A secret that one line reveals is also hidden in the other lines and in the tags.
     """
+    raw_runs = runs
+    runs = [_redact_bare_messages(run, redactor) for run in raw_runs]
     texts = [run[0].text if len(run) == 1 else "\n".join(line.text for line in run) for run in runs]
+    # These only tell the redactor which copies to hide.
+    texts += [
+        _join_messages(raw_run) for raw_run, run in zip(raw_runs, runs, strict=True) if run is not raw_run
+    ]
     origins = {(line.service, line.host, line.tags) for run in runs for line in run}
     labels = sorted({label for service, host, tags in origins for label in (service, host, *tags)})
     # With a space after the colon, the redactor reads a tag as a name and its value.
@@ -63,6 +70,22 @@ def replace_line_text(line: LogLine, new_text: str) -> LogLine:
         line.at, line.level, line.service, line.host, message, line.tags, line.path, line.line_no,
         line.source, line.native_id, dict(reversed(fields)), line.trace_row_count,
     )  # fmt: skip
+
+
+def _redact_bare_messages(run: Sequence[LogLine], redactor: Redactor) -> Sequence[LogLine]:
+    """A shipper can add a field to every row of a document. The redactor knows the document only without it."""
+    if len(run) == 1 or not any(line.native_id and line.fields and can_be_row(line) for line in run):
+        return run
+    text = _join_messages(run)
+    (redacted_text,) = redactor.clean_texts([text])
+    if redacted_text == text:
+        return run
+    bare_lines = _apply_redacted_rows([replace(line, fields={}) for line in run], redacted_text)
+    return [replace(bare_line, fields=line.fields) for bare_line, line in zip(bare_lines, run, strict=True)]
+
+
+def _join_messages(run: Sequence[LogLine]) -> str:
+    return "\n".join(line.message for line in run)
 
 
 def _apply_redacted_rows(run: Sequence[LogLine], redacted_text: str) -> list[LogLine]:
