@@ -7,11 +7,13 @@ tool gets it, and sends its source only what cannot test a hidden value.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol, Self, runtime_checkable
 
 if TYPE_CHECKING:
+    from pydantic import JsonValue
+
     from interlock.core.redaction import Redactor
     from interlock.tools.hidden_values import HiddenValues
 
@@ -27,6 +29,9 @@ class ReadRedaction:
     """Whether the asker has that right for a store, such as `logs:prod`."""
     serves_fixed_checks: bool = False
     """Whether the tool may get real values; see `Tool.runs_fixed_checks`."""
+    can_search_words: bool = False
+    """Whether a log store may get the asker's whole words; see `tools.logs.word_search`."""
+    write_audit_event: Callable[[str, Mapping[str, JsonValue]], bool] = lambda _kind, _body: False
 
 
 @runtime_checkable

@@ -176,6 +176,7 @@ class ToolDependencies:
     """Returns further backends that may have this type, and the same objects each time."""
     can_search_unredacted: Callable[[str], bool] = lambda _source_label: False
     """Whether the principal has that right for a store; see `core.policy.unredacted_search`."""
+    can_search_words: bool = False
 
 
 class ToolRunner:
@@ -291,6 +292,8 @@ class ToolRunner:
             self.hidden_values,
             can_search_unredacted=self._dependencies.can_search_unredacted,
             serves_fixed_checks=tool.runs_fixed_checks,
+            can_search_words=self._dependencies.can_search_words,
+            write_audit_event=lambda kind, body: self.write_audit_event(kind, tool, body),
         )
         tool_context = _ToolCallContext(self, tool, redaction)
         try:

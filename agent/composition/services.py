@@ -232,6 +232,7 @@ class Services:
             hidden_values=HiddenValues(
                 self.redactor, typed_values.find_value, reads_recording=bool(self.replay)
             ),
+            can_search_words=self.settings.get_section(RedactionSettings).can_search_words(principal),
             can_search_unredacted=partial(
                 self.settings.get_section(RedactionSettings).can_search_unredacted, self.policy, principal
             ),

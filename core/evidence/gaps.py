@@ -12,11 +12,12 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from interlock.core.context_variables import set_for_block
 from interlock.core.errors import Forbidden, InterlockError, NotFound, NotServed, PolicyDenied, Unreachable
 from interlock.core.source_outages import MissedDeadline
 
@@ -201,6 +202,11 @@ def capture_gaps() -> Iterator[GapLog]:
         _CURRENT_GAP_LOG.reset(token)
         if outer_log := _CURRENT_GAP_LOG.get():
             gap_log.copy_into(outer_log)
+
+
+def discard_gaps() -> AbstractContextManager[None]:
+    """Record no gap in the block. The caller must say itself what was not read."""
+    return set_for_block(_CURRENT_GAP_LOG, None)
 
 
 def list_current_gaps() -> tuple[Gap, ...]:

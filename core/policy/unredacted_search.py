@@ -21,6 +21,8 @@ from interlock.core.strict_model import StrictModel
 UNREDACTED_SEARCH_RULE = "unredacted-search"
 WITHHOLDING_LINE = "redaction: {unredacted_search: {}}"
 """The line of the settings file that takes the right from everybody."""
+INITIAL_REDACTION_SETTINGS: dict[str, JsonValue] = {"unredacted_search": {}, "word_search": "people"}
+INITIAL_REDACTION_LINE = "redaction: {unredacted_search: {}, word_search: people}"
 _EVERY_READER = "*"
 _SOURCE_LABEL_PATTERN = re.compile(r"(?:logs|metrics):\S+")
 
@@ -33,6 +35,12 @@ class RedactionSettings(StrictModel):
         description="Maps a store, as `logs:NAME` or `metrics:NAME`, to those whose own filters it may run on "
         "unredacted data: groups, `user:ID`, or `*` for all its readers. They can find out a secret in that store "
         "by guessing. `interlock init` writes `{}`, which is nobody. Automatic triage never has this right.",
+    )
+    word_search: Literal["nobody", "people", "people_and_triage"] = Field(
+        "nobody",
+        description="Who may have a log store find whole words beyond the scan limit, without that right. A search "
+        "can then confirm a guess of a whole word of a secret. `interlock init` writes `people`, which is every "
+        "reader except automatic triage.",
     )
 
     @field_validator("unredacted_search", mode="before")
@@ -50,6 +58,12 @@ class RedactionSettings(StrictModel):
             if not _SOURCE_LABEL_PATTERN.fullmatch(str(label)):
                 raise ValueError(f"{label!r} names no store; write logs:NAME or metrics:NAME")
         return grants
+
+    def can_search_words(self, principal: Principal) -> bool:
+        """Return whether a log store may get the whole words that the principal searches for."""
+        if principal.surface == TRIAGE_SURFACE:
+            return self.word_search == "people_and_triage"
+        return self.word_search != "nobody"
 
     def can_search_unredacted(self, policy: Policy, principal: Principal, source_label: str) -> bool:
         """Return whether the principal has the right for a store. The right to read it is checked elsewhere."""

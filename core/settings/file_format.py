@@ -83,6 +83,10 @@ def _combine_search_rights(earlier: object, later: object) -> object:
     return {store: intersect_lists(earlier[store], later[store]) for store in later if store in earlier}
 
 
+def _combine_word_search(earlier: object, later: object) -> object:
+    return earlier if earlier == "nobody" or later == "people_and_triage" else later
+
+
 _RESTRICTIONS: dict[str, Combine] = {
     "*.readers": _combine_readers,
     "*.exclude": join_lists,
@@ -102,6 +106,7 @@ _RESTRICTIONS: dict[str, Combine] = {
     "policy.access.ask": _combine_access_list,
     "policy.access.request": lambda earlier, later: later and intersect_lists(earlier, later),
     "redaction.unredacted_search": _combine_search_rights,
+    "redaction.word_search": _combine_word_search,
     "slack.channels.*.may_ask": intersect_audiences,
     "slack.channels.*.sources": intersect_filters,
     "upstream.offline": choose_higher,

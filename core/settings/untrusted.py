@@ -50,6 +50,7 @@ _HARMLESS_VALUES: dict[SettingKey, tuple[JsonValue, ...]] = {
     ("knowledge", "embedder"): ({"provider": "none"}, {"provider": "local"}),
     ("knowledge", "vectors"): ("auto", "exact"),
     ("redaction", "unredacted_search"): ({}, None),
+    ("redaction", "word_search"): ("nobody",),
 }
 HARMLESS_SECTIONS = frozenset(HARMLESS_KEYS).union(key[0] for key in HARMLESS_ENTRY_KEYS)
 _PROJECT_CHOICES = {
@@ -142,6 +143,9 @@ class HarmlessSelection:
         section, setting = key
         if _has_indirect_value(value) or (section == "policy" and self._has_user_rules()):
             return False
+        if key == ("redaction", "word_search") and value == "people":
+            # Without the user's own section, people may already send any text.
+            return "redaction" not in self.user_sections and "redaction" not in self.overrides
         return setting in HARMLESS_KEYS.get(section, ()) or value in _HARMLESS_VALUES.get(key, ())
 
     def _select_entries(self, key: SettingKey, entries: dict[str, JsonValue] | list[JsonValue]) -> JsonValue:

@@ -12,7 +12,7 @@ import yaml
 from pydantic import JsonValue
 
 from interlock.agent.llm.access import EXAMPLE_MODEL_NAME
-from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
+from interlock.core.policy.unredacted_search import INITIAL_REDACTION_LINE
 from interlock.core.settings import OWN_FOLDER_KEY
 from interlock.surfaces.cli.discovery.search import DiscoveredSources
 from interlock.surfaces.cli.discovery.sections import render_source_sections
@@ -22,8 +22,8 @@ _FILE_HEADER = """\
 # Interlock's settings, written by `interlock init`. `interlock doctor` tries them; `interlock manual reference/settings` lists every key.
 # Keep secrets out of this file: any value may be {from_env: NAME} or {from_file: PATH}."""
 _REDACTION_SECTION = f"""\
-# Nobody's filter reaches a store's unredacted data. To allow it: {{"logs:NAME": [GROUP]}} (`interlock manual concepts/redaction`).
-{WITHHOLDING_LINE}"""
+# A store's unredacted data is searched only for whole words. To allow any filter: {{"logs:NAME": [GROUP]}} (`interlock manual concepts/redaction`).
+{INITIAL_REDACTION_LINE}"""
 _TEAM_SETTINGS_EXAMPLE = """\
 # For a team (`interlock manual operate/sign-in`, `interlock manual operate/policy`): sign-in, and who may do what by groups of the identity provider.
 # serve: {host: 0.0.0.0, public_url: "https://interlock.corp.example"}

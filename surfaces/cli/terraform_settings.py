@@ -18,7 +18,7 @@ from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.identity import local_principal
-from interlock.core.policy.unredacted_search import WITHHOLDING_LINE
+from interlock.core.policy.unredacted_search import INITIAL_REDACTION_LINE, INITIAL_REDACTION_SETTINGS
 from interlock.core.settings import OWN_FOLDER_KEY, SETTINGS_FORMAT, Settings, load_settings
 from interlock.core.settings.load import read_settings_file
 from interlock.index.git.base_files import find_clone_root
@@ -61,8 +61,8 @@ def render_settings_with_terraform(
         existing_settings[OWN_FOLDER_KEY] = True
         other_sections = f"{OWN_FOLDER_KEY}: true\n\n"
     if not existing_file:
-        existing_settings["redaction"] = {"unredacted_search": {}}
-        other_sections += f"{WITHHOLDING_LINE}\n\n"
+        existing_settings["redaction"] = dict(INITIAL_REDACTION_SETTINGS)
+        other_sections += f"{INITIAL_REDACTION_LINE}\n\n"
     if "terraform" in existing_settings and not force:
         raise BadInput(
             f"{existing_file} has a section `terraform`",

@@ -35,6 +35,11 @@ def has_word(pattern: str, text: str) -> bool:
     return any(like(pattern, word) for word in re.findall(r"[A-Za-z0-9_]+", text))
 
 
+def has_phrase(phrase: str, text: str) -> bool:
+    """Whether the text has the phrase in any case, with no letter or digit next to it."""
+    return bool(re.search(rf"(?i)(?<![^\W_]){re.escape(phrase)}(?![^\W_])", text))
+
+
 def _any(tokens: list[str], leaf: Callable[[str], Test[T]], field: str) -> Test[T]:
     tests = [_all(tokens, leaf, field)]
     while tokens and tokens[0] == "OR":

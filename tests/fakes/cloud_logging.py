@@ -11,6 +11,7 @@ from datetime import datetime
 
 import re2
 
+from tests.fakes.boolean_search import has_phrase
 from tests.fakes.http_service import Reply
 
 PROJECT = "shop-prod"
@@ -94,6 +95,10 @@ class FilterParser:
             return lambda entry: not negated_test(entry)
         if self._take_token("("):
             return self.parse_filter(")")
+        if self._take_token("SEARCH") and self._take_token("("):
+            _, phrase, _ = self._take_value().split("`")
+            self._take_token(")")
+            return lambda entry: any(has_phrase(phrase, leaf) for leaf in list_leaves(entry))
         keys = [self._take_value()]
         while self._take_token("."):
             keys.append(self._take_value())

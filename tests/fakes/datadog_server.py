@@ -6,7 +6,7 @@ import base64
 from dataclasses import dataclass, field
 from typing import Any
 
-from tests.fakes.boolean_search import Test, Unreadable, has_word, like, parsed
+from tests.fakes.boolean_search import Test, Unreadable, has_phrase, has_word, like, parsed
 from tests.fakes.http_service import Reply, Request
 
 MODEL = {
@@ -106,6 +106,11 @@ def _term(term: str) -> Test[Event]:
     name, sign, value = term.partition(":")
     if not sign:
         return lambda event: term == "*" or has_word(term, event["attributes"]["message"])
+    if name == "*":
+        return lambda event: any(
+            has_phrase(value.strip('"'), str(text))
+            for text in (event["attributes"]["message"], *event["attributes"]["attributes"].values())
+        )
     if name in ("status", "service", "host"):
         return lambda event: like(value, event["attributes"][name])
     return lambda event: any(like(f"{name}:{value}", tag) for tag in event["attributes"]["tags"])

@@ -304,7 +304,11 @@ class Elastic:
 
     def _q_regexp(self, said: Doc) -> Callable[[str, Doc], bool]:
         self._costly("regexp")
-        return self._each(said, lambda held, value: any(re.fullmatch(value["value"], one) for one in held))
+        (options,) = said.values()
+        flags = re.DOTALL | (re.IGNORECASE if options.get("case_insensitive") else 0)
+        return self._each(
+            said, lambda held, value: any(re.fullmatch(value["value"], one, flags) for one in held)
+        )
 
     def _q_match(self, said: Doc) -> Callable[[str, Doc], bool]:
         return self._each(said, lambda held, value: bool(set(_words(value["query"])) & set(held)))

@@ -7,6 +7,8 @@ import operator
 import re
 from datetime import datetime
 
+from tests.fakes.boolean_search import has_phrase
+
 _TOKEN = re.compile(
     r'\s*("(?:[^"\\\n]|\\.)*"|datetime\([\dTZ:.-]+\)|in~|matches regex|[A-Za-z_][\w.]*|\d+|==|=~|!=|>=|<=|[|;,()=<>])'
 )
@@ -17,6 +19,7 @@ _COMPARISONS = {
     "<=": operator.le,
     "=~": lambda left, right: str(left).lower() == right.lower(),
     "contains": lambda left, right: right.lower() in left.lower(),
+    "has": lambda left, right: has_phrase(right, left),
     "startswith": lambda left, right: left.lower().startswith(right.lower()),
     "matches regex": lambda left, right: re.search(right, left),
 }

@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import Any
 from urllib.parse import parse_qsl, unquote
 
-from tests.fakes.boolean_search import Test, Unreadable, has_word, like, parsed
+from tests.fakes.boolean_search import Test, Unreadable, has_phrase, has_word, like, parsed
 from tests.fakes.http_service import Reply, Request
 
 KNOWN = frozenset(
@@ -125,6 +125,8 @@ def _run_command(command: str, rows: list[Event]) -> list[Event]:
 
 
 def _term(term: str) -> Test[Event]:
+    if term.startswith('"'):
+        return lambda event: has_phrase(term[1:-1], event["_raw"])
     name, sign, value = term.partition("=")
     if not sign:
         return lambda event: has_word(term, event["_raw"])

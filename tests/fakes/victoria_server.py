@@ -1,6 +1,6 @@
 """VictoriaLogs' query API on loopback, over entries in memory, as its documentation has it.
 
-Filters: `name:="value"`, `name:~"expression"`, `name:""`, `_time:[FROM, TO)`, `*`, joined by a space (and), `or` and parentheses;
+Filters: `name:="value"`, `name:~"expression"`, `name:i("phrase")`, `name:""`, `_time:[FROM, TO)`, `*`, joined by a space (and), `or` and parentheses;
 one pipe, `sort by (...) desc limit N`. Other words are answered with 400. The argument `limit` gives the newest entries, and
 none at all where more than twice as many have one time, as the real server does in some windows (its issue 802). Arguments
 that it does not know, `offset` too, change nothing. `tests/tools/logs/test_store_contract.py` holds it to a real one.
@@ -22,6 +22,7 @@ Test = Callable[[Entry], bool]
 _STRING = r'"(?:[^"\\]|\\.)*"'
 _TIME = re.compile(r"\s*_time:\[([^,\s]+), ([^)\s]+)\)")
 _SORT = re.compile(r"sort by \([\w, ]+\) desc limit (\d+)")
+_PHRASE = re.compile(rf"\s*({_STRING}):i\(({_STRING})\)")
 _TERM = re.compile(rf"\s*({_STRING}|[\w.]+):(=|~|)({_STRING})")
 
 
@@ -99,6 +100,8 @@ def _all(text: str) -> tuple[Test, str]:
             test, text = _everything, text.lstrip()[1:]
         elif span := _TIME.match(text):
             test, text = _between(span[1], span[2]), text[span.end() :]
+        elif phrase := _PHRASE.match(text):
+            test, text = _build_phrase_test(*map(json.loads, phrase.groups())), text[phrase.end() :]
         elif found := _TERM.match(text):
             test, text = _term(found), text[found.end() :]
         else:
@@ -107,6 +110,13 @@ def _all(text: str) -> tuple[Test, str]:
     if not tests:
         raise Refused("missing filter")
     return lambda entry: all(each(entry) for each in tests), text
+
+
+def _build_phrase_test(name: str, phrase: str) -> Test:
+    """A word has letters, digits and underscores. Only an end of the phrase that is one of them needs a boundary."""
+    start, end = (r"\b" if re.match(r"\w", sign) else "" for sign in (phrase[0], phrase[-1]))
+    pattern = re.compile(f"(?i){start}{re.escape(phrase)}{end}")
+    return lambda entry: bool(pattern.search(entry.get(name, "")))
 
 
 def _between(start: str, end: str) -> Test:

@@ -5,12 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from tests.fakes import azure
 from tests.fakes.cloud_logging import PROJECT, CloudLogging
 from tests.fakes.cloudwatch_server import CloudWatch
 from tests.fakes.datadog_server import Datadog
 from tests.fakes.splunk_server import Splunk
 from tests.tools.logs.conftest import minutes_ago
+from tests.tools.logs.shelves import STAND_INS
 
+REMOTE_KINDS = (*STAND_INS, "splunk", "datadog", "cloudwatch", "loganalytics", "cloudlogging")
 LINES = (
     (30, "INFO started", "info", "shop", "api"),
     (20, "ERROR Connection REFUSED by db (10.0.0.7)", "error", "shop", "api"),
@@ -64,3 +67,43 @@ def fill_cloudwatch() -> Store:
         server.add("/eks/prod", minutes_ago(minutes), text, **own)
     server.add("/payroll", minutes_ago(1), "salaries")
     return Store(server, {"kind": "cloudwatch", "index": "/eks/prod", "region": "eu-central-1"})
+
+
+def serve_lines(kind, serve, lines):
+    """Start a stand-in of any remote store with these lines, and return its settings."""
+    if kind in STAND_INS:
+        shelf = STAND_INS[kind](serve)
+        shelf.write(lines)
+        return dict(shelf.settings)
+    settings = {"kind": kind, "index": "main", "secret_variable": "LOKI_TOKEN", "requests_per_minute": 60_000}
+    if kind == "splunk":
+        server = Splunk()
+        for line in lines:
+            server.add(line.at, line.text, namespace=line.namespace, pod=line.pod)
+    elif kind == "datadog":
+        server = Datadog()
+        settings["secret_variable"] = "DATADOG_KEYS"
+        for line in lines:
+            server.add(line.at.isoformat(), line.text, kube_namespace=line.namespace, pod_name=line.pod)
+    elif kind == "cloudwatch":
+        server = CloudWatch(_was_polled=True)
+        settings |= {"region": "eu-central-1", "secret_variable": ""}
+        for line in lines:
+            server.add(
+                "main",
+                line.at,
+                line.text,
+                kubernetes__namespace_name=line.namespace,
+                kubernetes__pod_name=line.pod,
+            )
+    else:
+        if kind == "loganalytics":
+            server = azure.LogAnalytics("loki-secret-7f3a")
+            settings |= {"workspace": azure.WORKSPACE, "index": ""}
+        else:
+            server = CloudLogging("loki-secret-7f3a")
+            server.allowed_requests = 1_000
+            settings["index"] = PROJECT
+        for line in lines:
+            server.add_container_line(line.at, line.namespace, line.pod, line.text)
+    return settings | {"url": serve(server)}

@@ -65,9 +65,11 @@ class LogQuery:
     redacts_every_line: bool = False
     """Whether lines are redacted as for a search by text. Otherwise `take_line` gets real values."""
     whole_words: str = ""
-    """A literal that the store must find between word boundaries; see `whole_words`."""
+    """A literal that the store must find between word boundaries; see `word_search`."""
     returns_raw_lines: bool = False
-    """Whether a remote store returns lines with all their fields, also those that fail its second check."""
+    """Whether a remote store returns lines with all their fields, and without testing their level."""
+    max_scanned: int | None = None
+    """A lower limit on the lines to read than the store's own."""
 
     @property
     def criteria(self) -> LogQuery:

@@ -124,6 +124,12 @@ def build_contains_text_filter(field: str, text: str, field_types: IndexFieldTyp
     )
 
 
+def build_word_regex_filter(field: str, literal: str) -> JsonValue:
+    """Build a filter for indexed terms that have the literal between word boundaries."""
+    regex = f"(.*[^a-zA-Z0-9_])?{re.escape(literal)}([^a-zA-Z0-9_].*)?"
+    return {"regexp": {field: {"value": regex, "case_insensitive": True}}}
+
+
 def build_min_level_filter(
     min_level: str,
     level_fields: Sequence[str],

@@ -12,7 +12,7 @@ from pydantic import JsonValue
 
 from interlock.core.redaction import Redactor
 from interlock.tools.logs.backend import LogLine, format_logfmt_pair
-from interlock.tools.logs.neighbours import can_be_row
+from interlock.tools.logs.neighbours import needs_neighbours
 
 _TAG_NAME_PATTERN = re.compile(r"^[\w.@/-]+:(?!/)")
 
@@ -74,7 +74,7 @@ def replace_line_text(line: LogLine, new_text: str) -> LogLine:
 
 def _redact_bare_messages(run: Sequence[LogLine], redactor: Redactor) -> Sequence[LogLine]:
     """A shipper can add a field to every row of a document. The redactor knows the document only without it."""
-    if len(run) == 1 or not any(line.native_id and line.fields and can_be_row(line) for line in run):
+    if len(run) == 1 or not any(line.native_id and line.fields and needs_neighbours(line) for line in run):
         return run
     text = _join_messages(run)
     (redacted_text,) = redactor.clean_texts([text])

@@ -73,6 +73,19 @@ def split_logql_query(query: str) -> tuple[list[tuple[str, str]], list[Callable[
     return labels, conditions
 
 
+def list_required_texts(query: str) -> list[str]:
+    """Return the texts that a query's `|=` filters require of every line."""
+    if not query:
+        return []
+    parser = _LogQLParser(query)
+    parser.parse_selector_and_stages((), allow_parsers=True)
+    return [
+        _unquote_string(literals[0])
+        for operator, literals in parser.line_filters
+        if operator == "|=" and len(literals) == 1
+    ]
+
+
 def _matches_label(name: str, operator: str, pattern: Pattern, line: LogLine) -> bool:
     value = next(iter(list_tag_values(line, (name,))), "")
     return bool(pattern.search(value)) != operator.startswith("!")

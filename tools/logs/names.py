@@ -80,10 +80,9 @@ def require_concept_labels(
 
 def read_concept_value(concept: str, labels: Mapping[str, str], configured_names: Mapping[str, str]) -> str:
     """Return the value of a concept in a line's labels, or '' if there is none."""
-    return next(
-        filter(None, (labels.get(name) for name in find_concept_labels(concept, labels, configured_names))),
-        "",
-    )
+    if concept in configured_names:
+        return labels.get(configured_names[concept], "")
+    return next(filter(None, map(labels.get, _VARIANTS_BY_CONCEPT[concept])), "")
 
 
 def list_label_name_variants(concept: str) -> tuple[str, ...]:

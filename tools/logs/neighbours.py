@@ -7,7 +7,7 @@ So a line that can be a row of such a document is redacted together with the who
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from interlock.tools.logs.backend import LogLine
 from interlock.tools.logs.levels import detect_line_level
@@ -20,6 +20,9 @@ MAX_NEIGHBOURS = 5_000
 KEY_LINE_PATTERN = re.compile(r"(?=.*[G-Z])(?=.*[g-z])(?=.*[0-9+/=])[A-Za-z0-9+/]{6,70}={0,2}")
 _LONG_BASE64_PATTERN = re.compile(r'"(?![0-9a-f]+")[A-Za-z0-9+/]{64,70}"')
 _ROW_START_PATTERN = re.compile(r"""[-#"'<}\]]|[\w.-]++(?::(?: |$)| += )|[^\s,;]*+[,;]|\{[^,]*+$""")
+_QUOTED_WORD_PATTERN = re.compile(r'[ "]((?:[A-Za-z0-9+/=]{4})++|[A-Za-z0-9+/]{70})(?="(?!:))')
+_EVENT_NAME_PATTERN = re.compile(r"[A-Za-z][a-z_.]*|")
+_CELL_SEPARATOR_PATTERN = re.compile(r"[|\t]|(?<!:\d\d)[,;]\S")
 
 
 def can_be_row(line: LogLine) -> bool:
@@ -36,13 +39,26 @@ def can_be_row(line: LogLine) -> bool:
     return not (line.level and detect_line_level(message)[1])
 
 
-def count_neighbours(lines: Iterable[LogLine], gap: int) -> int:
+def needs_neighbours(line: LogLine) -> bool:
+    """Return whether a store's line can be a row, also after a logger's prefix or inside its quotes."""
+    if any(map(KEY_LINE_PATTERN.fullmatch, _QUOTED_WORD_PATTERN.findall(line.message))):
+        return True
+    if line.message.startswith('{"') and line.message.endswith("}"):
+        return False
+    if " " not in line.message and not _EVENT_NAME_PATTERN.fullmatch(line.message):
+        return True  # its fields can be those of a shipper
+    return can_be_row(line) or bool(_CELL_SEPARATOR_PATTERN.search(line.message))
+
+
+def count_neighbours(
+    lines: Iterable[LogLine], gap: int, is_row: Callable[[LogLine], bool] = can_be_row
+) -> int:
     """Count the lines, nearest first, up to the end of the document and the gap after it."""
     count = 0
     remaining_count = gap
     for line in lines:
         count += 1
-        remaining_count = gap if can_be_row(line) else remaining_count - 1
+        remaining_count = gap if is_row(line) else remaining_count - 1
         if not remaining_count or count == MAX_NEIGHBOURS:
             break
     return count

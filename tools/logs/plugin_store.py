@@ -22,7 +22,7 @@ class PluginLogStore:
         self._name = name
         with wrap_plugin_errors(name):
             self._store = open_store()
-            self.capabilities = self._store.capabilities
+            self.capabilities = replace(self._store.capabilities, finds_whole_words=False)
 
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the plug-in's page without the lines that the user may not see."""
@@ -43,6 +43,8 @@ class PluginLogStore:
         matches = collect_newest_matches(self._name, [page.lines[::-1]], local_query, None, max_scanned)
         unread_count = 0 if query.hides_criteria else page.total - len(page.lines)
         page = replace(page, lines=matches.lines[-query.limit :], total=matches.total + unread_count)
+        if query.hides_criteria:
+            page = replace(page, oldest_read=matches.oldest_read, is_scan_cut=matches.is_scan_cut)
         return add_notes_to_page(page, matches.notes)
 
     def _withhold_lines(self, page: LogPage, may_see: MaySee | None) -> LogPage:

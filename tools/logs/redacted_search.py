@@ -3,7 +3,7 @@
 Threat: a store searches unredacted lines. Even if its hidden matches are dropped here, their number tells a right
 guess, because a search can read only so many lines.
 Mechanism: a remote store gets a text or a pattern only from those who may search it unredacted. For everybody
-else it returns the lines of the scope, which are redacted and then filtered here.
+else it returns the lines of the scope, which are redacted and then filtered here. `word_search` adds older ones.
 """
 
 from __future__ import annotations

@@ -52,7 +52,10 @@ _MAX_COUNTED_POD_BYTES = 32_000_000
 class LogSearchArgs(Args):
     """The filters and output options of a log search."""
 
-    text: str = Field("", description="a literal text they contain, in any case")
+    text: str = Field(
+        "",
+        description="a literal text they contain, in any case; a whole id or whole words of 8 or more characters reach furthest back",
+    )
     service: str = Field("", description="the service that wrote them")
     namespace: str = Field("", description="the Kubernetes namespace they are from")
     workload: str = Field("", description="the workload whose pods wrote them")

@@ -6,6 +6,8 @@ so each line is checked against the full text.
 
 from __future__ import annotations
 
+import re
+
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.logs.levels import list_level_search_terms
 
@@ -23,6 +25,13 @@ def build_wildcard_search_terms(text: str) -> list[str]:
         words[0] = f"*{words[0]}"
         words[-1] = f"{words[-1]}*"
     return words
+
+
+def build_whole_words_regex(literal: str) -> str:
+    """Build an RE2 pattern for a store without an index of words. `\\b` knows only ASCII letters."""
+    start = r"\b" if literal[0].isascii() else r"(?:^|\W)"
+    end = r"\b" if literal[-1].isascii() else r"(?:\W|$)"
+    return f"(?i){start}{re.escape(literal)}{end}"
 
 
 def build_level_search_expression(min_level: str) -> str:

@@ -63,7 +63,7 @@ class LogSourceSettings(ServiceAccess):
     safe_labels: list[str] = Field(
         default_factory=list,
         description="Labels or fields that never hold a secret. Every reader may have the store count lines by "
-        "them, and by namespace, pod and container.",
+        "them, and by namespace, pod, container and level.",
     )
     storage_tier: Literal["", "indexes", "online-archives", "flex"] = Field(
         "",
@@ -80,6 +80,12 @@ class LogSourceSettings(ServiceAccess):
         gt=0,
         description="The most gigabytes that all searches for one question may scan. It applies only if the "
         "store reports that amount.",
+    )
+    scan_lines: int | None = Field(
+        None,
+        gt=0,
+        description="Lowers the number of lines that one search reads from a built-in remote store. "
+        "Searches are then faster, and reach less far back.",
     )
 
     @field_validator("kind")

@@ -279,9 +279,12 @@ class LogSources(NamedSources[LogSourceSettings]):
 
     def _search_store(self, name: str, query: LogQuery, may_see: MaySee | None) -> LogPage:
         from interlock.tools.logs import redacted_search
+        from interlock.tools.logs.word_search import WordSearch
 
         store = self.get_or_open_store(name)
         search = partial(store.search, may_see=may_see)
+        if not store.capabilities.is_local:
+            query = replace(query, max_scanned=self.configured[name].scan_lines)
         redaction = self._redaction
         if redaction is None or not redacted_search.needs_redacted_lines(query, redaction):
             return search(query)
@@ -291,8 +294,9 @@ class LogSources(NamedSources[LogSourceSettings]):
             return redacted_search.search_with_store_filter(
                 search, query, redaction, supports_regex=capabilities.supports_regex
             )
+        word_search = WordSearch(name, store, may_see, query, redaction)
         return redacted_search.search_with_local_filter(
-            search, query, redaction, source_label, capabilities.query_language
+            word_search.search_store, query, redaction, source_label, capabilities.query_language
         )
 
     def _explain_empty_result(self, name: str, query: LogQuery) -> list[str]:
@@ -347,6 +351,9 @@ def _merge_store_responses(responses: Sequence[_StoreResponse], limit: int) -> L
         if response.error
     ]
     notes = (*failure_notes, *(note for page in pages for note in page.notes))
+    cut_pages = [page for page in pages if page.is_scan_cut]
+    cut_times = [page.oldest_read for page in cut_pages if page.oldest_read]
+    oldest_times = [page.oldest_read for page in pages if page.oldest_read]
     base_page = max(pages, key=lambda page: page.newest_outside_window or _MIN_TIME)
     return replace(
         base_page,
@@ -365,6 +372,9 @@ def _merge_store_responses(responses: Sequence[_StoreResponse], limit: int) -> L
         notes=notes,
         has_more=any(page.has_more for page in pages),
         searched_stores=tuple(name for page in pages for name in page.searched_stores),
+        oldest_read=max(cut_times, default=None) or min(oldest_times, default=None),
+        is_scan_cut=bool(cut_pages),
+        has_all_whole_words=bool(cut_pages) and all(page.has_all_whole_words for page in cut_pages),
     )
 
 

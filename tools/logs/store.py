@@ -8,14 +8,16 @@ and stops at the limit.
 from __future__ import annotations
 
 import hashlib
+import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
+from itertools import islice
 from typing import NamedTuple, Protocol, runtime_checkable
 
 from interlock.core.redaction.control import strip_control_characters
-from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
+from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.core.text.progress_bars import remove_progress_bars
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery, format_logfmt_pair
 from interlock.tools.logs.fields import (
@@ -38,7 +40,7 @@ MAX_SCANNED_LINES = 20_000
 MAX_UNFILTERED_LINES = 100_000
 """The same, when the store may not see the search text."""
 _LINE_NUMBER_MODULUS = 10**9
-_BASE64_LINE_PATTERN = compile_linear(r"^\s*[A-Za-z0-9+/]{48,}={0,2}\s*$")
+_BASE64_LINE_PATTERN = re.compile(r"^\s*+[A-Za-z0-9+/]{48,}+={0,2}\s*+$", re.ASCII)
 """Matches a body line of a private key that was logged line by line.
 
 Nothing else identifies such a line when it is alone or among unrelated lines.
@@ -66,6 +68,8 @@ class Capabilities:
     """Whether the store holds the logs of a machine. Such lines do not need a namespace or pod."""
     is_local: bool = False
     """Whether this process reads every line itself, so that no other program sees a search text."""
+    finds_whole_words: bool = False
+    """Whether the store obeys `whole_words` and `returns_raw_lines` of a query."""
 
 
 class _Candidate(NamedTuple):
@@ -211,17 +215,19 @@ def collect_newest_matches(
     lines: list[LogLine] = []
     notes: list[str] = []
     scanned_count = withheld_count = 0
+    oldest_read: datetime | None = None
+    query = _remove_checks_of_raw_read(query)
+    remaining_query = _remove_checks_of_raw_read(remaining_query)
 
     def iter_lines_up_to_scan_limit() -> Iterator[LogLine]:
-        nonlocal scanned_count
+        nonlocal scanned_count, oldest_read
         for page in pages:
-            for line in page:
+            for line in islice(page, query.max_scanned and query.max_scanned - scanned_count):
                 scanned_count += 1
+                oldest_read = line.at or oldest_read
                 yield line
-            if scanned_count >= max_scanned:
-                notes.append(
-                    _describe_scan_limit(source, query, scanned_count, page[-1].at if page else None)
-                )
+            if scanned_count >= max_scanned or scanned_count == query.max_scanned:
+                notes.append(_describe_scan_limit(source, scanned_count, oldest_read))
                 return
 
     def iter_candidates() -> Iterator[tuple[LogLine, _Candidate | None]]:
@@ -238,12 +244,31 @@ def collect_newest_matches(
         if not candidate.can_show:
             withheld_count += 1
             continue
-        lines.append(_drop_irrelevant_fields(line, query))
+        lines.append(line if query.returns_raw_lines else drop_irrelevant_fields(line, query))
         if len(lines) >= query.limit:
-            return _build_log_page(source, lines, candidate.scanned_count, withheld_count, has_more=True)
-    return _build_log_page(
-        source, lines, scanned_count, withheld_count, has_more=bool(notes), notes=tuple(notes)
+            # How far the filter has read ahead can depend on a hidden value.
+            scanned_count = candidate.scanned_count
+            oldest_read = line.at
+            notes.clear()
+            break
+    # Reversed first, because the sort preserves the order of lines with the same time.
+    lines = sort_lines_by_time(reversed(lines))
+    return LogPage(
+        tuple(lines if query.returns_raw_lines else count_up_equal_numbers(lines)),
+        len(lines),
+        scanned_count,
+        complete=not notes,
+        withheld_count=withheld_count,
+        has_more=bool(notes) or len(lines) >= query.limit,
+        notes=tuple(notes),
+        searched_stores=(source,),
+        oldest_read=oldest_read,
+        is_scan_cut=bool(notes),
     )
+
+
+def _remove_checks_of_raw_read(query: LogQuery) -> LogQuery:
+    return replace(query, level="", line_filter=None) if query.returns_raw_lines else query
 
 
 def choose_scan_limit(query: LogQuery) -> int:
@@ -258,15 +283,10 @@ def choose_page_size(query: LogQuery, full_page_size: int) -> int:
     return full_page_size if query.hides_criteria else min(max(query.limit, 100), full_page_size)
 
 
-def _describe_scan_limit(source: str, query: LogQuery, count: int, oldest_time: datetime | None) -> str:
+def _describe_scan_limit(source: str, count: int, oldest_time: datetime | None) -> str:
     note = f"only the newest {count} lines of {source} were looked through"
     if oldest_time:
         note += f", back to {oldest_time:%Y-%m-%dT%H:%M:%SZ}"
-    if query.hides_criteria:
-        note += (
-            ": set `end` to go on, or narrow by workload, level or label."
-            " The store searches by itself only for those under redaction.unredacted_search"
-        )
     return note
 
 
@@ -287,7 +307,7 @@ def _iter_filtered_lines(
     yield from queue.take_matches(is_end=True)
 
 
-def _drop_irrelevant_fields(line: LogLine, query: LogQuery) -> LogLine:
+def drop_irrelevant_fields(line: LogLine, query: LogQuery) -> LogLine:
     """Return the line with only the fields that match the query or give an error reason.
 
     A reason that the message already contains is dropped too. The tags, which also hold the store's fields,
@@ -320,34 +340,11 @@ def add_notes_to_page(page: LogPage, notes: Sequence[str]) -> LogPage:
     return replace(page, notes=all_notes, complete=page.complete and not all_notes)
 
 
-def _build_log_page(
-    source: str,
-    lines: list[LogLine],
-    scanned_count: int,
-    withheld_count: int,
-    *,
-    has_more: bool = False,
-    notes: tuple[str, ...] = (),
-) -> LogPage:
-    # reversed first, because the sort preserves the order of lines with the same time.
-    oldest_first = lines[::-1]
-    return LogPage(
-        tuple(
-            _count_up_equal_numbers(
-                sorted(oldest_first, key=lambda line: line.at.timestamp() if line.at else 0)
-            )
-        ),
-        len(lines),
-        scanned_count,
-        complete=not notes,
-        withheld_count=withheld_count,
-        has_more=has_more,
-        notes=notes,
-        searched_stores=(source,),
-    )
+def sort_lines_by_time(lines: Iterable[LogLine]) -> list[LogLine]:
+    return sorted(lines, key=lambda line: line.at.timestamp() if line.at else 0)
 
 
-def _count_up_equal_numbers(lines: Iterable[LogLine]) -> Iterator[LogLine]:
+def count_up_equal_numbers(lines: Iterable[LogLine]) -> Iterator[LogLine]:
     """Give each line a number of its own. Some stores identify a line only by its time."""
     counts: Counter[int] = Counter()
     for line in lines:

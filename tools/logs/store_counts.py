@@ -24,6 +24,8 @@ from interlock.tools.logs.names import find_concept_labels, list_label_name_vari
 from interlock.tools.logs.settings import LogSourceSettings
 
 ORIGIN_LABELS = ("namespace", "pod", "container")
+_LEVEL_LABELS = tuple(name for name in list_label_name_variants("level") if name != "status")
+"""A program's own `status` can hold any text."""
 MAX_GROUPS = 50_000
 FEWER_GROUPS_HINT = "count by fewer labels, with more step_seconds, or in one namespace"
 
@@ -54,8 +56,12 @@ class CountingStore(Protocol):
 
 
 def require_safe_request(request: CountRequest, settings: LogSourceSettings) -> None:
-    safe_labels = (*ORIGIN_LABELS, *settings.safe_labels)
-    if request.query.text or request.query.native_query or not set(request.labels) <= set(safe_labels):
+    safe_labels = (*ORIGIN_LABELS, "level", *settings.safe_labels)
+    if (
+        request.query.text
+        or request.query.native_query
+        or not set(request.labels) <= {*safe_labels, *_LEVEL_LABELS}
+    ):
         raise build_unredacted_search_refusal(
             LOG_SOURCE_PREFIX + request.query.source,
             "the store would filter or group unredacted lines",
@@ -100,6 +106,8 @@ def count_visible_lines(
 
 
 def _list_label_fields(label: str, names: Mapping[str, str]) -> list[str]:
+    if label == "level":
+        return find_concept_labels(label, _LEVEL_LABELS, names)
     return (
         find_concept_labels(label, list_label_name_variants(label), names)
         if label in ORIGIN_LABELS

@@ -18,6 +18,7 @@ from interlock.core.formats.git_address import GitAddress
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.mappings import merge_mappings
 from interlock.core.policy.active_policy import ENTRA_ISSUER_HOSTS
+from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
 from interlock.surfaces.cli.discovery.helm_rollback import build_rollback_tasks, validate_rollback_namespaces
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 from interlock.surfaces.cli.discovery.sections import build_store_sections, render_failed_stores, render_yaml
@@ -168,7 +169,7 @@ def render_team_values(
     settings |= _build_chat_settings(choices, hears_replies=team.has_slack and old_values is None)
     values["settings"] = settings
     if old_values is None:  # an existing team keeps its queries, and the doctor states the risk
-        settings["redaction"] = {"unredacted_search": {}}
+        settings["redaction"] = dict(INITIAL_REDACTION_SETTINGS)
     else:
         values = _merge_with_old_values(values, old_values)
     header = "# Written by `interlock init --team`. `helm show values CHART` lists every value."

@@ -104,6 +104,7 @@ def test_an_earlier_list_of_askers_still_keeps_others_out(load_text, askers, las
             "approvals: {enabled: true, solo: true, edits: {protected_namespaces: [vault]}}\napprovals: {}",
             "approvals: {edits: {protected_namespaces: [interlock, kube-system, argocd, flux-system, vault]}}",
         ),
+        ("redaction: {word_search: nobody, word_search: people}", "redaction: {word_search: nobody}"),
         ("redaction: {unredacted_search: {}}\nredaction:", "redaction: {unredacted_search: {}}"),
         (
             "redaction: {unredacted_search: {'logs:a': [sre]}}\nredaction: {unredacted_search: {}}",

@@ -66,7 +66,7 @@ def test_without_a_terminal_it_takes_the_current_cluster_the_folders_and_no_host
         "clusters": {"default": "prod", "named": {"prod": {"context": ARN}}, "exec_plugins": []},
         "paths_relative_to_file": True,
         "knowledge": {"folders": ["docs/runbooks", "infra/prod"]},
-        "redaction": {"unredacted_search": {}},
+        "redaction": {"unredacted_search": {}, "word_search": "people"},
     }
     assert "ANTHROPIC_API_KEY" in done.out and not any(secret in text + done.out for secret in (KEY, TOKEN))
 

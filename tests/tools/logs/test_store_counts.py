@@ -41,6 +41,7 @@ def servers():
             (("namespace", "kube_namespace")[number % 2], "pod", "service_name", "team", "level")
         )
         labels["password"] = PASSWORD
+        labels["level"] = "info" if number % 3 else "error"
         loki.push(nanoseconds(line.at), line.text, **labels)
         elastic.add("main", line.at.isoformat(), line.text, **labels)
         splunk.add(line.at, line.text, **labels)
@@ -106,6 +107,13 @@ def test_other_labels_and_filters_need_the_right_and_labels_are_redacted(runtime
     assert evidence.data["rows"] == [[False]]
     assert can_all_see_call_results(runtime, [CY], evidence.list_call_records())
     assert not can_all_see_call_results(runtime, [ANA], evidence.list_call_records())
+
+
+def test_everybody_may_count_by_level(runtime, servers):
+    query = " UNION ALL ".join(
+        f"SELECT DISTINCT level FROM log_counts('{store}', by := 'level')" for store in servers
+    )
+    assert sorted(select_rows(runtime, query, ANA)) == [("error",)] * 3 + [("info",)] * 3
 
 
 def test_an_unknown_label_is_answered_with_the_known_ones(runtime):

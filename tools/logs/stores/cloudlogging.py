@@ -82,7 +82,9 @@ _LAYOUT_NOTE = (
 class CloudLoggingStore:
     """A log store over the configured projects or log views."""
 
-    capabilities = Capabilities(query_language="the Logging query language", is_metered=True)
+    capabilities = Capabilities(
+        query_language="the Logging query language", is_metered=True, finds_whole_words=True
+    )
 
     def __init__(self, name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> None:
         self._name = name
@@ -118,6 +120,9 @@ class CloudLoggingStore:
         pages = self._iter_line_pages(self._build_filter(query), page_size, notes)
         page = collect_newest_matches(self._name, pages, query, may_see)
         page = replace(page, has_more=page.has_more or bool(notes))
+        if query.returns_raw_lines:
+            return add_notes_to_page(page, notes)
+        page = replace(page, is_scan_cut=page.is_scan_cut or bool(notes))
         search_text = query.criteria.text
         has_moved_field = any(map(_MOVED_FIELD_PATTERN.fullmatch, list_json_names(search_text)))
         if has_moved_field or needs_original_json(search_text):
@@ -153,6 +158,8 @@ class CloudLoggingStore:
                 filters.join_alternatives(filters.build_comparison(path, value) for path in paths)
             )
         conditions += filters.list_text_conditions(query.text)
+        if query.whole_words:
+            conditions.append(f'SEARCH("`{query.whole_words}`")')  # backticks keep the words in order
         if query.level:
             conditions += filters.list_level_conditions(query.level, self._message_paths, self._level_path)
         if query.native_query:

@@ -28,6 +28,7 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.levels import build_level_prefilter_regex
 from interlock.tools.logs.match import MaySee
+from interlock.tools.logs.search_terms import build_whole_words_regex
 from interlock.tools.logs.settings import LogSourceSettings
 from interlock.tools.logs.store import (
     MAX_SCANNED_LINES,
@@ -56,7 +57,7 @@ _DEFAULT_NAMESPACE_FIELD, _DEFAULT_POD_FIELD = "kubernetes.namespace_name", "kub
 class CloudWatchStore:
     """A log store over the configured CloudWatch log groups of one region."""
 
-    capabilities = Capabilities(estimates_scan_size=True, is_metered=True)
+    capabilities = Capabilities(estimates_scan_size=True, is_metered=True, finds_whole_words=True)
 
     def __init__(self, name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> None:
         self._name = name
@@ -233,6 +234,9 @@ class CloudWatchStore:
         filters += (
             [f"@message like {_format_regex_literal(f'(?i){re.escape(query.text)}')}"] if query.text else []
         )
+        if query.whole_words:
+            word_regex = build_whole_words_regex(query.whole_words).replace("/", r"\x2f")
+            filters.append(f"@message like /{word_regex}/")
         if query.level and build_level_prefilter_regex(query.level):
             filters.append(
                 f"@message like {_format_regex_literal(f'(?i){build_level_prefilter_regex(query.level)}|{TRACE_ROW_FILTER_REGEX}')}"

@@ -51,7 +51,7 @@ _TAG_VALUE_PATTERN = compile_linear(r"^[\w./@-]{1,200}$")
 class DatadogStore:
     """A log store that reads the configured indexes of one Datadog organisation."""
 
-    capabilities = Capabilities(is_metered=True)
+    capabilities = Capabilities(is_metered=True, finds_whole_words=True)
 
     def __init__(self, name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> None:
         self._name = name
@@ -169,6 +169,8 @@ class DatadogStore:
         if query.workload:
             pod_tag = self._format_tag_filter(configured_names.get("pod", "pod_name"), query.workload)
             parts.append(f"({pod_tag} OR {pod_tag}-*)")
+        if query.whole_words:
+            parts.append(f'*:"{query.whole_words}"')  # in the message and in every attribute
         if query.level and build_level_prefilter_regex(query.level):
             # If no pipeline parses its format, a line gets the status of its stream, which is info for
             # stdout.

@@ -34,6 +34,7 @@ from interlock.tools.logs.elasticsearch_filters import (
     build_contains_text_filter,
     build_min_level_filter,
     build_missing_field_filter,
+    build_word_regex_filter,
 )
 from interlock.tools.logs.fields import REASON_FIELDS, flatten_record_to_strings, is_application_field
 from interlock.tools.logs.levels import LEVEL_FIELDS
@@ -76,7 +77,7 @@ _INDEX_PATTERN = re.compile(r"[^\s/?#\"<>|\\]+")
 class ElasticStore:
     """A log store that reads the configured indexes of an Elasticsearch or OpenSearch server."""
 
-    capabilities = Capabilities()
+    capabilities = Capabilities(finds_whole_words=True)
 
     def __init__(
         self, name: str, settings: LogSourceSettings, environment: Mapping[str, str], auth_scheme: str
@@ -100,8 +101,14 @@ class ElasticStore:
         try:
             return self._search_lines(query, may_see, inside_words=True)
         except BadInput as error:
-            if not (query.level and "allow_expensive_queries" in error.message) or query.text:
+            if (
+                "allow_expensive_queries" not in error.message
+                or query.text
+                or not (query.level or query.whole_words)
+            ):
                 raise
+        if query.whole_words:
+            return self._search_lines(query, may_see, inside_words=False)
         note = f"{self._name} forbids looking inside words: levels written as in app.ERROR or IOException are missed"
         return add_notes_to_page(self._search_lines(query, may_see, inside_words=False), [note])
 
@@ -195,6 +202,8 @@ class ElasticStore:
             if value
         ]
         filters += [self._build_text_filter(query, mapping)] if query.text else []
+        if query.whole_words:
+            filters.append(self._build_words_filter(query, mapping, may_use_regex=inside_words))
         if query.level:
             level_fields = (
                 [configured_level_field]
@@ -231,7 +240,7 @@ class ElasticStore:
             for name in names
         )
         is_filtered_here = query.hides_criteria or query.criteria.text or query.criteria.regex or query.level
-        if not is_exact or is_filtered_here or may_see or not totals:
+        if not is_exact or is_filtered_here or may_see or query.returns_raw_lines or not totals:
             return page
         is_total_exact = all(total.get_text("relation") == "eq" for total in totals)
         return replace(
@@ -326,23 +335,37 @@ class ElasticStore:
         message_fields = self._list_message_fields(mapping) or self._require_concept_fields(
             "message", mapping
         )
+        filters = [build_contains_text_filter(name, query.text, mapping) for name in message_fields]
+        return build_any_of_filter(filters + self._list_field_filters(query, query.text, mapping))
+
+    def _build_words_filter(
+        self, query: LogQuery, mapping: IndexFieldTypes, *, may_use_regex: bool
+    ) -> JsonValue:
+        """A phrase alone misses a word in a keyword, or in `java.lang.OutOfMemoryError`, which is one term."""
+        literal = query.whole_words
+        filters = self._list_field_filters(query, literal, mapping)
+        for name in self._list_message_fields(mapping) or self._require_concept_fields("message", mapping):
+            filters.append({"match_phrase": {name: literal}})
+            if may_use_regex or not mapping.is_analysed(name):
+                filters.append(build_word_regex_filter(name, literal))
+        if query.searches_fields and re.fullmatch(r"[0-9]{1,18}", literal):
+            number_fields = [name for name, types in mapping.types.items() if set(types) == {"long"}]
+            number_fields = list(filter(is_application_field, number_fields))
+            filters += [{"term": {name: literal}} for name in number_fields[:_MAX_SEARCHED_FIELDS]]
+        return build_any_of_filter(filters)
+
+    def _list_field_filters(self, query: LogQuery, phrase: str, mapping: IndexFieldTypes) -> list[JsonValue]:
         other_fields = [
             name
             for name in mapping.types
             if mapping.is_text(name) and is_application_field(name) and not name.endswith(".keyword")
         ]
         other_fields.sort(key=lambda name: (name not in REASON_FIELDS, name.count(".")))
-        phrase_filters: list[JsonValue] = [
-            {"match_phrase": {name: query.text}}
+        return [
+            {"match_phrase": {name: phrase}}
             for name in other_fields[:_MAX_SEARCHED_FIELDS]
             if query.searches_fields
         ]
-        return build_any_of_filter(
-            [
-                *(build_contains_text_filter(name, query.text, mapping) for name in message_fields),
-                *phrase_filters,
-            ]
-        )
 
     def _iter_line_pages(
         self,
@@ -493,12 +516,11 @@ class ElasticStore:
         # A shipper that merges JSON may also store the raw line, and the search text may be in it.
         raw_line = fields.get("log", "")
         raw_line_field = {"log": raw_line} if raw_line != text and raw_line and not record.fields else {}
-        return convert_record_to_log_line(
-            self._name,
-            replace(
+        if extra_labels or raw_line_field:
+            record = replace(
                 record, labels={**record.labels, **extra_labels}, fields={**record.fields, **raw_line_field}
-            ),
-        )
+            )
+        return convert_record_to_log_line(self._name, record)
 
 
 def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> ElasticStore:

@@ -55,7 +55,7 @@ class LogAnalyticsStore:
     """A log store over one table of a workspace."""
 
     # A login may run only five queries at a time, and 200 in 30 seconds.
-    capabilities = Capabilities(is_metered=True)
+    capabilities = Capabilities(is_metered=True, finds_whole_words=True)
 
     def __init__(self, name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> None:
         if not settings.workspace:
@@ -133,6 +133,8 @@ class LogAnalyticsStore:
             conditions.append(" or ".join(alternatives))
         words = sorted(dict.fromkeys(_WORD_PATTERN.findall(query.text)), key=len, reverse=True)[:_MAX_WORDS]
         conditions += [f"{message} contains {quote_kusto_string(word)}" for word in words]
+        if query.whole_words:
+            conditions.append(f"{message} has {quote_kusto_string(query.whole_words)}")
         if query.level and (level_regex := build_level_prefilter_regex(query.level)):
             condition = (
                 f"{message} matches regex {quote_kusto_string(f'(?i){level_regex}|{TRACE_ROW_FILTER_REGEX}')}"

@@ -47,6 +47,7 @@ from interlock.tools.logs.paging import (
     to_epoch_nanoseconds,
 )
 from interlock.tools.logs.sample import SAMPLE_SIZE
+from interlock.tools.logs.search_terms import build_whole_words_regex
 from interlock.tools.logs.settings import LogSourceSettings
 from interlock.tools.logs.store import (
     Capabilities,
@@ -96,7 +97,9 @@ class _Scope(NamedTuple):
 class LokiStore:
     """A log store that reads one Loki tenant, restricted to the configured labels."""
 
-    capabilities = Capabilities(supports_regex=True, query_language="LogQL", estimates_scan_size=True)
+    capabilities = Capabilities(
+        supports_regex=True, query_language="LogQL", estimates_scan_size=True, finds_whole_words=True
+    )
 
     def __init__(self, name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> None:
         self._name = name
@@ -437,6 +440,8 @@ open_store = LokiStore
 
 
 def _build_text_filters(query: LogQuery) -> str:
+    if query.whole_words:
+        return f" |~ {quote_go_string(build_whole_words_regex(query.whole_words))}"
     text_filter = f" |~ {quote_go_string(f'(?i){re.escape(query.text)}')}" if query.text else ""
     return text_filter + (
         f" |~ {quote_go_string(compile_user_pattern(query.regex).pattern)}" if query.regex else ""

@@ -53,7 +53,7 @@ _INDEX_NAME_PATTERN = compile_linear(r"^[a-z0-9_*][a-z0-9_*-]{0,79}$")
 class SplunkStore:
     """A log store that reads the configured indexes of a Splunk server."""
 
-    capabilities = Capabilities()
+    capabilities = Capabilities(finds_whole_words=True)
 
     def __init__(self, name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> None:
         self._name = name
@@ -154,6 +154,8 @@ class SplunkStore:
             parts.append(
                 f"({_build_any_field_filter(pod_fields, query.workload)} OR {_build_any_field_filter(pod_fields, query.workload, suffix='-*')})"
             )
+        if query.whole_words:
+            parts.append(f'"{query.whole_words}"')
         if query.level and build_level_prefilter_regex(query.level):
             parts.append(f"({build_level_search_expression(query.level)})")
         return f"search {' '.join([*parts, *build_wildcard_search_terms(query.text)])}"

@@ -56,6 +56,8 @@ from interlock.tools.logs.windows import resolve_query_window
 
 _PAGE_SIZE = 1_000
 _MAX_SEARCHED_FIELDS = 30
+_MAX_WORD_FIELDS = 80
+"""With the longest literal, so many fit the 16 KB that a query may have by default."""
 _MISSING_MESSAGE_PREFIX = "missing _msg field"
 """The start of the placeholder message that VictoriaLogs gives to an entry that arrived without a message."""
 _MAX_WINDOW = timedelta(days=3650)
@@ -64,7 +66,7 @@ _MAX_WINDOW = timedelta(days=3650)
 class VictoriaStore:
     """A log store that reads one VictoriaLogs tenant, restricted to the configured fields."""
 
-    capabilities = Capabilities(supports_regex=True)
+    capabilities = Capabilities(supports_regex=True, finds_whole_words=True)
 
     def __init__(self, name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> None:
         account, _, project = settings.tenant.partition(":")
@@ -138,6 +140,13 @@ class VictoriaStore:
             )
             for pattern in patterns
         ]
+        if query.whole_words:
+            phrase = quote_go_string(query.whole_words)
+            parts.append(
+                _join_filters_with_or(
+                    [f"{name}:i({phrase})" for name in self._list_text_search_fields(query)]
+                )
+            )
         if query.level and build_level_prefilter_regex(query.level):
             parts.append(self._build_level_filter(query.level))
         return " ".join(parts) or "*"
@@ -152,19 +161,20 @@ class VictoriaStore:
     def _list_text_search_fields(self, query: LogQuery) -> list[str]:
         """List the quoted names of the fields in which a text is searched.
 
-        These are the message fields and, if `query.searches_fields` is set, up to `_MAX_SEARCHED_FIELDS`
+        These are the message fields and, if `query.searches_fields` is set, a limited number of
         fields that the program logged: first `REASON_FIELDS`, then the least nested.
         """
         other_fields = sorted(
             filter(is_application_field, self._cached_field_names()),
             key=lambda name: (name not in REASON_FIELDS, name.count("."), name),
         )
+        max_fields = _MAX_WORD_FIELDS if query.whole_words else _MAX_SEARCHED_FIELDS
         return [
             *map(
                 quote_go_string,
                 (
                     *self._list_message_fields(),
-                    *other_fields[: _MAX_SEARCHED_FIELDS if query.searches_fields else 0],
+                    *other_fields[: max_fields if query.searches_fields else 0],
                 ),
             )
         ]

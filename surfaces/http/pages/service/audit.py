@@ -50,6 +50,7 @@ _LABEL_BY_KIND = {
     "conversation.read": "opened a shared conversation",
     "conversation.shared": "changed what is shared of a conversation",
     "advice.given": "got a second opinion on a change",
+    "logs.word_search": "had a log store search for whole words",
     "model.call": "asked a model",
     "evidence.shared": "got a colleague's evidence",
     "policy.refused": "was refused by the policy",
@@ -72,6 +73,7 @@ _HIDDEN_FIELD_PREFIXES = (
     "kind",
     "what",
     "alias_known",
+    "dropped",  # the hidden hits of a log search would confirm the reader's own guess
 )
 _MAX_DETAIL_LENGTH = 240
 _HASH_PATTERN = re.compile(r"\b([0-9a-f]{12})[0-9a-f]{20,116}\b")
