@@ -20,7 +20,7 @@ nav:
   - Connect:
       - Basics: [connect/integrations.md, connect/kubernetes.md, connect/models.md, connect/slack.md, connect/runbooks.md, connect/sharepoint.md, connect/documents.md, connect/connection-options.md]
       - Logs:
-          [connect/logs.md, connect/loki.md, connect/elasticsearch.md, connect/opensearch.md, connect/victorialogs.md,
+          [connect/logs.md, connect/log-word-search.md, connect/loki.md, connect/elasticsearch.md, connect/opensearch.md, connect/victorialogs.md,
            connect/cloudwatch.md, connect/cloud-logging.md, connect/datadog.md, connect/splunk.md, connect/log-files.md]
       - Metrics, traces and data: [connect/prometheus.md, connect/grafana.md, connect/traces.md, connect/databases.md, connect/queues.md, connect/registries.md]
       - Delivery:
