@@ -137,8 +137,8 @@ class ServeSettings(BaseModel):
     max_body_bytes: int = Field(
         1_000_000,
         ge=1_000,
-        description="A request with a larger body is refused with HTTP 413. Posted Terraform plans have "
-        "their own limit.",
+        description="A request with a larger body is refused with HTTP 413. Posted Terraform plans and "
+        "attached files have their own limits.",
     )
     questions_at_once: int = Field(
         4,

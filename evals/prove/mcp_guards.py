@@ -48,7 +48,7 @@ GUARDS = (
     _one("2", "transport", "point_02",
          ("surfaces/auth/setup.py", "    if is_loopback(settings.host):\n        return", "    return")),
     _one("3 body", "transport", "point_03_a_body",
-         (GUARD, "if not content_length.isdigit() or int(content_length) > self._get_max_body_bytes(scope):", "if False:"),
+         (GUARD, "if not content_length.isdigit() or int(content_length) > limit.max_bytes:", "if False:"),
          (GUARD, 'self._received_bytes += len(message.get("body", b""))', "pass"),
          (MOUNT, "max_request_body_size=serve_settings.max_body_bytes", "max_request_body_size=10**9")),
     _one("4 standard output", "transport", "point_04_standard",

@@ -12,8 +12,8 @@ reaches only the probes, and `/metrics` if it has an Authorization header.
 from __future__ import annotations
 
 import json
-from collections.abc import Awaitable, Callable, MutableMapping
-from typing import Any
+from collections.abc import Awaitable, Callable, MutableMapping, Sequence
+from typing import Any, NamedTuple
 
 Scope = MutableMapping[str, Any]
 Message = MutableMapping[str, Any]
@@ -24,10 +24,7 @@ App = Callable[[Scope, Receive, Send], Awaitable[None]]
 LOOPBACK_HOSTS = frozenset({"127.0.0.1", "localhost", "[::1]"})
 PROBE_PATHS, METRICS_PATH = ("/healthz", "/readyz"), "/metrics"
 PLANS_PATH, MAX_PLAN_BYTES = "/api/v1/plans/", 50_000_000
-"""The path for Terraform plan uploads, and their size limit in bytes.
-
-It is the only route with large bodies. It reads no body before it has authenticated the caller.
-"""
+"""The path for Terraform plan uploads, and their size limit in bytes."""
 _SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 _SECURITY_HEADERS = (
     (b"x-content-type-options", b"nosniff"),
@@ -44,17 +41,39 @@ _DEFAULT_CONTENT_SECURITY_POLICY = (
 _FOREIGN_FETCH_SITES = (b"cross-site", b"same-site")
 
 
+class BodyLimit(NamedTuple):
+    """A route with a large limit must read no body before it has authenticated the caller."""
+
+    path_prefix: str
+    max_bytes: int
+    reason: str
+
+
 class SecurityMiddleware:
     """ASGI middleware that refuses unsafe requests and adds security headers to responses."""
 
     def __init__(
-        self, app: App, *, allowed_hosts: frozenset[str], uses_https: bool, max_body_bytes: int
+        self,
+        app: App,
+        *,
+        allowed_hosts: frozenset[str],
+        uses_https: bool,
+        max_body_bytes: int,
+        route_limits: Sequence[BodyLimit] = (),
     ) -> None:
         self._app = app
         self._allowed_hosts = allowed_hosts | LOOPBACK_HOSTS
         self._scheme = "https" if uses_https else "http"
         self._uses_https = uses_https
-        self._max_body_bytes = max_body_bytes
+        self._body_limits = (
+            *route_limits,
+            BodyLimit(PLANS_PATH, MAX_PLAN_BYTES, f"a request may have {MAX_PLAN_BYTES} bytes"),
+            BodyLimit(
+                "",
+                max_body_bytes,
+                f"a request may have {max_body_bytes} bytes; the setting is serve.max_body_bytes",
+            ),
+        )
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass the request to the app, or respond with the reason for refusing it."""
@@ -65,9 +84,8 @@ class SecurityMiddleware:
         if refusal:
             await _send_refusal(send, *refusal)
             return
-        body_limiter = _BodySizeLimiter(
-            self._get_max_body_bytes(scope), self._build_body_too_large_refusal(scope)
-        )
+        limit = self._select_body_limit(scope)
+        body_limiter = _BodySizeLimiter(limit.max_bytes, (413, limit.reason))
         await self._app(
             scope,
             body_limiter.wrap_receive(receive),
@@ -99,17 +117,13 @@ class SecurityMiddleware:
         ):
             return 403, "a page of another origin may not ask this"
         content_length = headers.get(b"content-length", b"0")
-        if not content_length.isdigit() or int(content_length) > self._get_max_body_bytes(scope):
-            return self._build_body_too_large_refusal(scope)
+        limit = self._select_body_limit(scope)
+        if not content_length.isdigit() or int(content_length) > limit.max_bytes:
+            return 413, limit.reason
         return None
 
-    def _get_max_body_bytes(self, scope: Scope) -> int:
-        return MAX_PLAN_BYTES if scope["path"].startswith(PLANS_PATH) else self._max_body_bytes
-
-    def _build_body_too_large_refusal(self, scope: Scope) -> tuple[int, str]:
-        if scope["path"].startswith(PLANS_PATH):
-            return 413, f"a request may have {MAX_PLAN_BYTES} bytes"
-        return 413, f"a request may have {self._max_body_bytes} bytes; the setting is serve.max_body_bytes"
+    def _select_body_limit(self, scope: Scope) -> BodyLimit:
+        return next(limit for limit in self._body_limits if scope["path"].startswith(limit.path_prefix))
 
     def _is_same_origin(self, origin: bytes, host: str) -> bool:
         # A port-forward bypasses the proxy's TLS.

@@ -39,7 +39,7 @@ from interlock.surfaces.auth.authn import Authenticator
 from interlock.surfaces.auth.csrf import Csrf
 from interlock.surfaces.auth.login import Login
 from interlock.surfaces.auth.roles import Roles
-from interlock.surfaces.auth.security_middleware import LOOPBACK_HOSTS, App, SecurityMiddleware
+from interlock.surfaces.auth.security_middleware import LOOPBACK_HOSTS, App, BodyLimit, SecurityMiddleware
 from interlock.surfaces.auth.sessions import Sessions, load_session_key
 from interlock.surfaces.auth.signins import SignInAuditor
 from interlock.surfaces.serve_settings import ServeSettings
@@ -181,13 +181,16 @@ def add_json_error_handlers(app: FastAPI) -> None:
     app.add_exception_handler(Exception, error_responses.build_error_response)
 
 
-def wrap_in_security_middleware(app: App, settings: ServeSettings) -> SecurityMiddleware:
+def wrap_in_security_middleware(
+    app: App, settings: ServeSettings, *route_limits: BodyLimit
+) -> SecurityMiddleware:
     """Wrap an app in the security middleware, configured from the settings."""
     return SecurityMiddleware(
         app,
         allowed_hosts=frozenset(map(_strip_port, _list_allowed_hosts(settings))),
         uses_https=_is_served_over_https(settings),
         max_body_bytes=settings.max_body_bytes,
+        route_limits=route_limits,
     )
 
 

@@ -32,6 +32,8 @@ from interlock.surfaces.http.event_stream import SSE_MEDIA_TYPE
 from interlock.surfaces.http.pages.chat.draft import DraftRenderer
 from interlock.surfaces.http.question_status import IdempotencyKey, QuestionStatus, QuestionStatusRoutes
 from interlock.surfaces.http.questions import QuestionRunner
+from interlock.surfaces.http.uploads import MAX_FILES, UploadedFile, UploadRoutes
+from interlock.surfaces.questions.queued_question import build_file_quote
 
 _Preferences = Annotated[
     tuple[str, ...],
@@ -50,6 +52,10 @@ class QuestionBody(BaseModel):
     conversation: str = Field("", max_length=64)
     cluster: str = Field("", max_length=253)
     pictures: list[Base64Bytes] = Field(default_factory=list, max_length=MAX_PICTURES)
+    files: list[UploadedFile] = Field(default_factory=list, max_length=MAX_FILES)
+
+    def build_file_quotes(self) -> tuple[Quote, ...]:
+        return tuple(build_file_quote(file.name, file.key) for file in self.files)
 
     def build_picture_quotes(self) -> tuple[Quote, ...]:
         """Return a quote for each screenshot."""
@@ -102,7 +108,7 @@ class Api:
                 caller.principal,
                 body.conversation,
                 cluster=body.cluster,
-                quotes=body.build_picture_quotes(),
+                quotes=body.build_picture_quotes() + body.build_file_quotes(),
                 fed_by=(caller.identity.alias,),
             )
             return await self._respond_to_question(request, caller, question, idempotency_key, prefer)
@@ -150,6 +156,7 @@ class Api:
             }
 
         self._status_routes.add_routes(routes)
+        UploadRoutes(self._runtime, self._authenticator, self._questions).add_routes(routes)
         return routes
 
     async def _authenticate_request(self, request: Request) -> Caller:

@@ -185,7 +185,8 @@ class QuestionClient:
     def _join_feed(self, ticket: Ticket) -> None:
         ticket.feed = self._answerer.open_feed(ticket.id)
         ticket.feed.is_followed |= ticket.will_follow
-        self._answerer.keep_pictures(ticket.id, ticket.question.quotes)
+        pictures = [quote for quote in ticket.question.quotes if quote.load_picture]
+        self._answerer.keep_pictures(ticket.id, pictures)
 
     def _iter_updates(self, ticket: Ticket) -> Iterator[Event | Exception]:
         seen_count = 0

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from datetime import datetime, timedelta
 from hashlib import sha256
 
@@ -17,7 +17,7 @@ from pydantic import TypeAdapter
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.question.model import MAX_QUESTION_LENGTH, Question
 from interlock.agent.question.note_request import NoteRequest
-from interlock.agent.question.quotes import Quote
+from interlock.agent.question.quotes import Quote, Upload
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
 from interlock.core.errors import Unauthenticated, Unreachable
@@ -30,6 +30,11 @@ from interlock.core.strict_model import defer_type_adapter
 MAX_QUEUE_TIME = timedelta(hours=1)
 """A login cannot be verified again, so it counts only this long. That also ends the questions in an old backup."""
 _LOST_PICTURE_REASON = "pictures are not stored, and the replica that had it has ended"
+
+
+def build_file_quote(name: str, key: str) -> Quote:
+    """Return the quote of a file that is already stored."""
+    return Quote("question", f"file {name}", upload=Upload(name, key=key))
 
 
 @dataclass(frozen=True)
@@ -46,6 +51,7 @@ class QueuedQuestion:
     aliases: tuple[str, ...]
     token_id: str
     accepted_at: datetime
+    file_names_by_key: dict[str, str] = field(default_factory=dict)
 
     @classmethod
     def from_question(cls, question: Question, token_id: str, runtime: Runtime) -> QueuedQuestion:
@@ -73,6 +79,9 @@ class QueuedQuestion:
             aliases=question.fed_by,
             token_id=token_id,
             accepted_at=SystemClock().now(),
+            file_names_by_key={
+                quote.upload.key: redact(quote.upload.name) for quote in question.quotes if quote.upload
+            },
         )
 
     @classmethod
@@ -86,13 +95,21 @@ class QueuedQuestion:
     def compute_digest(self) -> str:
         """Return a digest of what was asked. It is made after redaction, so it cannot confirm a guessed secret."""
         alert = self.alert and asdict(self.alert)
-        content = [self.text, alert, self.cluster, self.conversation, self.picture_digests]
+        content = [
+            self.text,
+            alert,
+            self.cluster,
+            self.conversation,
+            self.picture_digests,
+            *self.file_names_by_key,
+        ]
         return sha256(json.dumps(content, default=str, sort_keys=True).encode()).hexdigest()
 
     def build_question(self, key: str, pictures: Sequence[Quote]) -> Question:
         quotes = list(pictures) or [
             Quote("question", source, unread_reason=_LOST_PICTURE_REASON) for source in self.picture_digests
         ]
+        quotes += [build_file_quote(name, file_key) for file_key, name in self.file_names_by_key.items()]
         if overflow := self.text[MAX_QUESTION_LENGTH:]:  # A marker can be longer than what it hides.
             quotes.append(Quote("question", "the end of the question", overflow))
         return Question(

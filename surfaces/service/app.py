@@ -68,6 +68,7 @@ from interlock.surfaces.http.plans import PlansApi
 from interlock.surfaces.http.probes import build_probe_router
 from interlock.surfaces.http.questions import QuestionRunner
 from interlock.surfaces.http.request_log import RequestLog
+from interlock.surfaces.http.uploads import FILE_BODY_LIMIT
 from interlock.surfaces.mcp.mount import mount_mcp_server
 from interlock.surfaces.mcp.questions import QuestionQueue
 from interlock.surfaces.mcp.settings import McpSettings
@@ -224,7 +225,9 @@ def create_app(
         register=register,
     )
     slack = _mount_slack_if_configured(app, runtime, queue)
-    asgi_app = RequestLog(wrap_in_security_middleware(OutageGate(app, store), settings), metrics)
+    asgi_app = RequestLog(
+        wrap_in_security_middleware(OutageGate(app, store), settings, FILE_BODY_LIMIT), metrics
+    )
     return HttpService(app, asgi_app, authenticator, background, queue)
 
 

@@ -14,6 +14,10 @@ spec:
 {{- /* A controller ignores the annotations of the others. `/` answers 421 to a health check, and the Service has no node port. */}}
 {{- $_ := merge $streaming (dict "appgw.ingress.kubernetes.io/request-timeout" $seconds "appgw.ingress.kubernetes.io/health-probe-path" "/healthz") }}
 {{- $_ = merge $streaming (dict "alb.ingress.kubernetes.io/target-type" "ip" "alb.ingress.kubernetes.io/healthcheck-path" "/healthz") }}
+{{- if eq $side "chat" }}
+{{- /* Attached files and posted plans exceed nginx's default of 1 MB. */}}
+{{- $_ = merge $streaming (dict "nginx.ingress.kubernetes.io/proxy-body-size" "50m") }}
+{{- end }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

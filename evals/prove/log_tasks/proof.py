@@ -45,7 +45,7 @@ with interlock.connect("interlock.yaml") as client:
         try:
             evidence = client.call_tool(task["tool"], **task["arguments"])
             answer = evidence.data.get("total" if task["tool"] == "log_search" else "rows")
-            result = {"text": evidence.text, "answer": answer, "has_gaps": bool(evidence.gaps)}
+            result = {"text": evidence.text, "answer": answer, "has_gaps": bool(evidence.gaps or evidence.limits)}
         except interlock.InterlockError as error:
             result = {"text": error.message, "answer": None, "has_gaps": True}
         print(json.dumps({**result, "seconds": time.process_time() - started_at}), flush=True)

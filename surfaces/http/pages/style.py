@@ -4,8 +4,8 @@ Colours have a contrast of at least 4.5:1 against their background (WCAG 2.2, 1.
 themes. Colour is never the only signal. Text has two weights and few sizes, because a browser must load each
 one from the system before it can paint.
 
-Styles and scripts are inline, so one response is enough to paint a page. The content security policy allows
-only their hashes.
+Styles and scripts are inline, so one response is enough to paint a page. Only the script for attachments loads
+later. The content security policy allows only their hashes.
 """
 
 from __future__ import annotations
@@ -50,11 +50,16 @@ def _end_line(line: str, next_line: str) -> str:
 
 STYLE = re.sub(r"\s?([;{}>])\s?|(?<=[:,]) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
 LOCAL_TIMES_SCRIPT = _read_assets("times.js")
-CHAT_SCRIPT = _read_assets("times.js", "chat.js", "pictures.js", "plots.js", "live.js")
+CHAT_SCRIPT = _read_assets("times.js", "chat.js", "plots.js", "live.js")
+ATTACHMENTS_SCRIPT = _read_assets("pictures.js", "files.js")
+
+
+def format_integrity_hash(text: str) -> str:
+    return f"sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}"
 
 
 def _format_csp_hash_source(text: str) -> str:
-    return f"'sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}'"
+    return f"'{format_integrity_hash(text)}'"
 
 
 def _build_security_headers(*extra_directives: str) -> dict[str, str]:
@@ -78,6 +83,7 @@ STATIC_PAGE_HEADERS = _build_security_headers()
 TIMES_SCRIPT_HEADERS = _build_security_headers(f"script-src {_format_csp_hash_source(LOCAL_TIMES_SCRIPT)}")
 """Headers for a page whose script only shows local times. That script may make no requests."""
 CHAT_SCRIPT_HEADERS = _build_security_headers(
-    f"script-src {_format_csp_hash_source(CHAT_SCRIPT)}", "connect-src 'self'"
+    f"script-src {_format_csp_hash_source(CHAT_SCRIPT)} {_format_csp_hash_source(ATTACHMENTS_SCRIPT)}",
+    "connect-src 'self'",
 )
 """Headers for a page with the chat script, which may send requests only to this service."""

@@ -104,6 +104,7 @@ def test_a_picture_that_is_pasted_into_the_page_is_read(shop, tmp_path, browser)
         with serving_pages(tmp_path, {"agent": {**settings, "read_pictures": True}}, replay=shop) as (url, _):
             tab = browser.tab()
             tab.open(url)
+            tab.until("!!document.querySelector('.attach')")
             tab.script(PASTE_PICTURE)
             assert "Remove shot.png" in tab.text()
             tab.type("what is this?")

@@ -19,6 +19,7 @@ from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.settings import load_settings
 from interlock.surfaces.http.metrics import ServiceMetrics
+from interlock.tools.sql.inputs import MAX_FILE_BYTES
 from tests.fakes.certificates import Authority
 from tests.support.chart import CHART, TEAM, Json, list_secret_files, render_release, run_helm
 from tests.support.lanes import missing
@@ -171,6 +172,11 @@ def test_a_pod_gets_the_time_to_finish_its_longest_question() -> None:
         "nginx.ingress.kubernetes.io/proxy-read-timeout"
     ]
     assert 300 < drain < release.pods()["chat"]["terminationGracePeriodSeconds"] < int(timeout)
+
+
+def test_the_ingress_passes_the_largest_attached_file() -> None:
+    annotations = render_release(EVERYTHING).one("Ingress", "chat")["metadata"]["annotations"]
+    assert annotations["nginx.ingress.kubernetes.io/proxy-body-size"] == f"{MAX_FILE_BYTES // 2**20}m"
 
 
 def test_the_job_makes_every_key_that_is_mounted_unless_the_operator_brings_them() -> None:

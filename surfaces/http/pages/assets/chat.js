@@ -139,7 +139,7 @@ async function stopQuestion(turn) {
   turn.end("The service did not confirm the stop", "The question may still be answered");
 }
 
-async function ask(question, conversation, cluster, pictures) {
+async function ask(question, conversation, cluster, attachments) {
   const turn = new Answering(question), turns = $("#turns"), place = `/conversations/${encodeURIComponent(conversation)}`;
   $("#newest")?.removeAttribute("id");
   document.body.classList.add("asking");
@@ -151,15 +151,19 @@ async function ask(question, conversation, cluster, pictures) {
   document.dispatchEvent(new Event("asking"));
   let last = {};
   try {
-    pictures = await takePictures() ?? pictures;
-    const body = JSON.stringify({ question, conversation, cluster, pictures });
+    // The script for attachments may not have loaded.
+    attachments = await window.sendAttachments?.(attachments, conversation, turn.status, asking.signal);
+    const body = JSON.stringify({ question, conversation, cluster, ...attachments });
     last = await streamAnswerWithRetries(turn, body, asking.signal) ?? {};
     if (last.type === "answer") await settle(turn, last.answer, place);
     else if (last.error) turn.end(last.error, last.hint);
     else turn.end("The service cannot be reached", "Ask again when you are connected");
   } catch (error) {
     if (error.name === "AbortError") await Promise.race([stopQuestion(turn), waitSeconds(3)]);
-    else turn.end("The service cannot be reached", "Ask again when you are connected");
+    else if (error.name === "UploadError") {
+      turn.end(error.message, "The question was not asked");
+      $("#question").value ||= question;
+    } else turn.end("The service cannot be reached", "Ask again when you are connected");
   } finally {
     const { laterMessage } = asking;
     asking = null;
@@ -167,7 +171,7 @@ async function ask(question, conversation, cluster, pictures) {
     if (laterMessage && last.type === "answer") ask(laterMessage, conversation, cluster);
     else if (laterMessage) {
       turn.turn.remove();
-      ask(`${question}\n\n${laterMessage}`, conversation, cluster, pictures);
+      ask(`${question}\n\n${laterMessage}`, conversation, cluster, attachments);
     }
   }
 }
@@ -232,7 +236,7 @@ function clearHome() {
 }
 
 document.addEventListener("click", async event => {
-  if (event.target.closest(".composer button") && asking) return asking.abort();
+  if (event.target === $(".composer button") && asking) return asking.abort();
   if (event.target.closest("#beside .close")) return close();
   const link = event.target.closest("a");
   if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;

@@ -1,4 +1,4 @@
-// A screenshot that is pasted or dropped into the question goes with the next question.
+// An attached screenshot goes with the next question.
 let attachedPicture = null;
 // Models scale larger pictures down anyway, and a request may have 1 MB by default.
 const MAX_PICTURE_EDGE = 2000, MAX_PICTURE_CHARACTERS = 900000;
@@ -8,20 +8,10 @@ function removePicture() {
   $(".composer .picture")?.remove();
 }
 
-function attachPicture(event) {
-  const transfer = event.clipboardData ?? event.dataTransfer;
-  const file = [...transfer.files].find(file => file.type.startsWith("image/"));
-  // A spreadsheet copies its cells as text and as a picture. Text can be redacted, so it wins.
-  if (!file || event.target.id !== "question" || transfer.types.includes("text/plain")) return;
-  event.preventDefault();
+function attachPicture(file) {
   removePicture();
   attachedPicture = file;
-  const button = document.createElement("button");
-  button.type = "button";
-  button.className = "picture";
-  button.textContent = `Remove ${file.name} (pictures are not redacted)`;
-  button.addEventListener("click", removePicture);
-  $(".composer").append(button);
+  addRemoveButton(`${file.name} (pictures are not redacted)`, removePicture).classList.add("picture");
 }
 
 async function takePictures() {
@@ -41,6 +31,3 @@ async function takePictures() {
   }
   return [url.split(",")[1]];
 }
-
-document.addEventListener("paste", attachPicture);
-document.addEventListener("drop", attachPicture);

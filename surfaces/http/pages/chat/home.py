@@ -19,7 +19,10 @@ from interlock.surfaces.http.pages.layout import (
     render_section,
 )
 from interlock.surfaces.http.pages.navigation import CHAT_NAV, Site
+from interlock.surfaces.http.pages.style import ATTACHMENTS_SCRIPT, format_integrity_hash
+from interlock.surfaces.http.uploads import MAX_FILES
 from interlock.tools.diagnose.report.stored_problems import StoredProblem
+from interlock.tools.sql.inputs import MAX_FILE_BYTES, TOO_LARGE_REASON
 
 EXAMPLE_QUESTIONS = (
     "what changed in the last hour?",
@@ -71,7 +74,23 @@ def render_question_dock(
         else None
     )
     return render_tag(
-        "div", suggestions, _render_question_form(conversation, placeholder, clusters), class_="dock"
+        "div",
+        suggestions,
+        _render_question_form(conversation, placeholder, clusters),
+        _render_attachments_script(),
+        class_="dock",
+    )
+
+
+def _render_attachments_script() -> Html:
+    return render_tag(
+        "script",
+        src="/attachments.js",
+        integrity=format_integrity_hash(ATTACHMENTS_SCRIPT),
+        async_=True,
+        data_max_bytes=str(MAX_FILE_BYTES),
+        data_max_files=str(MAX_FILES),
+        data_too_large=TOO_LARGE_REASON,
     )
 
 

@@ -49,7 +49,7 @@ from interlock.surfaces.http.pages.chat.sharing import (
 from interlock.surfaces.http.pages.html import EMPTY_HTML
 from interlock.surfaces.http.pages.layout import split_at_stream_marker
 from interlock.surfaces.http.pages.responses import build_html_response, read_form
-from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
+from interlock.surfaces.http.pages.style import ATTACHMENTS_SCRIPT, CHAT_SCRIPT_HEADERS
 from interlock.surfaces.result_tables import CSV_FILE_ENCODING, format_csv_name, render_csv
 
 
@@ -66,6 +66,7 @@ class ChatPages:
         router = APIRouter(include_in_schema=False)
         answer_path = "/conversations/{name}/{number}"
         router.add_api_route("/", self.show_home_page, methods=["GET"])
+        router.add_api_route("/attachments.js", self.send_attachments_script, methods=["GET"])
         router.add_api_route("/ask", self.answer_question, methods=["POST"])
         router.add_api_route("/conversations/{name}", self.show_conversation, methods=["GET"])
         router.add_api_route(
@@ -109,6 +110,9 @@ class ChatPages:
             )
         except InterlockError as error:
             return self._context.build_error_response(error, request)
+
+    async def send_attachments_script(self) -> Response:
+        return Response(ATTACHMENTS_SCRIPT, media_type="text/javascript")
 
     async def answer_question(self, request: Request) -> Response:
         """Answer the question in the submitted form, and stream the progress."""

@@ -48,6 +48,7 @@ _LABEL_BY_KIND = {
     "evidence.refused": "was refused evidence",
     "knowledge.listed": "looked at what is indexed",
     "conversation.read": "opened a shared conversation",
+    "file.uploaded": "uploaded a file",
     "conversation.shared": "changed what is shared of a conversation",
     "advice.given": "got a second opinion on a change",
     "logs.word_search": "had a log store search for whole words",
