@@ -123,24 +123,24 @@ def compile_re2_pattern(
         return regex
 
 
-def compile_keyword_finder(keywords: Sequence[bytes]) -> Callable[[bytes], list[bytes]]:
-    """Return a function that lists the keywords which a text contains, in one pass over the text."""
+def compile_pattern_finder(patterns: Sequence[bytes]) -> Callable[[bytes], list[bytes]]:
+    """Return a function that lists the patterns which match in a text, in one pass over the text."""
     import re2
 
-    keyword_set = re2.Set.SearchSet(_build_options(ignore_case=False, utf8=False))
-    for keyword in keywords:
-        keyword_set.Add(re2.escape(keyword))
-    # Out of memory, RE2 reports no match. The empty pattern tells that from a text without keywords.
-    empty_index = keyword_set.Add(b"")
-    keyword_set.Compile()
+    pattern_set = re2.Set.SearchSet(_build_options(ignore_case=False, utf8=False))
+    for pattern in patterns:
+        pattern_set.Add(pattern)
+    # Out of memory, RE2 reports no match. The text's end tells that from a text without matches.
+    end_index = pattern_set.Add(rb"\z")
+    pattern_set.Compile()
 
-    def find_keywords(text: bytes) -> list[bytes]:
-        indexes = keyword_set.Match(text)
-        if not indexes:
-            return [keyword for keyword in keywords if keyword in text]
-        return [keywords[index] for index in indexes if index != empty_index]
+    def find_patterns(text: bytes) -> list[bytes]:
+        indexes = pattern_set.Match(text) or ()
+        if end_index not in indexes:
+            return [pattern for pattern in patterns if compile_re2_pattern(pattern).search(text)]
+        return [patterns[index] for index in indexes if index != end_index]
 
-    return find_keywords
+    return find_patterns
 
 
 def _build_options(*, ignore_case: bool, utf8: bool) -> object:

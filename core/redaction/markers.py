@@ -55,7 +55,7 @@ def find_markers_and_imitations(
     An imitation is treated as a secret. `known_secret_patterns` match values that must not appear in a
     marker's address.
     """
-    if b"#" not in raw and b"<secret:" not in raw and b"<card:" not in raw:
+    if b"<" not in raw or (b"#" not in raw and b"<secret:" not in raw and b"<card:" not in raw):
         return [], []
     candidates = [
         (match.span(), match.group()[:-1].partition(b" ")[2])

@@ -438,7 +438,7 @@ def _convert_to_byte_matches(text: str, matches: Sequence[SecretMatch]) -> list[
 
 def _iter_separator_spans(raw: bytes) -> Iterator[tuple[int, int]]:
     """Yield the span of each separator between the joined strings of a parsed document."""
-    offset = raw.find(b"\n\x00\n")
+    offset = raw.find(b"\n\x00\n") if b"\x00" in raw else -1
     while offset >= 0:
         yield offset, offset + 3
         offset = raw.find(b"\n\x00\n", offset + 2)

@@ -1,6 +1,6 @@
 """Runs the rule table over bytes and returns the secret matches.
 
-A rule is skipped if none of its keywords is in the text.
+A rule is skipped if none of its keywords is in the text, or if its gate does not match.
 """
 
 from __future__ import annotations
@@ -12,7 +12,8 @@ from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator
 from functools import cache
 
-from interlock.core.redaction.engine import compile_keyword_finder, compile_re2_pattern
+from interlock.core.redaction.engine import compile_pattern_finder, compile_re2_pattern
+from interlock.core.redaction.gates import GATES_BY_RULE_ID
 from interlock.core.redaction.model import RANK_APPEARANCE, RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.references import exclude_references
 from interlock.core.redaction.rule import Rule
@@ -59,7 +60,7 @@ def _is_line_number(raw: bytes, match: SecretMatch) -> bool:
 
 def _find_secrets_behind_escapes(raw: bytes, skipped_rule_ids: frozenset[str]) -> Iterator[SecretMatch]:
     """Scan again with the punctuation that some JSON writers escape, because the rules look for it."""
-    if b"\\u00" not in raw:
+    if b"\\" not in raw or b"\\u00" not in raw:  # one byte is found much faster
         return
     escape_offsets: list[int] = []
     removed_counts = [0]
@@ -85,18 +86,19 @@ def _index_rules_by_keyword() -> tuple[dict[bytes, list[int]], Callable[[bytes],
     positions_by_keyword: dict[bytes, list[int]] = {b"": []}
     for position, rule in enumerate(load_all_redaction_rules()):
         for keyword in rule.keywords or (b"",):
-            positions_by_keyword.setdefault(keyword, []).append(position)
-    return positions_by_keyword, compile_keyword_finder([*filter(None, positions_by_keyword)])
+            positions_by_keyword.setdefault(re.escape(keyword), []).append(position)
+    for gate in GATES_BY_RULE_ID.values():
+        positions_by_keyword.setdefault(gate, [])
+    return positions_by_keyword, compile_pattern_finder([*filter(None, positions_by_keyword)])
 
 
 def list_triggered_rules(raw: bytes) -> list[Rule]:
-    """List the rules that have a keyword in the text or that need none, in the order of the table."""
-    positions_by_keyword, find_keywords = _index_rules_by_keyword()
-    positions = {
-        position for keyword in (b"", *find_keywords(raw)) for position in positions_by_keyword[keyword]
-    }
-    rules = load_all_redaction_rules()
-    return [rules[position] for position in sorted(positions)]
+    """List the rules that have their gate and a keyword in the text, if they need them, in the order of the table."""
+    positions_by_keyword, find_patterns = _index_rules_by_keyword()
+    patterns = {b"", *find_patterns(raw)}
+    positions = {position for pattern in patterns for position in positions_by_keyword[pattern]}
+    rules = map(load_all_redaction_rules().__getitem__, sorted(positions))
+    return [rule for rule in rules if GATES_BY_RULE_ID.get(rule.id, b"") in patterns]
 
 
 def _find_base64_encoded_secrets(raw: bytes, depth: int) -> Iterator[SecretMatch]:

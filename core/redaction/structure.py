@@ -9,10 +9,13 @@ import base64
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import cache
 from urllib.parse import quote
 
 from interlock.core.redaction import guards
+from interlock.core.redaction.engine import BytePattern, compile_re2_pattern
 from interlock.core.redaction.json_positions import PositionedScalar, parse_embedded_json
+from interlock.core.redaction.literals import build_literals_pattern
 from interlock.core.redaction.manifests import find_yaml_secret_values
 from interlock.core.redaction.model import RANK_STRUCTURE, JsonValue, SecretMatch
 from interlock.core.redaction.references import is_reference_span
@@ -24,6 +27,8 @@ from interlock.core.redaction.yaml_lists import find_flow_argument_credentials, 
 
 JsonPath = tuple[str | int, ...]
 _MAX_NESTING_DEPTH = 3
+_DECLARATION_KEYWORDS = ("ata:", "secretGenerator:", ": [", 'resource "', "set_sensitive")
+"""`_find_declared_secrets` finds nothing in a text without one of these."""
 
 
 @dataclass(slots=True)
@@ -37,6 +42,8 @@ class StructuralSecrets:
 def find_structural_secrets_in_text(text: str) -> StructuralSecrets:
     """Find the secrets in any JSON and YAML that the text contains."""
     secrets = StructuralSecrets()
+    if not _compile_keyword_pattern().search(text.encode(errors="replace")):
+        return secrets
     for start, end, kind in _find_declared_secrets(text):
         _record_structural_secret(
             secrets, text[start:end], SecretMatch(start, end, kind, RANK_STRUCTURE), strict=True
@@ -47,6 +54,12 @@ def find_structural_secrets_in_text(text: str) -> StructuralSecrets:
     if shapes:
         _collect_embedded_json_secrets(secrets, text, shapes, (), _MAX_NESTING_DEPTH)
     return secrets
+
+
+@cache
+def _compile_keyword_pattern() -> BytePattern:
+    shape_keywords = [keyword for shape in load_all_document_shapes() for keyword in shape.keywords]
+    return compile_re2_pattern(build_literals_pattern([*_DECLARATION_KEYWORDS, *shape_keywords]))
 
 
 def _find_declared_secrets(text: str) -> Iterator[tuple[int, int, str]]:

@@ -1,19 +1,22 @@
-"""The CPU of searching a million log lines, beside another installation.
+"""The CPU of searching a million log lines, beside ripgrep.
 
-    python -m evals run bench-log-search --beside OTHER/bin/python [--lines 1000000] [--runs 1]
+    python -m evals run bench-log-search [--beside OTHER/bin/python] [--lines 1000000] [--runs 1]
 
 The lines are seeded. Half are plain text and half are JSON, and one in twelve has an e-mail address, a card number or
 a password. Each search runs in a new process, and only the tool call is counted. The source's `seconds` is 300, so that
-no search is cut. Both installations must count the same lines for a text. For a regex, 0.4.0 stops counting at 10,000 matches.
+no search is cut. rg has its default flags, and must find the same number of lines. So must another installation.
 """
 
 from __future__ import annotations
 
 import json
 import random
+import resource
 import statistics
+import subprocess  # noqa: TID251 - the peer is measured from outside
 import sys
 import tempfile
+from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -29,7 +32,8 @@ ARGUMENTS_BY_SEARCH = {
     "regex with words, 2 % of the lines": {"regex": r"connection (refused|reset) after \d+ms"},
     "regex without a word": {"regex": r"\s5\d\d\s\d{4}"},
 }
-_TEXT_TARGET = 2.0
+_OTHER_INSTALLATION_TARGET = 2.0
+_RIPGREP_TARGETS = {"regex without a word": 5.0}
 _SEARCH_PROGRAM = """
 import json, sys, time
 import interlock
@@ -56,17 +60,17 @@ _WEIGHTS_BY_MESSAGE = {
 
 
 @click.command(help=__doc__)
-@click.option(
-    "--beside", type=click.Path(exists=True, path_type=Path), required=True, help="The other Python."
-)
+@click.option("--beside", type=click.Path(exists=True, path_type=Path), help="The other Python.")
 @click.option("--lines", "line_count", type=click.IntRange(2), default=1_000_000)
 @click.option("--runs", "run_count", type=click.IntRange(1), default=1, help="The runs of each search.")
-def main(beside: Path, line_count: int, run_count: int) -> None:
+def main(beside: Path | None, line_count: int, run_count: int) -> None:
     """Measure and report."""
     with tempfile.TemporaryDirectory() as folder:
         settings_path = write_log_files(Path(folder), line_count)
         figures = [
-            _compare_search(name, settings_path, beside.absolute(), run_count) for name in ARGUMENTS_BY_SEARCH
+            figure
+            for name in ARGUMENTS_BY_SEARCH
+            for figure in _compare_search(name, settings_path, beside, run_count)
         ]
     report(figures)
 
@@ -103,24 +107,43 @@ def write_log_files(folder: Path, line_count: int) -> Path:
     return settings_path
 
 
-def _compare_search(name: str, settings_path: Path, other_python: Path, run_count: int) -> Figure:
-    own_runs, other_runs = [], []
+def _compare_search(
+    name: str, settings_path: Path, other_python: Path | None, run_count: int
+) -> Iterator[Figure]:
+    own_runs, ripgrep_runs, other_runs = [], [], []
     for _ in range(run_count):
         own_runs.append(_measure_search(name, settings_path, Path(sys.executable), "own"))
-        other_runs.append(_measure_search(name, settings_path, other_python, "other"))
+        ripgrep_runs.append(_measure_ripgrep(name, settings_path.parent))
+        if other_python:
+            other_runs.append(_measure_search(name, settings_path, other_python.absolute(), "other"))
+    yield _build_figure(f"{name}: CPU beside rg", own_runs, ripgrep_runs, _RIPGREP_TARGETS.get(name))
+    if other_runs:
+        yield _build_figure(f"{name}: CPU", own_runs, other_runs, _OTHER_INSTALLATION_TARGET)
+
+
+def _build_figure(
+    name: str, own_runs: list[tuple[float, int]], peer_runs: list[tuple[float, int]], target: float | None
+) -> Figure:
+    totals = {total for _, total in (*own_runs, *peer_runs)}
+    if len(totals) > 1:
+        raise click.ClickException(f"{name}: the counts differ: {sorted(totals)}")
     own_seconds = statistics.median(seconds for seconds, _ in own_runs)
-    other_seconds = statistics.median(seconds for seconds, _ in other_runs)
-    own_total, other_total = own_runs[0][1], other_runs[0][1]
-    ratio = own_seconds / other_seconds
-    peer = f"{name}, {own_seconds:.2f} s beside {other_seconds:.2f} s"
-    if "regex" in ARGUMENTS_BY_SEARCH[name]:
-        peer += f", counting {own_total} lines beside {other_total}"
-        return Figure(f"{name}: CPU", ratio, "times", "reported", peer=peer, holds=True)
-    if own_total != other_total:
-        raise click.ClickException(f"{name}: the installations count {own_total} and {other_total} lines")
-    return Figure(
-        f"{name}: CPU", ratio, "times", f"<= {_TEXT_TARGET:.2f}", peer=peer, holds=ratio <= _TEXT_TARGET
-    )
+    peer_seconds = statistics.median(seconds for seconds, _ in peer_runs)
+    ratio = own_seconds / peer_seconds
+    peer = f"{own_seconds:.2f} s beside {peer_seconds:.2f} s, {totals.pop()} lines"
+    if target is None:
+        return Figure(name, ratio, "times", "reported", peer=peer, holds=True)
+    return Figure(name, ratio, "times", f"<= {target:.2f}", peer=peer, holds=ratio <= target)
+
+
+def _measure_ripgrep(name: str, folder: Path) -> tuple[float, int]:
+    (pattern,) = ARGUMENTS_BY_SEARCH[name].values()
+    command = ["rg", pattern, *map(str, folder.glob("*.log"))]
+    usage_before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    seconds = usage.ru_utime + usage.ru_stime - usage_before.ru_utime - usage_before.ru_stime
+    return seconds, output.count(b"\n")
 
 
 def _measure_search(name: str, settings_path: Path, python: Path, home_name: str) -> tuple[float, int]:

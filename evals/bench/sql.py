@@ -4,6 +4,8 @@
 
 The pods are those of `bench-large-cluster`. The lines are seeded JSON of 20 pods, served from a recording; one in twelve
 has an e-mail address. CPU is that of the whole command and its children, without the server. Both sides must agree.
+The count by a field leaves out the start, which is the CPU of `SELECT 1`. Its jq reads a file, without kubectl.
+It also runs on a log file with the first 200,000 lines.
 Memory is the resident peak of a process with the service's code and allocator settings, after a search of the runbooks, plus that of its engine.
 """
 
@@ -44,6 +46,8 @@ _P95_SHELL = """kubectl logs -n shop -l app=api --tail=-1 | jq -cn '
 _LABELS_SQL = (
     "SELECT unnest(json_keys(labels)) AS label FROM pods WHERE labels->>'pod-template-hash' <> '' LIMIT 5"
 )
+_FIELD_SQL = "SELECT fields->>'route', count(*) FROM logs GROUP BY 1 ORDER BY 1"
+_FIELD_SHELL = "jq -n '[inputs.route] | group_by(.) | map([.[0], length])' "
 _TEXT_SQL = "SELECT count(*) FROM logs WHERE message LIKE '%declined%'"
 _CLIENT_PROGRAM = """
 import os, sys, interlock
@@ -72,18 +76,22 @@ class _Run:
 @click.option("--pods", "pod_count", default=10_000)
 @click.option("--lines", "line_count", default=1_000_000)
 @click.option("--only-peers", is_flag=True, help="Leave out labels, free text and memory.")
-def main(pod_count: int, line_count: int, *, only_peers: bool) -> None:
+@click.option("--only-fields", is_flag=True, help="Measure only the count by a field.")
+def main(pod_count: int, line_count: int, *, only_peers: bool, only_fields: bool) -> None:
     """Measure and report."""
     ctypes.CDLL(None).prctl(_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # bubblewrap does not wait for all its children
     with tempfile.TemporaryDirectory() as folder:
+        with create_replay_server(_record_logs(Path(folder, "recording"), line_count)) as server:
+            home = _write_home(Path(folder, "logs"), server.url)
+            report(list(_compare_field_counts(home)))
+            if only_fields:
+                return
+            report([_compare_with_shell("p95 by status", _P95_SQL, _P95_SHELL, home)])
+            report([] if only_peers else list(_measure_load("free text", _TEXT_SQL, _P95_SQL, home)))
         with serve_stand_in(pod_count) as url:
             home = _write_home(Path(folder, "pods"), url)
             report([_compare_with_shell("requests by namespace", _REQUESTS_SQL, _REQUESTS_SHELL, home)])
             report([] if only_peers else list(_measure_load("labels", _LABELS_SQL, _REQUESTS_SQL, home)))
-        with create_replay_server(_record_logs(Path(folder, "recording"), line_count)) as server:
-            home = _write_home(Path(folder, "logs"), server.url)
-            report([_compare_with_shell("p95 by status", _P95_SQL, _P95_SHELL, home)])
-            report([] if only_peers else list(_measure_load("free text", _TEXT_SQL, _P95_SQL, home)))
 
 
 def _write_home(home: Path, url: str) -> Path:
@@ -139,6 +147,30 @@ def _compare_with_shell(name: str, query: str, shell_command: str, home: Path) -
     return Figure(
         f"{name}: CPU", ratio, "times", "<= 1", f"{costs[0]}; kubectl and jq {costs[1]}", ratio <= 1
     )
+
+
+def _compare_field_counts(home: Path) -> Iterator[Figure]:
+    _run_command(
+        "kubectl logs -n shop -l app=api --tail=-1 > all.log && head -n 200000 all.log > api.log", home
+    )
+    source = {"kind": "files", "paths": [str(home / "api.log")]}
+    (home / "files.yaml").write_text(json.dumps({"logs": {"sources": {"files": source}}}))
+    start_seconds = _run_command(shlex.join([PROGRAM, "sql", "SELECT 1"]), home).cpu_seconds
+    for name, variable, file_name in (
+        ("pods", "", "all.log"),
+        ("a file", "INTERLOCK_CONFIG=files.yaml ", "api.log"),
+    ):
+        peer_run = _run_command(_FIELD_SHELL + file_name, home)
+        own_run = _run_command(variable + shlex.join([PROGRAM, "sql", "--json", _FIELD_SQL]), home)
+        if json.loads(own_run.output)["rows"] != json.loads(peer_run.output):
+            raise click.ClickException(f"{name}: {own_run.output[:600]} differs from {peer_run.output[:300]}")
+        seconds = own_run.cpu_seconds - start_seconds
+        ratio = seconds / peer_run.cpu_seconds
+        peer = f"{seconds:.1f} s; jq {peer_run.cpu_seconds:.1f} s"
+        target = "reported" if variable else "<= 1"
+        yield Figure(
+            f"count by a field in {name}: CPU", ratio, "times", target, peer, bool(variable) or ratio <= 1
+        )
 
 
 def _measure_load(name: str, query: str, usual_query: str, home: Path) -> Iterator[Figure]:

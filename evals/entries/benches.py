@@ -56,7 +56,7 @@ BENCHES = (
     Entry(
         "bench",
         "bench-log-search",
-        "The CPU of text and regex searches in a million log lines, beside another installation",
+        "The CPU of text and regex searches in a million log lines, beside ripgrep",
         "evals.bench.log_search",
     ),
     Entry(

@@ -5,6 +5,7 @@ wrote from those that the log shipper (the agent that collects logs) added.
 from __future__ import annotations
 
 import json
+import math
 from collections.abc import Mapping
 
 from pydantic import JsonValue
@@ -68,6 +69,8 @@ def flatten_record_to_strings(record: Mapping[str, JsonValue]) -> dict[str, str]
 
 def stringify_json_value(value: JsonValue) -> str:
     """Return a string unchanged, and any other value as JSON."""
+    if type(value) is int or (type(value) is float and math.isfinite(value)):
+        return repr(value)  # the same text, at a tenth of the cost
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 

@@ -217,7 +217,7 @@ class LineCollector:
         self.settle_queued_lines(is_end=True)
         self.previous_time, self.private_key_frame = None, PrivateKeyTracker()
 
-    def add_line(self, line: LogLine | None, *, passed_prefilter: bool = False) -> None:
+    def add_line(self, line: LogLine | None) -> None:
         """Count a line, and store it if it matches the query.
 
         None stands for a line that could not be parsed.
@@ -235,7 +235,7 @@ class LineCollector:
         if self.query.merges_traces and is_level_at_least(line.level, self.query.level):
             self.trace, self._trace_at = StackTrace(line), timestamp
         else:
-            self._collect_line_if_matching(line, timestamp, passed_prefilter=passed_prefilter)
+            self._collect_line_if_matching(line, timestamp)
 
     def note_first_time(self, timestamp: datetime | None) -> None:
         """Note where the read of a file starts. A later line must not decide this, because a prefilter chose it."""
@@ -257,16 +257,14 @@ class LineCollector:
             trace, self.trace = self.trace, None
             self._collect_line_if_matching(trace.merged_line, self._trace_at)
 
-    def _collect_line_if_matching(
-        self, line: LogLine, timestamp: datetime | None, *, passed_prefilter: bool = False
-    ) -> None:
+    def _collect_line_if_matching(self, line: LogLine, timestamp: datetime | None) -> None:
         match_outcome = match_line_against_query(line, self.query)
         line_filter = self.query.line_filter
         if self._queue is None or line_filter is None:
             if match_outcome != "no":
                 self._count_match(line, timestamp, match_outcome, can_show_line(line, self.may_see))
             return
-        is_candidate = match_outcome != "no" and (passed_prefilter or line_filter.may_match(line))
+        is_candidate = match_outcome != "no" and line_filter.may_match(line)
         candidate = (timestamp, match_outcome, can_show_line(line, self.may_see)) if is_candidate else None
         self._queue.add_line(line, candidate)
         if self._queue.is_due:

@@ -1,35 +1,31 @@
 """Applies a search's text, regular expression and labels to redacted lines.
 
 Threat: a line is found, counted or left out because of a part of a secret.
-Mechanism: a line is redacted before it is matched, and its markers match nothing. Only lines that hold a word
-which every match needs are redacted at all.
+Mechanism: a line is redacted before it is matched, and its markers match nothing. Only lines that pass a
+prefilter are redacted at all.
 Guarantee: the matches are the same as from redacting every line.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import chain
 
-from interlock.core.redaction.control import HIDDEN_CHARS, strip_control_characters
+from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.guards import is_random_looking
 from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
 from interlock.core.text.linear_regex import compile_linear
-from interlock.core.text.regex_literals import find_required_words
 from interlock.tools.logs.backend import LogLine, LogQuery
-from interlock.tools.logs.blocks import find_longest_unescaped_substring
 from interlock.tools.logs.line_redaction import redact_line_runs, replace_line_text
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import match_line_against_query
 from interlock.tools.logs.neighbours import KEY_LINE_PATTERN, NARROW_GAP, iter_index_runs
+from interlock.tools.logs.prefilters import build_run_prefilter, build_word_prefilter
 from interlock.tools.read_redaction import ReadRedaction
 
 KEY_LINE_WIDTHS = (64, 70)
 """The widths of PEM and of OpenSSH."""
-_RESPELLED_SIGN_PATTERN = re.compile("[:,@]")
-"""A marker can show these signs of an address where the line has others, or their escapes."""
 LineCondition = Callable[[LogLine], bool]
 
 
@@ -49,7 +45,17 @@ class RedactedLineFilter:
             query.text or query.regex or query.labels or conditions or query.redacts_every_line
         )
         self.store_gets_criteria = store_gets_criteria
-        self.prefilter_regex = _build_prefilter_regex(query)
+        text_regex = build_word_prefilter(query)
+        if (
+            query.regex
+            and not text_regex
+            and redaction.hidden_values.expand_regex(query.regex) == query.regex
+        ):
+            text_regex = build_run_prefilter(
+                query.regex
+            )  # it names no address, which a line can spell otherwise
+        # In raw bytes, JSON can write any sign as an escape.
+        self.prefilter_regex = rf"{text_regex}|\\[ubfr]" if text_regex else ""
         self._label_queries = [LogQuery(labels=(label,)) for label in query.labels]
         self._conditions = conditions
         self._redactor = redaction.redactor
@@ -59,12 +65,14 @@ class RedactedLineFilter:
         )
         # A piece of JSON can name the message's own key, which a parsed line no longer has.
         is_prefiltered = self.prefilter_regex and '"' not in query.text
-        self._prefilter = compile_linear(self.prefilter_regex, ignore_case=True) if is_prefiltered else None
+        self._prefilter = compile_linear(text_regex, ignore_case=True) if is_prefiltered else None
 
     def may_match(self, raw_line: LogLine) -> bool:
         if self._prefilter is None:
             return True
         if PERSONAL_MARKER_PATTERN.search(raw_line.message):  # a cluster's reader has already redacted it
+            return True
+        if self.criteria.regex and "\n" in raw_line.message:  # a marker's line breaks follow it
             return True
         visible_text = strip_control_characters(raw_line.text).text
         return self._prefilter.search(visible_text.casefold()) is not None
@@ -130,18 +138,3 @@ class RedactedLineFilter:
         parsed_line = parse_log_line(line.message)
         line = replace(line, message=parsed_line.message, fields=parsed_line.fields)
         return match_line_against_query(self._mask_line(line), self.criteria) == "yes"
-
-
-def _build_prefilter_regex(query: LogQuery) -> str:
-    """Build a pattern that the raw form of every matching line has in some letter case, or '' if there is none."""
-    literal = find_longest_unescaped_substring(_RESPELLED_SIGN_PATTERN.sub("\0", query.text))
-    literals = (literal,) if literal else find_required_words(query.regex)
-    if not literals:
-        return ""
-    # The last digits of a card and a typed IBAN match without the separators that the line has.
-    alternatives = ("[ .-]*".join(_list_spelled_signs(literal)) for literal in literals)
-    return f"{'|'.join(alternatives)}|[{HIDDEN_CHARS}]"
-
-
-def _list_spelled_signs(literal: str) -> list[str]:
-    return [re.escape(sign) for sign in literal if sign not in " -"]

@@ -64,9 +64,6 @@ class FileScan:
         self._path = path
         query = collector.query
         self._prefilter = _compile_line_prefilter(query, path)
-        self._has_text_prefilter = not query.level and bool(
-            query.line_filter and query.line_filter.prefilter_regex
-        )
         self._last_parsed_number = self._needed_count = self._document_stop_number = 0
         self._previous_block = b""
         criteria = query.has_content_filter, query.level, query.service, query.workload, query.namespace
@@ -159,7 +156,7 @@ class FileScan:
                     )
                     or collector.previous_time
                 )
-            collector.add_line(line, passed_prefilter=bool(prefilter) and self._has_text_prefilter)
+            collector.add_line(line)
             parsed_count += 1
         collector.scanned += (block.line_count - parsed_count) if prefilter else 0
 

@@ -47,6 +47,8 @@ class Scan:
     spans_clusters: bool = False
     patterns: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """What a column's cells must contain in some letter case. `%` and `_` can be the wildcards of LIKE."""
+    json_keys: tuple[str, ...] = ()
+    """The only keys that the query takes from JSON cells, or none if it can use any part of one."""
 
     @property
     def start(self) -> datetime | None:

@@ -1,14 +1,20 @@
 """Each shortcut of the redactor gives the result of the plain way."""
 
+import json
+import random
+import re
+
 import re2
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.engine import compile_re2_pattern
+from interlock.core.redaction.gates import GATES_BY_RULE_ID
 from interlock.core.redaction.redactor import MAX_COUNTED_TEXT_BYTES
 from interlock.core.redaction.rules import load_all_redaction_rules
 from interlock.core.redaction.scan import list_triggered_rules
+from tests.core.redaction.test_decoded_formats import list_hidden_values
 
 RULES = load_all_redaction_rules()
 KEYWORDS = sorted({keyword for rule in RULES for keyword in rule.keywords})
@@ -24,9 +30,25 @@ LINES = st.lists(st.sampled_from(PIECES), max_size=4).map(" ".join)
 def test_the_rules_that_run_are_those_with_a_keyword_in_the_text(pieces, cut_length):
     raw = b"".join(pieces)[cut_length:]
     expected_ids = [
-        rule.id for rule in RULES if not rule.keywords or any(word in raw for word in rule.keywords)
+        rule.id
+        for rule in RULES
+        if not rule.keywords or any(word in raw for word in rule.keywords)
+        if re.search(GATES_BY_RULE_ID.get(rule.id, b""), raw)
     ]
     assert [rule.id for rule in list_triggered_rules(raw)] == expected_ids
+
+
+def test_a_rule_finds_nothing_behind_its_closed_gate():
+    generator = random.Random(1)
+    assert set(GATES_BY_RULE_ID) <= {rule.id for rule in RULES}
+    gated_rules = [rule for rule in RULES if rule.id in GATES_BY_RULE_ID]
+    for example, _ in list_hidden_values(1):
+        texts = [example, example.upper(), example.lower(), json.dumps({"msg": example}).replace("/", "\\/")]
+        for position in generator.choices(range(len(example)), k=15):
+            texts.append(example[:position] + generator.choice(["", *"a7:* -"]) + example[position + 1 :])
+        for raw in map(str.encode, texts):
+            for rule in gated_rules:
+                assert re.search(GATES_BY_RULE_ID[rule.id], raw) or not any(rule.find(raw)), (rule.id, raw)
 
 
 @settings(max_examples=300)

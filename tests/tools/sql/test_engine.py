@@ -94,6 +94,26 @@ def test_a_scan_has_the_texts_that_its_rows_need(database, condition, patterns):
     )
 
 
+@pytest.mark.parametrize(
+    ("query", "keys"),
+    [
+        ("SELECT fields->>'a.b', count(*) FROM logs WHERE (fields->>'c') = '1' GROUP BY 1", ("a.b", "c")),
+        ("SELECT fields->>'a', * FROM logs", ()),
+        ("SELECT fields->>'a', logs FROM logs", ()),
+        ("SELECT fields->>'a', fields::VARCHAR FROM logs", ()),
+        ("SELECT fields->>'a', length(fields) FROM logs", ()),
+        ("SELECT fields->>'$.a' FROM logs", ()),
+        ("SELECT fields->>pod FROM logs", ()),
+        ("SELECT fields->>'a' FROM logs WHERE fields = '{}'", ()),
+        ("SELECT fields->>'a' FROM logs WHERE fields LIKE '%b%' OR pod = 'p'", ()),
+        ("SELECT fields->>'a' FROM (SELECT DISTINCT fields FROM logs)", ()),
+    ],
+)
+def test_a_scan_names_json_keys_only_if_no_other_part_is_used(database, query, keys):
+    fill_logs(database, condition="false")
+    assert plan_scans(database, query, ["logs"])["logs"].json_keys == keys
+
+
 def trace_constants(database, query):
     select = parse_select(database, query)["statements"][0]["node"]
     return ConstantTracer([TableSchema(TYPES)], [2.5]).trace_columns(select, database.sql(query).columns)

@@ -1,13 +1,15 @@
-"""Reads from DuckDB's plan the texts that a cell must contain, in some letter case, for its row to be used."""
+"""Reads from DuckDB's plan the texts that a used cell must contain in some letter case, and the used JSON keys."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
-from interlock.tools.sql.engine.syntax import Node
-from interlock.tools.sql.messages import TEXT
+from interlock.tools.sql.engine.syntax import Node, iter_nodes
+from interlock.tools.sql.messages import JSON, TEXT
 
 _TEXT_TESTS = ("~~", "~~*", "contains", "prefix", "suffix", "starts_with", "ends_with", "=")
+_PLAIN_KEY_PATTERN = re.compile(r"[\w.-]+")
 _TEXT_KEEPERS = ("lower", "upper", "->>", "json_extract_string")
 
 
@@ -33,6 +35,18 @@ def iter_expression_texts(expression: Node) -> Iterator[tuple[int, str]]:
         operand = operand["children"][0]
     if operand["type"] == "BOUND_REF" and constant["type"] == "VALUE_CONSTANT":
         yield operand["index"], _read_text(constant["value"])
+
+
+def list_json_keys(plan: Node) -> tuple[str, ...]:
+    """Return nothing unless every use of a JSON cell is `cell->>'key'`."""
+    keys_by_operand_id = {}
+    for node in iter_nodes(plan):
+        if _get_function_name(node) == "->>" and node["children"][1]["type"] == "VALUE_CONSTANT":
+            operand, path = node["children"]
+            keys_by_operand_id[id(operand)] = _read_text(path["value"])
+    references = (node for node in iter_nodes(plan) if node.get("type") == "BOUND_REF")
+    keys = {keys_by_operand_id.get(id(node), "") for node in references if JSON in str(node["return_type"])}
+    return tuple(sorted(keys)) if all(map(_PLAIN_KEY_PATTERN.fullmatch, keys)) else ()
 
 
 def _iter_range_prefix(conditions: list[Node]) -> Iterator[str]:

@@ -9,9 +9,9 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
-from interlock.tools.sql.engine.required_texts import iter_expression_texts, iter_filter_texts
+from interlock.tools.sql.engine.required_texts import iter_expression_texts, iter_filter_texts, list_json_keys
 from interlock.tools.sql.engine.syntax import ROW_FUNCTIONS, Node, fetch_text, iter_nodes
-from interlock.tools.sql.messages import TEXT, TIME_COLUMN, Scan
+from interlock.tools.sql.messages import JSON, TEXT, TIME_COLUMN, Scan
 
 if TYPE_CHECKING:
     from duckdb import DuckDBPyConnection
@@ -31,6 +31,7 @@ def plan_scans(connection: DuckDBPyConnection, query: str, table_names: Collecti
         raise BadInput(plan["error_message"])
     scans_by_table = defaultdict(list)
     conditions_by_node_id = {}
+    json_keys = list_json_keys(plan)
     for node in iter_nodes(plan):
         if node.get("type") == "LOGICAL_FILTER":
             conditions_by_node_id[id(node["children"][0])] = node["expressions"]
@@ -39,11 +40,11 @@ def plan_scans(connection: DuckDBPyConnection, query: str, table_names: Collecti
         name = node.get("function_data", {}).get("table")
         if name not in table_names:
             raise BadInput("the engine's own tables cannot be read", hint="DESCRIBE pods lists columns")
-        scans_by_table[name].append(_parse_scan(node, conditions_by_node_id.get(id(node), ())))
+        scans_by_table[name].append(_parse_scan(node, conditions_by_node_id.get(id(node), ()), json_keys))
     return {name: _merge_scans(scans_by_table[name]) for name in table_names if name in scans_by_table}
 
 
-def _parse_scan(node: Node, later_conditions: Sequence[Node]) -> Scan:
+def _parse_scan(node: Node, later_conditions: Sequence[Node], json_keys: tuple[str, ...]) -> Scan:
     names = dict(enumerate(node["names"]))
     columns = [names.get(column["index"], "") for column in node["column_indexes"]]
     filters = {columns[entry["key"]]: entry["value"] for entry in node["table_filters"].get("filters", ())}
@@ -55,8 +56,12 @@ def _parse_scan(node: Node, later_conditions: Sequence[Node]) -> Scan:
         for position, text in iter_expression_texts(condition):
             column = output_columns[position]
             patterns[column] = (*patterns.get(column, ()), text)
+    types = dict(zip(node["names"], node["returned_types"], strict=True))
+    json_filters = [condition for column, condition in filters.items() if JSON in str(types.get(column))]
+    compares_json = any("constant" in part or "values" in part for part in iter_nodes(json_filters))
     return Scan(
         patterns=patterns,
+        json_keys=() if compares_json else json_keys,
         columns=tuple(filter(None, columns)),
         values={column: texts for column, texts in values.items() if texts},
         start_seconds=max(_iter_time_bounds(time_filter, "COMPARE_GREATERTHAN"), default=None),
@@ -107,6 +112,7 @@ def _merge_scans(scans: Sequence[Scan]) -> Scan:
             )
             for column, texts in scans[0].patterns.items()
         },
+        json_keys=scans[0].json_keys if all(scan.json_keys for scan in scans) else (),
         start_seconds=min(starts) if len(starts) == len(scans) else None,
         end_seconds=max(ends) if len(ends) == len(scans) else None,
     )

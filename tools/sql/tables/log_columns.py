@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 
+import orjson
 from pydantic import JsonValue
 
 from interlock.tools.logs.access_lines import parse_access_log_line
@@ -47,6 +48,7 @@ def iter_log_rows(
     """Yield a row for each time and text. All lines share the known cells and fields."""
     cells = dict(known_cells)
     needs_fields = not {"status", "duration_ms", "fields"}.isdisjoint(columns)
+    needs_typed_fields = not {"status", "duration_ms"}.isdisjoint(columns)
     needs_level = "level" in columns and "level" not in known_cells
     needs_duration = "duration_ms" in columns
     for at, text in lines:
@@ -56,9 +58,10 @@ def iter_log_rows(
             cells["level"] = parse_log_line(text).level or None
         if needs_fields:
             fields = {**_parse_fields(text), **known_fields} if known_fields else _parse_fields(text)
+            cells["fields"] = fields
+        if needs_typed_fields:
             status_name, duration_name, unit = _find_typed_fields(tuple(fields))
             status = fields.get(status_name)
-            cells["fields"] = fields
             cells["status"] = _STATUS_CODES.get(status) if isinstance(status, (int, str)) else None
             if needs_duration and duration_name:
                 cells["duration_ms"] = _convert_duration(fields[duration_name], unit)
@@ -67,12 +70,26 @@ def iter_log_rows(
         yield [*map(cells.get, columns)]
 
 
+def pick_fields(texts: Iterable[str], keys: Sequence[str]) -> list[Fields]:
+    """Return the cell `fields` of each text, with only these keys."""
+    records = map(_parse_fields, texts)
+    if len(keys) == 1:
+        (key,) = keys
+        return [{key: record.get(key)} for record in records]
+    return [{key: record.get(key) for key in keys} for record in records]
+
+
 def _find_request_duration(text: str) -> float | None:
     """Search only the free words of a request's line, because a field such as `ttl=300s` is no duration."""
     return parse_duration_ms(LOGFMT_PAIR_PATTERN.sub("", text.partition("{")[0]))
 
 
 def _parse_fields(text: str) -> Fields:
+    if text.rfind("{") == 0 and text[-1] == "}":  # most lines are one flat object
+        try:
+            return orjson.loads(text)  # type: ignore[no-any-return]
+        except orjson.JSONDecodeError:
+            pass
     start = text.find("{")
     if (
         start >= 0

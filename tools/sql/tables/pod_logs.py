@@ -8,18 +8,16 @@ from functools import partial
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time
-from interlock.core.clusters.log_redaction import redact_log
 from interlock.core.clusters.reader import is_log_cut
 from interlock.core.errors import BadInput, InterlockError, NotServed, UnknownName
 from interlock.core.evidence.gaps import report_gap
-from interlock.core.redaction import Redactor
 from interlock.core.text.wording import format_count, format_name_list, parse_time_or_none
-from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.sql.batches import RowWriter
 from interlock.tools.sql.messages import Scan
 from interlock.tools.sql.tables.cluster import ClusterScope, read_clusters
 from interlock.tools.sql.tables.cluster_columns import Container, get_workload_name, iter_containers
-from interlock.tools.sql.tables.log_columns import FREE_TEXT_COLUMNS, iter_log_rows
+from interlock.tools.sql.tables.log_criteria import choose_texts
+from interlock.tools.sql.tables.pod_rows import PodRowBuilder
 from interlock.tools.sql.tables.table import Coverage
 from interlock.tools.tool import Context, UnredactedLogs
 
@@ -27,7 +25,6 @@ MAX_CONTAINERS = 2_000
 FIRST_PAGE_BYTES, _PAGE_BYTES = 2_000_000, 16_000_000
 _PARALLEL_READS = 8
 _CLOCK_MARGIN_SECONDS = 5
-_REDACTED_LINES, _NEIGHBOUR_LINES = 4_000, 200
 _USUAL_SILENCE = timedelta(minutes=10)
 _Run = tuple[Container, bool]
 """A container, and whether its previous run is meant."""
@@ -128,6 +125,10 @@ def _read_runs(scope: ClusterScope, runs: Sequence[_Run], writer: RowWriter) -> 
     """Write the rows, and return the time of each log's first line."""
     scan = scope.scan
     first_times = []
+    redaction = scope.context.redaction
+    text, _ = choose_texts(scan, "message", redaction.hidden_values.redactor)
+    is_personal_value = redaction.hidden_values.mark_personal_values(text) != text
+    row_builder = PodRowBuilder(scan, redaction.redactor, "" if is_personal_value else text)
     failures: dict[str, InterlockError] = {}
     fetch_first_page = partial(_fetch_page, scope, start_seconds=scan.start_seconds, size=FIRST_PAGE_BYTES)
     for offset in range(0, len(runs), _PARALLEL_READS):
@@ -139,9 +140,7 @@ def _read_runs(scope: ClusterScope, runs: Sequence[_Run], writer: RowWriter) -> 
                 first_times.append((run, first_time))
             errors: list[InterlockError] = []
             lines = _iter_lines(scope, run, page, errors)
-            if FREE_TEXT_COLUMNS.intersection(scan.columns):
-                lines = _redact_lines(lines, scope.context.redaction.redactor)
-            writer.add_rows(iter_log_rows(scan.columns, map(_split_timestamp, lines), cells))
+            writer.add_rows(row_builder.iter_rows(lines, cells))
             for error in errors:
                 failures[f"{container.pod.name}/{container.name}{'/previous' * is_previous}"] = error
     if failures:
@@ -204,24 +203,3 @@ def _find_first_line(page: str, timestamp: str) -> int:
     if page.startswith(f"{timestamp} "):
         return 0
     return page.find(f"\n{timestamp} ") + 1 or -1
-
-
-def _redact_lines(lines: Iterator[str], redactor: Redactor) -> Iterator[str]:
-    """Redact overlapping parts of a log, so that a secret of several lines is whole in one of them."""
-    part: list[str] = []
-    done_count = 0
-    for line in lines:
-        part.append(line)
-        if len(part) == _REDACTED_LINES:
-            yield from redact_log("\n".join(part), redactor).split("\n")[done_count:-_NEIGHBOUR_LINES]
-            part = part[-2 * _NEIGHBOUR_LINES :]
-            done_count = _NEIGHBOUR_LINES
-    if part:
-        yield from redact_log("\n".join(part), redactor).split("\n")[done_count:]
-
-
-def _split_timestamp(line: str) -> tuple[object, str]:
-    timestamp, _, text = line.partition(" ")
-    if timestamp[10:11] == "T" and timestamp[4] == "-":
-        return timestamp, text.rstrip("\r")
-    return parse_log_line(line).at, line

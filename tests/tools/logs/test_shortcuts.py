@@ -1,0 +1,132 @@
+"""Each way around redacting every line gives the result of redacting every line."""
+
+from __future__ import annotations
+
+import json
+import random
+import re
+
+import pytest
+
+from interlock.core.clusters.log_redaction import redact_log
+from interlock.core.redaction.rules import load_all_redaction_rules
+from interlock.tools.logs.backend import LogQuery
+from interlock.tools.logs.line_filter import RedactedLineFilter
+from interlock.tools.logs.line_redaction import replace_line_text
+from interlock.tools.logs.lines import parse_log_line
+from interlock.tools.logs.redacted_search import search_local_lines
+from interlock.tools.sql.batches import mask_marker_numbers
+from interlock.tools.sql.messages import Scan
+from interlock.tools.sql.tables.log_columns import iter_log_rows
+from interlock.tools.sql.tables.pod_rows import PodRowBuilder
+from tests.core.redaction.test_decoded_formats import list_hidden_values
+from tests.tools.logs.test_hidden_values import (
+    REDACTION,
+    REDACTOR,
+    WORLDS,
+    build_messages,
+    list_document_rows,
+    open_file_store,
+    search_file,
+)
+
+MASK_MARKERS = REDACTION.hidden_values.build_marker_mask()
+SECRET = WORLDS[0][0]
+RESPELLED_ROWS = (
+    r'{"msg":"\u0061bc\t503 1234 \/x","1234":1e3,"ratio":1.50,"tiny":0.00001,"zero":-0}',
+    '{"2024":"a b","msg":"got 503","took":1E2 , "share":0.10,"a":{"b":[1,22,true]}}',
+    '{"n":{"7":503},"88":[5,6],"msg":"up 12","user":"x ann@example.com","z":9}',
+    '{"msg":"big","n":123456789012345678901234}',
+    r'{"msg":"con\u200bnected"}',
+    "WARN 50\x1b[0m3\x0b1234",
+    "WARN card 4111 1111 1111 1111 003 declined",
+    "INFO Server=tcp:DB.internal,1433;Database=ledger;User ID=app;Password=" + SECRET,
+    json.dumps({"msg": "set", "value": SECRET[::-1], "name": "DB_PASSWORD"}),
+)
+
+
+def list_examples(seed):
+    """List the examples of all rules and shapes, and the documents that only several lines reveal."""
+    documents = ["\n".join(rows) for rows in list_document_rows("Zebra7Quartz91xWq5") if len(rows) < 50]
+    return [*(example for example, _ in list_hidden_values(seed)), *documents]
+
+
+def draw_regex(generator, text):
+    """Draw a pattern that matches a part of the text, mostly without a word."""
+    start = generator.randrange(len(text))
+    atoms = []
+    for sign in text[start : start + generator.randint(3, 9)]:
+        classes = [name for name in (r"\d", r"\s", r"[\d.]", "[ =]") if re.match(name, sign)]
+        atom = generator.choice([*classes, *[rf"\x{{{ord(sign):x}}}"] * 2])
+        forms = ["@+", "@?", "@{1,2}", "(@|zz)", "(?:@)*", ".", r"(@|\W)", "[^~]", *"@" * 25]
+        atoms.append(generator.choice(forms).replace("@", atom))
+    return "".join(atoms)
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("seed", [1, 2])
+def test_a_scan_of_raw_bytes_finds_what_full_redaction_finds(tmp_path, seed):
+    generator = random.Random(seed)
+    examples = list_examples(seed)
+    if seed % 2:
+        examples = [json.dumps({"msg": "got 1", "body": example}) for example in examples]
+    skipped_count = 0
+    for number, example in enumerate([*examples, *build_messages(*WORLDS[0]), *RESPELLED_ROWS * 8]):
+        store = open_file_store(tmp_path / str(number), [example])
+        all_lines = search_local_lines(store.search, LogQuery(regex="^"), REDACTION).lines
+        masked_lines = [replace_line_text(line, MASK_MARKERS(line.text)) for line in all_lines]
+        shown_text = generator.choice([line.text for line in masked_lines if line.text])
+        word = generator.choice(re.findall(r"\w+", shown_text) or ["absent"])
+        for regex in (*(draw_regex(generator, text) for text in (shown_text, shown_text, example)), word):
+            # No prefilter can be built for the second branch, and it matches nothing.
+            full_result = search_file(store, LogQuery(regex=f"{regex}|.^"))
+            assert search_file(store, LogQuery(regex=regex)) == full_result, (regex, example)
+            line_filter = RedactedLineFilter(LogQuery(regex=regex), REDACTION)
+            skipped_count += not line_filter.may_match(parse_log_line("INFO tick").to_log_line("", 0))
+    assert skipped_count > 3 * number
+
+
+def build_block(generator, example):
+    """Put an example among harmless lines, as itself or in a field. One line can hold a bare copy of its secret."""
+    route = generator.choice(["/pay", "/pay", "/u/ann%40example.com", example.split()[-1][-14:]])
+    texts = [
+        json.dumps({"msg": "paid by ann@example.com", "route": "/pay", "user": {"id": 7}}),
+        generator.choice([example, *(json.dumps({key: example, "n": 1}) for key in ("msg", "route"))]),
+        generator.choice(
+            [json.dumps({"msg": "paid", "value": route, "route": route}), f"paid route={route}"]
+        ),
+    ]
+    return [f"2026-12-01T10:00:00Z {row}" for row in "\n".join(texts).split("\n")]
+
+
+@pytest.mark.parametrize(
+    ("column", "keys", "text"),
+    [
+        ("fields", ("route",), ""),
+        ("fields", ("value", "user.id"), ""),
+        ("fields", (), ""),
+        ("message", (), "PAY"),
+        ("message", (), "e"),
+    ],
+)
+def test_the_rows_of_a_pod_are_those_of_full_redaction(column, keys, text):
+    generator = random.Random(str((column, keys)))
+    harmless_examples = [rule.counter for rule in load_all_redaction_rules()]
+    odd_examples = [
+        *RESPELLED_ROWS,
+        "ssh ann@example.com",
+        "\bann@example.com pay",
+        "pay@example.com",
+        "7",
+        "{}",
+    ]
+    for example in (*list_examples(1), *harmless_examples, *odd_examples * 4):
+        lines = build_block(generator, example)
+        full_lines = [line.split(" ", 1) for line in redact_log("\n".join(lines), REDACTOR).split("\n")]
+        full_lines = [line for line in full_lines if text.lower() in mask_marker_numbers(line[1]).lower()]
+        expected_rows = list(iter_log_rows(("ts", column), full_lines, {}))
+        for row in expected_rows if keys else ():
+            row[1] = {key: row[1].get(key) for key in keys}
+        builder = PodRowBuilder(Scan(("ts", column), json_keys=keys), REDACTOR, text)
+        builder.has_shown_sample = True
+        assert list(map(list, builder.iter_rows(iter(lines), {}))) == expected_rows, lines
