@@ -24,6 +24,8 @@ class SharedCall:
     read_at: datetime
     ended_at: datetime
     trace: CallTrace | None = None
+    cut_reason: str = ""
+    """Why the call ran out of time. Only those who waited for it take such a result."""
     lock: threading.Lock = field(default_factory=threading.Lock)
 
     def acquire_lock(self) -> None:

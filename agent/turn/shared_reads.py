@@ -82,18 +82,21 @@ class SharedReads:
         if name == "diagnose":
             self._runtime.shared_calls.wait_without_slot(key)
         with self._runtime.shared_calls.hold_call(key, asked_at) as call:
-            trace = self._find_usable_trace(call)
             has_waited = call.ended_at > asked_at
+            trace = self._find_usable_trace(call) if has_waited or not call.cut_reason else None
             if has_waited:  # the time of a colleague's read does not count against our own
                 self._turn.limit_cluster_reads(self._runtime.limits.initial_read_seconds)
             # An outdated result is read again one at a time, which saves memory. After a failure, nobody waits twice.
             if trace is None and (call.trace or not has_waited):
                 return self._read_and_share(call, name, args)
             read_at = call.read_at
+            cut_reason = call.cut_reason
         if trace and can_all_see_call_results(self._runtime, [self._reader], trace.list_call_records()):
             with suppress(StoreFailed):
                 evidence = self._adopt_trace(trace)
                 self._read_times.append(read_at)
+                if cut_reason:
+                    self._runner.time_limits.record_interruption(self._cluster, cut_reason)
                 return evidence
         return self._runner.call_tool(name, args)
 
@@ -110,16 +113,16 @@ class SharedReads:
             trace = self._runner.trace_call(name, args)
         finally:
             call.ended_at = self._runner.clock.now()
-        if self._can_share(trace):
+        call.cut_reason = self._runner.time_limits.find_interruption(self._cluster)
+        # If all who waited repeated a diagnosis that took too long, each would get even less far.
+        if self._can_share(trace) and (name == "diagnose" or not call.cut_reason):
             call.trace = trace
         return trace.result
 
     def _can_share(self, trace: CallTrace) -> bool:
-        """Return whether the result owes nothing to this question's deadline, typed values or asker."""
+        """Return whether the result owes nothing to this question's connections, typed values or asker."""
         runner = self._runner
-        if runner.time_limits.find_interruption(self._cluster) or runner.unreachable_clusters:
-            return False
-        if runner.hidden_values.has_used_typed_value:
+        if runner.unreachable_clusters or runner.hidden_values.has_used_typed_value:
             return False
         for evidence in trace.evidence:
             remarks = [*evidence.limits, *(gap.text for gap in evidence.gaps)]

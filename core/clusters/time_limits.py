@@ -78,6 +78,10 @@ class ReadTimeLimits:
         """Let reads run for `seconds` from now. `reason` is the message of the reads that come too late."""
         self._deadline, self._reason = STALL_CLOCK.read_seconds() + seconds, reason
 
+    def record_interruption(self, cluster: str, reason: str) -> None:
+        self.exceeded_reason = reason
+        self._interrupted_clusters.add(cluster)
+
     def find_interruption(self, cluster: str) -> str:
         """Return why reads of the cluster were cut short or not sent, or '' if none was."""
         if cluster in self._failures:
@@ -107,8 +111,7 @@ class ReadTimeLimits:
             if cluster_deadline < self._deadline:
                 self._failures[cluster] = NoResponse(budget.reason)
                 raise NoResponse(budget.reason) from None
-            self.exceeded_reason = self._reason
-            self._interrupted_clusters.add(cluster)
+            self.record_interruption(cluster, self._reason)
             raise OutOfTime(self._reason, hint="ask about one namespace or workload") from None
         except NoResponse as error:
             # A log comes from a node, which can be down while the cluster is up.
