@@ -154,7 +154,7 @@ class LazySnapshots(Mapping[str, ClusterReads]):
     def __init__(self, clusters: Clusters, principal: Principal) -> None:
         self._clusters = clusters
         self._principal = principal
-        self._snapshots: dict[str, ClusterReads] = {}
+        self._snapshots: dict[str, SnapshotReader] = {}
 
     def __getitem__(self, name: str) -> ClusterReads:
         if snapshot := self._snapshots.get(name):
@@ -166,7 +166,8 @@ class LazySnapshots(Mapping[str, ClusterReads]):
 
     def release_snapshot(self, name: str) -> None:
         """Forget what was read of a cluster, so that a question about many clusters does not hold them all."""
-        self._snapshots.pop(name, None)
+        if snapshot := self._snapshots.pop(name, None):
+            snapshot.forget_objects()
 
     def __contains__(self, name: object) -> bool:
         return name in self._clusters.names

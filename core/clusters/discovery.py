@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Transport
-from interlock.core.errors import Forbidden, NotServed, UnknownName, Unreachable
+from interlock.core.errors import Forbidden, InterlockError, NotServed, UnknownName, Unreachable
 from interlock.core.evidence.gaps import report_failed_read
 from interlock.core.formats.json_view import JsonView
 
@@ -151,22 +151,23 @@ class Discovery:
             return resource_type
         if expected_group is not None:
             self._report_group_problem(cache, expected_group)
-            unserved_error = NotServed(f"this server does not hold {name}")
-            unserved_error.proves_absence = _is_absent_custom_group(cache, plural, expected_group)
-            unserved_error.clear_cache = self._clear_cache
-            raise unserved_error
-        unknown_error = UnknownName(
-            "kind",
-            name,
-            {
-                known_name
-                for known_type in self._load_all_resource_types(cache)
-                for known_name in (known_type.plural, known_type.kind.lower(), *known_type.short_names)
-            },
-        )
-        unknown_error.proves_absence = not (cache.problems_by_group or cache.stale_groups)
-        unknown_error.clear_cache = self._clear_cache
-        raise unknown_error
+            is_absent = _is_absent_custom_group(cache, plural, expected_group)
+            raise self._mark_cached_error(
+                NotServed(f"this server does not hold {name}"), proves_absence=is_absent
+            )
+        known_names = {
+            known_name
+            for known_type in self._load_all_resource_types(cache)
+            for known_name in (known_type.plural, known_type.kind.lower(), *known_type.short_names)
+        }
+        is_absent = not (cache.problems_by_group or cache.stale_groups)
+        raise self._mark_cached_error(UnknownName("kind", name, known_names), proves_absence=is_absent)
+
+    def _mark_cached_error(self, error: InterlockError, *, proves_absence: bool) -> InterlockError:
+        """In a variable of the raising function, the error would keep all callers' data in a reference cycle."""
+        error.proves_absence = proves_absence
+        error.clear_cache = self._clear_cache
+        return error
 
     def _clear_cache(self) -> None:
         self._cache = _CachedTypes(self._monotonic(), is_aggregated=self._cache.is_aggregated)

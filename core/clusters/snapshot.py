@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 import threading
 from collections.abc import Callable, Hashable, Iterator
+from copy import copy
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TypeVar, Unpack
@@ -49,13 +50,16 @@ class SnapshotReader:
         self.logs = reader.logs
         self.read_history = reader.read_history
         self.version = reader.version
+        self._refusals: dict[_ListKey, InterlockError] = {}
+        self._locks: dict[Hashable, threading.Lock] = {}
+        self.forget_objects()
+
+    def forget_objects(self) -> None:
         self._full_listings: dict[_ListKey, _IndexedListing] = {}
         self._metadata_listings: dict[_ListKey, _IndexedListing] = {}
         self._cut_listings: dict[tuple[_ListKey, int | None], Listing] = {}
         self._tables: dict[tuple[_ListKey, int | None], Table | None] = {}
-        self._refusals: dict[_ListKey, InterlockError] = {}
         self._objects: dict[tuple[str, str | None, str], KubeObject] = {}
-        self._locks: dict[Hashable, threading.Lock] = {}
 
     @property
     def prefetcher(self) -> ListPrefetcher:
@@ -73,10 +77,11 @@ class SnapshotReader:
         """Return one object, from the cache if it was listed or read before."""
         resource_type = self.discovery.resolve_resource_type(resource)
         key = (resource_type.full_name, namespace if resource_type.namespaced else None, name)
+        objects = self._objects
         with self._get_lock(key):
-            if key not in self._objects:
-                self._objects.setdefault(key, self._reader.get(resource, name, namespace))
-        return self._objects[key]
+            if key not in objects:
+                objects.setdefault(key, self._reader.get(resource, name, namespace))
+        return objects[key]
 
     def list_objects(
         self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
@@ -123,12 +128,13 @@ class SnapshotReader:
         """Return the table of all objects of a kind, from the cache if the same table was read before."""
         key = self._build_cache_key(resource, namespace, options)
         table_key = (key, options.get("min_metadata_rows"))
+        tables = self._tables
         with self._get_lock(key):
-            if table_key not in self._tables:
-                self._tables[table_key] = self._read_unless_refused_before(
+            if table_key not in tables:
+                tables[table_key] = self._read_unless_refused_before(
                     key, lambda: self._reader.read_table(key[0], key[1], **options)
                 )
-        return self._tables[table_key]
+        return tables[table_key]
 
     def _get_lock(self, key: Hashable) -> threading.Lock:
         return self._locks.setdefault(key, threading.Lock())
@@ -145,14 +151,14 @@ class SnapshotReader:
     def _read_unless_refused_before(self, key: _ListKey, read: Callable[[], _Answer]) -> _Answer:
         """Call `read`, or raise the cached error if the same read was refused before.
 
-        This avoids a second audit log entry.
+        This avoids a second audit log entry. A copy has no traceback, which would keep all callers' data alive.
         """
         if key in self._refusals:
-            raise self._refusals[key]
+            raise copy(self._refusals[key])
         try:
             return read()
         except (Forbidden, NotServed) as error:
-            self._refusals[key] = error
+            self._refusals[key] = copy(error)
             raise
 
     def _fetch_and_cache_objects(self, key: _ListKey, options: ListOptions) -> Listing:

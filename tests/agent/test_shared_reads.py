@@ -1,7 +1,9 @@
 """Sharing an investigation changes no result, shows nobody more than they may read, and ends with a change."""
 
+import gc
 import random
 import re
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from datetime import timedelta
@@ -12,7 +14,9 @@ import pytest
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import Question
 from interlock.agent.sharing.rights import describe_read_rights
+from interlock.core.clusters.reader import Listing
 from interlock.core.errors import Forbidden
+from interlock.core.gc_pause import pause_garbage_collection
 from interlock.core.identity import Principal
 from interlock.core.messaging.inbox import NewDelivery
 from interlock.core.messaging.work_kinds import WorkKind
@@ -20,6 +24,7 @@ from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.policy import LocalReadPolicy
 from interlock.core.settings import Settings
 from interlock.core.slots import WorkSlots
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from tests.core.history.recording import ShiftedClock, open_product, put_config_map, record
 from tests.fakes.changing import bundle
 from tests.fakes.watched_kube import WatchedKube
@@ -228,3 +233,49 @@ def test_reads_after_an_approved_change_are_fresh(tmp_path):
         execute_change(team, team.list_changes()[0])
         assert service.list_shared_tools(Principal("person:dee"), "web") == set()
         assert "recent_changes" not in service.list_shared_tools(Principal("person:eli"), "web")
+
+
+def test_an_answered_question_frees_its_reads_without_the_collector(tmp_path):
+    def count_reads():
+        return sum(type(value) in (WorkloadLogLine, Listing) for value in gc.get_objects())
+
+    with open_product(None, tmp_path, replay=DEMO) as runtime, pause_garbage_collection():
+        earlier_count = count_reads()
+        assert "OOMKilled" in Service(runtime).ask(ANA, "")[1]
+        assert count_reads() == earlier_count
+
+
+class KubeWithoutLogs(WatchedKube):
+    def __init__(self):
+        super().__init__()
+        self.has_logs = threading.Event()
+
+    def respond(self, path, query, user):
+        if path.endswith("/log"):
+            self.has_logs.wait()
+        return super().respond(path, query, user)
+
+
+@pytest.mark.system
+def test_a_diagnosis_that_ran_out_of_time_goes_only_to_those_who_waited(tmp_path):
+    status = {"name": "web", "restartCount": 9, "state": {"waiting": {"reason": "CrashLoopBackOff"}}}
+    with KubeWithoutLogs() as api, open_product(api, tmp_path, agent={"context_seconds": 5}) as runtime:
+        api.put(
+            "Pod",
+            "shop",
+            "web",
+            spec={"containers": [{"name": "web"}]},
+            status={"phase": "Running", "containerStatuses": [status]},
+        )
+        service = Service(runtime, clock=ShiftedClock())
+        service.runtime.clock.offset = timedelta(seconds=40)
+        try:
+            service.ask(ANA, "shop")
+        finally:
+            api.has_logs.set()
+        service.runtime.clock.offset = timedelta()
+        answer, _, records = service.ask(CY, "shop")
+        assert "diagnose" in {body["tool"] for body in records if "shared_from" in body}
+        assert "not everything was read: 5 seconds were used up" in answer["limits"]
+        service.runtime.clock.offset = timedelta(seconds=40)
+        assert "diagnose" not in service.list_shared_tools(Principal("person:dee"))

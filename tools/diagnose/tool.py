@@ -75,13 +75,16 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
             verdict = build_diagnosis_verdict(diagnosis_context, diagnosis)
             verdict = add_change_beside_old_noise(diagnosis_context, verdict, diagnosis.chains)
             waive_unrelated_gaps(diagnosis_context)
-            return build_diagnosis_result(
+            result = build_diagnosis_result(
                 diagnosis_context,
                 diagnosis,
                 qualify_all_clear(diagnosis_context, verdict),
                 context,
                 _format_single_target(diagnosis_context),
             )
+            # Its caches refer back to it, so its log lines would stay until the next full collection.
+            vars(diagnosis_context).clear()
+            return result
 
     def render_data(self, report: DiagnosisReport) -> str:
         """Render the report with one statement per line: the verdict, the findings, and every check with the
