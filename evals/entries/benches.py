@@ -67,6 +67,12 @@ BENCHES = (
     ),
     Entry(
         "bench",
+        "bench-attached-files",
+        "A cost export of 50,000 rows in Slack: exact sums, time and memory",
+        "evals.bench.attached_files",
+    ),
+    Entry(
+        "bench",
         "bench-repository-size",
         "A one-line draft and review at 500 and 5,000 files, beside an earlier release",
         "evals.bench.repository_size",

@@ -46,7 +46,7 @@ def test_the_size_of_the_batches_changes_nothing(seed):
     for text, _ in [case for case in list_hidden_values(0) if "\n" in case[0]]:
         rows += [[line, f"Zk3{rng.getrandbits(40):x}", "plum42x"] for line in text.split("\n")]
     whole_table = pack_sheet(rows, REDACTOR)
-    split_table = pack_sheet(rows, REDACTOR, batch_bytes=rng.randint(1_000, 2_000))
+    split_table = pack_sheet(rows, REDACTOR, batch_bytes=rng.randint(400, 700))
     assert len(split_table.batch_sizes) > 3
     assert list_rows(split_table) == list_rows(whole_table)
 

@@ -1,0 +1,49 @@
+"""A stored file is redacted, belongs to one conversation, and ends with retention or erasure."""
+
+from contextlib import closing
+from types import SimpleNamespace
+
+import pytest
+
+from interlock.agent.question.quotes import Quote, Upload
+from interlock.agent.question.uploads import list_earlier_files, read_uploads, store_upload
+from interlock.core.clock import SystemClock
+from interlock.core.redaction import Redactor
+from interlock.core.store import open_default_sqlite_store
+from interlock.core.store.retention import Retention
+from tests.support.database.migrated import migrated
+
+UPLOAD = Upload("a.csv", lambda: b"password\nplum42x\n")
+
+
+@pytest.fixture
+def runtime(tmp_path):
+    with closing(open_default_sqlite_store(migrated(tmp_path / "state"))) as store:
+        yield SimpleNamespace(store=store, redactor=Redactor(marker_key=b"k" * 32))
+
+
+def test_only_its_conversation_finds_the_redacted_file(runtime):
+    key = store_upload(runtime, UPLOAD, "cv_1", "ana")
+    quotes = [Quote("question", "file a.csv", upload=Upload("a.csv", key=key))]
+    (quote,) = read_uploads(runtime, quotes, "cv_1", "ana")
+    assert quote.text.endswith("password\n<secret:password>")
+    assert list(quote.load_file().tables[""].iter_rows(["password"])) == [("<secret:password>",)]
+    assert "no longer stored" in read_uploads(runtime, quotes, "cv_2", "ana")[0].unread_reason
+    assert list_earlier_files(runtime.store, "cv_1", "bo") == []
+
+
+def test_retention_and_erasure_delete_files_and_a_hold_keeps_them(runtime):
+    people = ["ana", "bo", "cy"]
+
+    def list_owners():
+        return [person for person in people if list_earlier_files(runtime.store, f"cv_{person}", person)]
+
+    for person in people:
+        store_upload(runtime, UPLOAD, f"cv_{person}", person)
+    retention = Retention(runtime.store, SystemClock())
+    retention.erase_person_data("ana")
+    retention.delete_expired_rows(1)
+    assert list_owners() == ["bo", "cy"]
+    retention.place_legal_hold("cy", "a case", "dee")
+    retention.delete_expired_rows(0)
+    assert list_owners() == ["cy"]

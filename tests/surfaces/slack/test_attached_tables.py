@@ -1,0 +1,62 @@
+"""A table gives the same sum in Slack as in the terminal, also in a follow-up and after a correction."""
+
+import pytest
+from langchain_core.messages import ToolMessage
+
+from evals.scripted import Says, ScriptedModel
+from interlock.agent.question.model import Question
+from interlock.surfaces.cli.piped_input import read_question_input
+from interlock.tools.sql.inputs import MAX_FILE_BYTES
+from tests.fakes.cost_export import iter_cost_records, write_table
+from tests.surfaces.slack.conftest import Served
+
+pytestmark = pytest.mark.system
+NAME = "costs.csv.gz"
+
+
+def write_export(seed):
+    records = list(iter_cost_records(30, seed))
+    return write_table(records, "csv.gz"), str(sum(record["BilledCost"] for record in records))
+
+
+def test_the_newest_file_of_a_name_gives_the_sum_on_each_surface(serving, slack, tmp_path):
+    results = []
+
+    def add_up_costs(messages, tool_names):
+        if isinstance(messages[-1], ToolMessage):
+            results.append(messages[-1].text)
+        elif "sql_query" in tool_names:
+            return Says(
+                calls=(("sql_query", {"query": f"SELECT sum(BilledCost)::VARCHAR FROM file('{NAME}')"}),)
+            )
+        return Says("Note: nothing more is known.")
+
+    def upload_file(content, **fields):
+        return (
+            slack.upload(f"upload{len(slack.files)}", content, "application/gzip") | {"name": NAME} | fields
+        )
+
+    content, total = write_export(seed=2)
+    with serving(model=lambda: ScriptedModel(script=add_up_costs)) as (service, runtime):
+        served = Served(slack, service, runtime)
+        root = slack.say("UANA", "COPS", "the costs", files=[upload_file(write_export(seed=1)[0])])
+        served.ask("add up the costs", thread=root, files=[upload_file(content, size=MAX_FILE_BYTES)])
+        assert total in results.pop()
+
+        slack.files["upload1"] = b"a long file is not downloaded again"
+        served.ask("once more", thread=root, user="UBO")
+        assert total in results.pop()
+
+        answer = served.ask("and these?", thread=root, files=[upload_file(content, size=MAX_FILE_BYTES + 1)])
+        assert "more than 50 MB" in answer
+        assert "more than 50 MB" in results.pop()
+
+        path = tmp_path / NAME
+        path.write_bytes(content)
+        events = runtime.ask(
+            Question("add up the costs", runtime.principal, quotes=read_question_input(str(path)))
+        )
+        list(events)
+        assert total in results.pop()
+        list(runtime.ask(Question("once more", runtime.principal), continued=True))
+        assert total in results.pop()
