@@ -47,8 +47,6 @@ def store_upload(runtime: UploadServices, upload: Upload, conversation: str, pri
 
     Raises BadInput with a reason that calls the file "it".
     """
-    from interlock.tools.sql.files.decoding import decode_file
-
     if upload.key and _renew_file(runtime, conversation, upload.key):
         return upload.key
     if upload.load_content is None:
@@ -60,7 +58,7 @@ def store_upload(runtime: UploadServices, upload: Upload, conversation: str, pri
         )
         if _renew_file(runtime, conversation, key):
             return key
-        file = decode_file(upload.name, content, runtime.redactor)
+        file = _decode_upload(upload, content, runtime.redactor)
         del content
         stream = io.BytesIO()
         Channel(stream, stream).send_message(_STORED_FORMAT, file)
@@ -121,6 +119,18 @@ def _read_upload(runtime: UploadServices, quote: Quote, conversation: str, asker
         text, unread_reason = connection.execute(query).first() or ("", _GONE_REASON)
     load_file = partial(_load_file, runtime.store, conversation, key)
     return replace(quote, text=text, unread_reason=unread_reason, load_file=load_file)
+
+
+def _decode_upload(upload: Upload, content: bytes, redactor: Redactor) -> DecodedFile:
+    """A file with a key comes again with each follow-up, so its refusal is stored too."""
+    from interlock.tools.sql.files.decoding import decode_file
+
+    try:
+        return decode_file(upload.name, content, redactor)
+    except BadInput as error:
+        if not upload.key:
+            raise
+        return DecodedFile("", unread_reason=redactor.clean_text(error.message))
 
 
 def _renew_file(runtime: UploadServices, conversation: str, key: str) -> bool:

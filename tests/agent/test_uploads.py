@@ -47,3 +47,10 @@ def test_retention_and_erasure_delete_files_and_a_hold_keeps_them(runtime):
     retention.place_legal_hold("cy", "a case", "dee")
     retention.delete_expired_rows(0)
     assert list_owners() == ["cy"]
+
+
+def test_a_follow_up_does_not_read_a_refused_file_again(runtime):
+    contents = [b"\x1f\x8b"]
+    quotes = [Quote("thread", "file a.gz", upload=Upload("a.gz", contents.pop, key="F1"))]
+    for _ in range(2):
+        assert "incomplete gzip" in read_uploads(runtime, quotes, "cv_1", "ana")[0].unread_reason

@@ -49,3 +49,12 @@ def test_other_secrets_give_the_same_result(select_from_each_format):
         records = [{"password": password} for password in passwords]
         results.append(select_from_each_format(records, "string_agg(reverse(password))"))
     assert results[0] == results[1]
+
+
+def test_a_version_and_a_local_time_keep_their_meaning(tmp_path, interlock):
+    (tmp_path / "a.csv").write_text("k8s,day,cost,account\n1.30,31-Oct-26,1.5,007\n1.29,02-Dec-26,1.6,008\n")
+    cells = "max(k8s), max(day) AT TIME ZONE 'Europe/Berlin', max(day), median(cost)"
+    query = f"SELECT {cells} FROM file('a.csv', text := 'k8s')"
+    result = json.loads(interlock("sql", query, "--input", "a.csv", "--json", "--replay", "demo").out)
+    assert result["rows"] == [["1.30", "2026-12-02 01:00:00", "2026-12-02T00:00:00Z", 1.55]]
+    assert "account" not in str(result["notes"])

@@ -53,7 +53,7 @@ def test_separators_and_number_formats_change_nothing(seed):
         for name, price in zip(names, prices, strict=True)
     )
     types, rows, _ = read_sheet(file.getvalue())
-    assert list(types.values()) == ["VARCHAR", "DECIMAL(38,6)", "VARCHAR", "TIMESTAMPTZ"]
+    assert list(types.values()) == ["VARCHAR", "DECIMAL(21,6)", "VARCHAR", "TIMESTAMPTZ"]
     assert rows == [
         (name, f"{price:.2f}0000", "007", "2026-03-04 00:00:00+00")
         for name, price in zip(names, prices, strict=True)
@@ -107,3 +107,9 @@ def test_a_column_with_one_meaning_is_converted(cells, values):
 def test_a_version_keeps_its_digits():
     assert read_column(["1.30", "1.29"], "kubeletVersion")[0] == ["1.30", "1.29"]
     assert read_column(["1.25"], "conversion")[0] == ["1.250000"]
+
+
+def test_titles_above_the_header_are_left_out():
+    _, rows, notes = read_sheet('Costs\nMay\n\nteam,cost\n"ml, core",4\n')
+    assert rows == [("ml, core", "4")]
+    assert "Row 4 was taken as the header" in notes[0]

@@ -25,8 +25,9 @@ _NUMBER_REGEXES = {".": _NUMBER_REGEX % (",", "."), ",": _NUMBER_REGEX % (".", "
 _AMOUNT = rf"regexp_replace({CELL}, '^(-?)\p{{Sc}}\pZ?|\pZ?\p{{Sc}}$', '\1')"
 _NUMBER_LIKE_PATTERN = re.compile(r"\W*+\d[\d\W]*+(?:[A-Za-z]{1,3}[\d\W]*+)?Z?")
 _VERSION_NAME_PATTERN = re.compile(r"(?i:(?<![a-z])version)|Version")
-_DATE_FORMATS = ("%m/%d/%Y", "%d/%m/%Y", "%Y/%m/%d", "%d.%m.%Y", "%d-%b-%y", "%d-%b-%Y")
+_DATE_FORMATS = ("%m/%d/%Y", "%d/%m/%Y", "%Y/%m/%d", "%d.%m.%Y", "%d-%b-%y", "%d-%b-%Y", "%d %b %Y")
 _CLOCK_FORMATS = ("", " %H:%M", " %H:%M:%S", " %I:%M %p", " %I:%M:%S %p")
+_WHOLE_DIGITS = 15
 _MIN_DECIMALS = 6
 """A median has only the decimals of its column."""
 _MAX_DECIMALS = 12
@@ -157,15 +158,17 @@ class _ColumnProbe:
         fraction = rf"length(rtrim(split_part(split_part(lower({number}), 'e', 1), '.', 2), '0'))"
         exponent = f"coalesce(try_cast(split_part(lower({number}), 'e', 2) AS INT), 0)"
         decimal_count = max(self._compute_value(f"max({fraction} - {exponent})"), _MIN_DECIMALS)
-        is_exact = decimal_count <= _MAX_DECIMALS and self._holds_for_all(f"abs({number}::DOUBLE) < 1e15")
-        return f"DECIMAL(38,{decimal_count})" if is_exact else REAL
+        is_exact = decimal_count <= _MAX_DECIMALS and self._holds_for_all(
+            f"abs({number}::DOUBLE) < 1e{_WHOLE_DIGITS}"
+        )
+        return f"DECIMAL({_WHOLE_DIGITS + decimal_count},{decimal_count})" if is_exact else REAL
 
     def _convert_times(self) -> Conversion | None:
         if self._holds_for_all(
             rf"regexp_full_match({CELL}, '\d{{4}}-\d\d-\d\d.*') AND try_cast({CELL} AS {TIME}) NOTNULL"
         ):
             return Conversion(TIME)
-        if not self._holds_for_all(rf"regexp_full_match({CELL}, '(\d\d\.\d\d\.|\d+[-/]\w+[-/]).*')"):
+        if not self._holds_for_all(rf"regexp_full_match({CELL}, '(\d\d\.\d\d\.|\d+[-/ ]\w+[-/ ]).*')"):
             return None
         readings = [
             f"try_strptime({CELL}, {[day + clock for clock in _CLOCK_FORMATS]})" for day in _DATE_FORMATS

@@ -37,6 +37,7 @@ from interlock.tools.sql.inputs import (
 )
 
 LINE_COLUMN = "message"
+_LOG_KEYS = frozenset({"ts", "level", "message", "fields"})
 _SAMPLE_CHARS = 500_000
 
 
@@ -148,11 +149,15 @@ def _read_by_format(name: str, stream: TextIO, redactor: Redactor) -> dict[str, 
     starts_as_json = first_line.startswith(("{", "["))
     if name.endswith(SHEET_SUFFIXES):
         return {"": read_csv(stream, sample, redactor)}
-    if isinstance(parse_json_or_none(first_line), dict):
-        if name.endswith(JSON_SUFFIXES) and not parse_log_line(first_line).has_explicit_level:
+    if isinstance(first_record := parse_json_or_none(first_line), dict):
+        log = _read_log(stream, redactor)  # finds the secrets that span lines
+        is_log = parse_log_line(first_line).has_explicit_level or not _LOG_KEYS.isdisjoint(first_record)
+        if name.endswith(JSON_SUFFIXES) and not is_log:
+            lines = (line for (line,) in log.iter_rows([LINE_COLUMN]) if line.strip())
             with suppress(BadInput):  # a log can mix JSON with other lines
-                return {"": read_json_lines(stream, redactor)}
-    elif starts_as_json:
+                return {"": read_json_lines(lines, redactor)}
+        return {"": log}
+    if starts_as_json:
         try:
             return read_json_lists(stream, redactor)
         except BadInput:
@@ -161,7 +166,10 @@ def _read_by_format(name: str, stream: TextIO, redactor: Redactor) -> dict[str, 
     elif not parse_log_line(first_line).at and find_separator(sample):
         return {"": read_csv(stream, sample, redactor)}
     stream.seek(0)
-    return {"": _read_log(stream, redactor)}
+    log = _read_log(stream, redactor)
+    if name.endswith(JSON_SUFFIXES):
+        log.notes.append("Its first line is not JSON, so it was read as a log.")
+    return {"": log}
 
 
 def _read_log(stream: TextIO, redactor: Redactor) -> PackedTable:

@@ -11,7 +11,7 @@ from typing import TextIO
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.redaction import Redactor
 from interlock.tools.sql.files.packing import PackedTable
@@ -26,9 +26,9 @@ _SPACE_PATTERN = re.compile(r"\s*")
 _DECODER = json.JSONDecoder()
 
 
-def read_json_lines(stream: TextIO, redactor: Redactor) -> PackedTable:
+def read_json_lines(lines: Iterable[str], redactor: Redactor) -> PackedTable:
     table = PackedTable("json_lines")
-    _add_records(table, _JsonReader(stream).iter_documents(), redactor, {}, "")
+    _add_records(table, map(parse_json_or_none, lines), redactor, {}, "")
     return table
 
 
@@ -90,10 +90,6 @@ class _JsonReader:
         self._text = ""
         self._position = 0
         self._is_at_end = False
-
-    def iter_documents(self) -> Iterator[JsonValue]:
-        while self._peek_char():
-            yield self._read_value()
 
     def iter_members(self) -> Iterator[tuple[str, bool, JsonValue]]:
         """Yield a key, whether the value is a record of that key's list, and the value."""

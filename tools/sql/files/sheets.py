@@ -45,12 +45,14 @@ def find_separator(text: str) -> str:
 def read_csv(stream: TextIO, sample: str, redactor: Redactor) -> PackedTable:
     first_line = sample.lstrip().partition("\n")[0]
     separator = find_separator(sample) or max(";,\t", key=first_line.count)
+    if separator not in first_line:  # one column, or titles that an empty line ends
+        separator = find_separator(sample.partition("\n\n")[2]) or separator
     if _SEPARATOR_LINE_PATTERN.match(sample):
         stream.readline()
     try:
         table = pack_sheet(csv.reader(iter_lines(stream), delimiter=separator, strict=True), redactor)
     except csv.Error as error:
-        raise BadInput(f"it is not valid CSV: {error}") from None
+        raise BadInput(f"it is not valid CSV ({error}); check that its header is the first row") from None
     table.decimal_sign = "." if separator == "," else ""
     return table
 

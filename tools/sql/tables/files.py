@@ -90,17 +90,18 @@ def _open_packed_table(title: str, table: PackedTable, text_columns: Collection[
     log_types = {name: LOG_TYPES[name] for name in log_names if name not in map(str.lower, own_names)}
     untyped_columns = {name: table.columns[name] for name in own_names if name.lower() not in text_columns}
     types = dict.fromkeys(own_names, TEXT) | log_types
+    notes = [f"{title}: {note}" for note in table.notes]
 
     def read_rows(scan: Scan, writer: RowWriter) -> Coverage:
         if table.kind == "log":
             lines = (parse_log_line(line) for (line,) in table.iter_rows([LINE_COLUMN]) if line.strip())
             writer.add_rows(iter_log_rows(scan.columns, ((line.at, line.text) for line in lines), {}))
-            return Coverage("as lines of a log")
+            return Coverage("as lines of a log", notes)
         if log_types.keys().isdisjoint(scan.columns):
             writer.add_rows(table.iter_rows(scan.columns))
         else:
             writer.add_rows(_iter_rows_with_log_cells(table, scan.columns))
-        return Coverage(notes=[f"{title}: {note}" for note in table.notes])
+        return Coverage(notes=notes)
 
     return Table(title, TableSchema(types, untyped_cells=replace(table, columns=untyped_columns)), read_rows)
 
