@@ -14,17 +14,15 @@ from interlock.core.redaction import Redactor
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.progress_bars import remove_progress_bars
 
-_TIMESTAMP_PATTERN = re.compile(
-    r"^(?:\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d) ?)?", re.MULTILINE
-)
+_TIMESTAMP_PATTERN = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d) ?")
 _UNFINISHED_SECRET_CHARS = 16_384
 """More than the start of any secret that its rule recognises only as a whole."""
 
 
 def redact_log(log_text: str, redactor: Redactor) -> str:
     """Redact the lines without their timestamps, which would hide a key that spans several lines."""
-    timestamps = _TIMESTAMP_PATTERN.findall(log_text)
     lines = log_text.split("\n")
+    timestamps = [match[0] if match else "" for match in map(_TIMESTAMP_PATTERN.match, lines)]
     # Bars go first, because redaction removes the carriage returns by which they are found.
     messages = [
         remove_progress_bars(line[len(timestamp) :].rstrip("\r"))

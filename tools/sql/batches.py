@@ -30,14 +30,14 @@ _MARKER_NUMBER_PATTERN = re.compile(r"#\d{12}(?=[> ])")
 _MASKED_MARKER_PATTERN = re.compile(r"<[\uff21-\uff5a][\uff10-\uff5a0-9:# -]*+|#\d{12}(?=[> ])")
 
 
-def mask_marker_numbers(text: str) -> str:
+def mask_markers(text: str) -> str:
     """Write the markers' words and numbers in other signs, so that `LIKE '%email%'` or `'%500%'` cannot match one."""
     for pattern in (_MARKER_WORDS_PATTERN, _MARKER_NUMBER_PATTERN):
         text = pattern.sub(lambda part: part[0].translate(_TO_WIDE), text)
     return text
 
 
-def restore_marker_numbers(text: str) -> str:
+def restore_markers(text: str) -> str:
     return _MASKED_MARKER_PATTERN.sub(lambda marker: marker[0].translate(_TO_PLAIN), text)
 
 
@@ -81,7 +81,7 @@ class RowWriter:
     def pack_rows(self) -> None:
         if not self._rows:
             return
-        text = mask_marker_numbers(encode_compact_json(self._rows).decode())
+        text = mask_markers(encode_compact_json(self._rows).decode())
         self.batches.append(zlib.compress(text.encode(), 1))
         if self.row_count % _PROGRESS_ROWS < len(self._rows) < self.row_count:
             report_progress(f"read {self.row_count:,} rows")
@@ -93,4 +93,4 @@ class RowWriter:
         for index, batch in enumerate(self.batches):
             content = zlib.decompress(batch)
             if (new_content := rewrite_json(content)) != content:
-                self.batches[index] = zlib.compress(mask_marker_numbers(new_content.decode()).encode(), 1)
+                self.batches[index] = zlib.compress(mask_markers(new_content.decode()).encode(), 1)

@@ -10,7 +10,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.wording import format_count
-from interlock.tools.sql.batches import restore_marker_numbers
+from interlock.tools.sql.batches import restore_markers
 from interlock.tools.sql.result import TOOL_NAME, Cell, SqlResult, format_cell
 from interlock.tools.tool import Args, Context, Result
 from interlock.tools.typed_tool import TypedResult, TypedTool
@@ -65,7 +65,7 @@ class SqlQuery(TypedTool[SqlArgs, SqlResult]):
         try:
             return super().run(args, context)
         except InterlockError as error:
-            error.message = restore_marker_numbers(error.message)
+            error.message = restore_markers(error.message)
             error_text = error.format_with_hint()
             data = SqlResult(error=error_text).model_dump(mode="json")
             return Result(kind="report", subject="", data=data, error=error, echoes=tuple(error_text.split()))

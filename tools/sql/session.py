@@ -15,7 +15,7 @@ from dataclasses import replace
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
-from interlock.tools.sql.batches import ReadBudget, RowWriter, mask_marker_numbers, restore_marker_numbers
+from interlock.tools.sql.batches import ReadBudget, RowWriter, mask_markers, restore_markers
 from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import Scan, TableCall, TableSchema
 from interlock.tools.sql.process import QueryLimit, run_engine
@@ -66,7 +66,7 @@ class QuerySession:
             answer = run_engine(
                 self.open_table,
                 self.read_tables,
-                query=mask_marker_numbers(context.redaction.hidden_values.mark_personal_values(query)),
+                query=mask_markers(context.redaction.hidden_values.mark_personal_values(query)),
                 now=context.clock.now().isoformat(),
                 asked_numbers=re.findall(r"[0-9]+(?:\.[0-9]+)?", question_text),
             )
@@ -77,7 +77,7 @@ class QuerySession:
         return SqlResult(
             columns=tuple(
                 ResultColumn(
-                    name=restore_marker_numbers(column.name),
+                    name=restore_markers(column.name),
                     type=column.type,
                     constants=("no table",) if has_no_input else column.constants,
                 )
@@ -87,8 +87,8 @@ class QuerySession:
             row_count=answer.row_count,
             reads=tuple(self._reads),
             missing=_list_missing_inputs(),
-            notes=tuple(dict.fromkeys([*self._notes, *map(restore_marker_numbers, answer.notes)])),
-            absent_values=tuple(map(restore_marker_numbers, answer.absent_values)),
+            notes=tuple(dict.fromkeys([*self._notes, *map(restore_markers, answer.notes)])),
+            absent_values=tuple(map(restore_markers, answer.absent_values)),
         )
 
     def open_table(self, name: str, call: TableCall) -> TableSchema:
@@ -99,7 +99,7 @@ class QuerySession:
             raise UnknownName("table", call.name, (), fallback_hint=hint)
         open_rows = TABLES[call.name]
         signature = inspect.signature(open_rows)
-        arguments = [self._context, *map(restore_marker_numbers, call.arguments)]
+        arguments = [self._context, *map(restore_markers, call.arguments)]
         try:
             signature.bind(*arguments, **call.options)
         except TypeError as error:
@@ -148,7 +148,7 @@ class QuerySession:
 
     def _resolve_pattern(self, pattern: str) -> str:
         """Return the address or IBAN that a pattern names, because a reader cannot search for its marker."""
-        marker = PERSONAL_MARKER_PATTERN.search(restore_marker_numbers(pattern))
+        marker = PERSONAL_MARKER_PATTERN.search(restore_markers(pattern))
         if marker is None:
             return pattern
         spellings = self._context.redaction.hidden_values.list_typed_spellings(marker[0])
@@ -157,7 +157,7 @@ class QuerySession:
     def _restore_cell(self, cell: Cell) -> Cell:
         """A computed number can pass for a card number. No card was in the rows, so it gets separators instead."""
         if isinstance(cell, str):
-            return restore_marker_numbers(cell)
+            return restore_markers(cell)
         is_long = cell is not None and abs(cell) >= _CARD_SIZED_NUMBER
         return f"{cell:,}" if is_long and self._context.redact_value(str(cell)) != str(cell) else cell
 

@@ -8,7 +8,11 @@ from datetime import timedelta
 
 import pytest
 
+from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
+from interlock.core.redaction import Redactor
 from interlock.replay.server import create_replay_server
+from interlock.tools.sql.messages import Scan
+from interlock.tools.sql.tables.log_criteria import choose_texts
 from tests.fakes.elastic_server import Elastic
 from tests.tools.logs.conftest import minutes_ago
 from tests.tools.logs.shelves import STAND_INS, Written
@@ -95,3 +99,21 @@ def test_like_finds_a_part_of_a_word_in_the_fields_of_a_store_that_indexes_words
     runtime = product({"prod": {"kind": "elasticsearch", "url": serve(elastic), "index": "logs-*"}})
     query = f"SELECT count(*) FROM logs WHERE {WINDOW} AND message LIKE '%der7%'"
     assert runtime.call_tool("sql_query", {"query": query}).data["rows"] == [[2]]
+
+
+def test_a_like_beyond_the_scan_is_partial_and_a_level_is_not(product, serve):
+    rows = ["ERROR declined ord_55501234", *["INFO all is well"] * 300, "INFO paid ord-555012345"]
+    shelf = STAND_INS["loki"](serve)
+    shelf.write([Written(minutes_ago(30 - index / 20), row) for index, row in enumerate(rows)])
+    runtime = product({"prod": {**shelf.settings, "scan_lines": 100}}, redaction=INITIAL_REDACTION_SETTINGS)
+    query = f"SELECT count(*) FROM logs WHERE {WINDOW} AND "
+    evidence = runtime.call_tool("sql_query", {"query": query + "message LIKE '%ord_55501234%'"})
+    assert evidence.data["rows"] == [[2]]
+    assert evidence.text.startswith("Partial") and "whole word" in evidence.text
+    evidence = runtime.call_tool("sql_query", {"query": query + "level = 'error'"})
+    assert (evidence.data["rows"], evidence.data["missing"]) == ([[1]], [])
+
+
+def test_a_secret_that_the_engine_puts_together_goes_to_no_reader():
+    scan = Scan(("message",), patterns={"message": (f"%{WORLDS[0][1]}%",)})
+    assert choose_texts(scan, "message", Redactor()) == ("", "")

@@ -15,7 +15,7 @@ from interlock.tools.logs.line_filter import RedactedLineFilter
 from interlock.tools.logs.line_redaction import replace_line_text
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.redacted_search import search_local_lines
-from interlock.tools.sql.batches import mask_marker_numbers
+from interlock.tools.sql.batches import mask_markers
 from interlock.tools.sql.messages import Scan
 from interlock.tools.sql.tables.log_columns import iter_log_rows
 from interlock.tools.sql.tables.pod_rows import PodRowBuilder
@@ -123,10 +123,9 @@ def test_the_rows_of_a_pod_are_those_of_full_redaction(column, keys, text):
     for example in (*list_examples(1), *harmless_examples, *odd_examples * 4):
         lines = build_block(generator, example)
         full_lines = [line.split(" ", 1) for line in redact_log("\n".join(lines), REDACTOR).split("\n")]
-        full_lines = [line for line in full_lines if text.lower() in mask_marker_numbers(line[1]).lower()]
+        full_lines = [line for line in full_lines if text.lower() in mask_markers(line[1]).lower()]
         expected_rows = list(iter_log_rows(("ts", column), full_lines, {}))
         for row in expected_rows if keys else ():
             row[1] = {key: row[1].get(key) for key in keys}
-        builder = PodRowBuilder(Scan(("ts", column), json_keys=keys), REDACTOR, text)
-        builder.has_shown_sample = True
+        builder = PodRowBuilder(Scan(("ts", column), json_keys=keys), REDACTOR, text, sample_lines=0)
         assert list(map(list, builder.iter_rows(iter(lines), {}))) == expected_rows, lines

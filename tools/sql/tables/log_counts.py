@@ -16,7 +16,7 @@ from interlock.tools.logs.backend import LogBackend, LogQuery
 from interlock.tools.logs.sample import SAMPLE_SIZE
 from interlock.tools.logs.sources import LogSources
 from interlock.tools.logs.store_counts import ORIGIN_LABELS, CountRequest, LineCount
-from interlock.tools.sql.batches import RowWriter, restore_marker_numbers
+from interlock.tools.sql.batches import RowWriter, restore_markers
 from interlock.tools.sql.messages import TEXT, TIME, TIME_COLUMN, WHOLE, Scan, TableSchema
 from interlock.tools.sql.tables.table import Coverage, Table
 from interlock.tools.tool import Context
@@ -41,7 +41,7 @@ def open_log_counts(
         raise BadInput("no log store is configured", hint="count the rows of the table logs")
     if not source and len(backend.names) != 1:
         raise BadInput("log_counts needs the name of a store", hint=f"there is {backend.log_source}")
-    if restore_marker_numbers(text + query) != text + query:
+    if restore_markers(text + query) != text + query:
         raise BadInput("a store cannot count by a hidden value", hint="filter the table logs")
     labels = _parse_labels(by)
     step = _parse_positive_number("step_seconds", step_seconds)

@@ -19,7 +19,7 @@ from interlock.tools.sql.tables.cluster_columns import Container, get_workload_n
 from interlock.tools.sql.tables.log_criteria import choose_texts
 from interlock.tools.sql.tables.pod_rows import PodRowBuilder
 from interlock.tools.sql.tables.table import Coverage
-from interlock.tools.tool import Context, UnredactedLogs
+from interlock.tools.tool import HIDDEN_TEXT_NOTE, Context, UnredactedLogs
 
 MAX_CONTAINERS = 2_000
 FIRST_PAGE_BYTES, _PAGE_BYTES = 2_000_000, 16_000_000
@@ -44,8 +44,9 @@ def read_pod_logs(context: Context, scan: Scan, writer: RowWriter) -> Coverage:
     pod_count = len({id(container.pod) for container in all_containers})
     origin = f"what the cluster still keeps of {format_count(pod_count, 'pod')}"
     reach = f"oldest line read: {format_time(min(at for _, at in first_times))}" if first_times else ""
+    caution = HIDDEN_TEXT_NOTE if scan.patterns.get("message") else ""
     notes = [*_describe_limits(all_containers, scan), *_describe_late_starts(first_times, scan)]
-    return Coverage("; ".join(filter(None, (origin, place, reach))), notes)
+    return Coverage("; ".join(filter(None, (origin, place, reach, caution))), notes)
 
 
 def _describe_late_starts(first_times: Sequence[tuple[_Run, datetime]], scan: Scan) -> Iterator[str]:

@@ -16,7 +16,7 @@ from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.markers import has_secret_marker
 from interlock.tools.logs.lines import parse_log_line
-from interlock.tools.sql.batches import mask_marker_numbers
+from interlock.tools.sql.batches import mask_markers
 from interlock.tools.sql.messages import Scan
 from interlock.tools.sql.tables.log_columns import FREE_TEXT_COLUMNS, iter_log_rows, pick_fields
 
@@ -28,16 +28,18 @@ _Rows = Iterable[Sequence[object]]
 
 
 class PodRowBuilder:
-    """Serves one scan. Lines without `text` are left out."""
+    """Serves one scan. Lines without `text` are left out.
 
-    def __init__(self, scan: Scan, redactor: Redactor, text: str = "") -> None:
+    The first `sample_lines` all stay, with all keys, so that the engine can explain a condition that no row meets.
+    """
+
+    def __init__(self, scan: Scan, redactor: Redactor, text: str = "", sample_lines: int = 1_000) -> None:
         self._scan = scan
         self._redactor = redactor
         self._secret_redactor = redactor.copy_with_pii(("iban",))
         self._text = text.lower()
         self._expects_secrets = False
-        self.has_shown_sample = False
-        """The first block keeps all lines and keys, so that the engine can explain a misspelt one."""
+        self._missing_sample_lines = sample_lines
 
     def iter_rows(self, lines: Iterator[str], cells: Mapping[str, object]) -> _Rows:
         if FREE_TEXT_COLUMNS.isdisjoint(self._scan.columns):
@@ -57,16 +59,16 @@ class PodRowBuilder:
             yield self._build_block_rows(block, slice(start, None), cells)
 
     def _build_block_rows(self, block: list[str], own_part: slice, cells: Mapping[str, object]) -> _Rows:
-        if self.has_shown_sample and not self._expects_secrets:
+        if self._missing_sample_lines <= 0 and not self._expects_secrets:
             texts = [line.partition(" ")[2] for line in block if line[10:11] == "T" and line[4] == "-"]
             if len(texts) == len(block) and self._hides_only_addresses("\n".join(texts)):
                 return self._build_rows_without_secrets(block[own_part], texts[own_part], cells)
         redacted_log = redact_log("\n".join(block), self._redactor)
         self._expects_secrets = has_secret_marker(redacted_log)
         lines = redacted_log.split("\n")[own_part]
-        if self.has_shown_sample:
+        if self._missing_sample_lines <= 0:
             return self._parse_rows(lines, cells)
-        self.has_shown_sample = True
+        self._missing_sample_lines -= len(lines)
         return iter_log_rows(self._scan.columns, map(_split_timestamp, lines), cells)
 
     def _hides_only_addresses(self, text: str) -> bool:
@@ -95,9 +97,7 @@ class PodRowBuilder:
 
     def _parse_rows(self, lines: list[str], cells: Mapping[str, object]) -> _Rows:
         if self._text:
-            lines = [
-                line for line in lines if self._text in mask_marker_numbers(_split_timestamp(line)[1]).lower()
-            ]
+            lines = [line for line in lines if self._text in mask_markers(_split_timestamp(line)[1]).lower()]
         if not (self._scan.json_keys and "fields" in self._scan.columns):
             return iter_log_rows(self._scan.columns, map(_split_timestamp, lines), cells)
         texts = (_split_timestamp(line)[1] for line in lines)
