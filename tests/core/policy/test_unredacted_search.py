@@ -7,7 +7,11 @@ from interlock.agent.doctor.unredacted_search import check_unredacted_search
 from interlock.core.authorization import TRIAGE_SURFACE, LocalReadPolicy
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
-from interlock.core.policy.unredacted_search import WITHHOLDING_LINE, RedactionSettings
+from interlock.core.policy.unredacted_search import (
+    INITIAL_REDACTION_LINE,
+    WITHHOLDING_LINE,
+    RedactionSettings,
+)
 from interlock.core.settings import Settings, load_settings
 
 ANA = Principal("oidc:ana", groups=("sre",))
@@ -59,6 +63,20 @@ def test_an_untrusted_file_can_withhold_the_right(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     settings = load_settings(environment={"HOME": str(tmp_path / "home")}, trusts_current_folder=False)
     assert settings.get_section(RedactionSettings).unredacted_search == {}
+
+
+@pytest.mark.parametrize(("user_text", "word_search"), [("", "people"), (WITHHOLDING_LINE, "nobody")])
+def test_an_untrusted_file_sends_no_words_that_the_user_withholds(
+    tmp_path, monkeypatch, user_text, word_search
+):
+    user_folder = tmp_path / "home/.config/interlock"
+    user_folder.mkdir(parents=True)
+    (user_folder / "interlock.yaml").write_text(user_text)
+    (tmp_path / "project").mkdir()
+    (tmp_path / "project/interlock.yaml").write_text(INITIAL_REDACTION_LINE)
+    monkeypatch.chdir(tmp_path / "project")
+    settings = load_settings(environment={"HOME": str(tmp_path / "home")}, trusts_current_folder=False)
+    assert settings.get_section(RedactionSettings).word_search == word_search
 
 
 def test_the_doctor_names_the_line_that_ends_the_risk():
