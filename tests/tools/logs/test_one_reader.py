@@ -14,9 +14,9 @@ from interlock.replay.server import create_replay_server
 from interlock.tools.sql.messages import Scan
 from interlock.tools.sql.tables.log_criteria import choose_texts
 from tests.fakes.elastic_server import Elastic
+from tests.support.secret_logs import NO_RIGHT, WORLDS, build_messages, format_container_row
 from tests.tools.logs.conftest import minutes_ago
 from tests.tools.logs.shelves import STAND_INS, Written
-from tests.tools.logs.test_hidden_values import NO_RIGHT, WORLDS, build_messages, format_container_row
 
 pytestmark = pytest.mark.system
 WINDOW = "ts > now() - INTERVAL 1 HOUR"

@@ -20,7 +20,7 @@ from interlock.tools.sql.messages import Scan
 from interlock.tools.sql.tables.log_columns import iter_log_rows
 from interlock.tools.sql.tables.pod_rows import PodRowBuilder
 from tests.core.redaction.test_decoded_formats import list_hidden_values
-from tests.tools.logs.test_hidden_values import (
+from tests.support.secret_logs import (
     REDACTION,
     REDACTOR,
     WORLDS,

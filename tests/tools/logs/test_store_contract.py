@@ -25,11 +25,11 @@ from interlock.tools.logs.backend import LogQuery
 from interlock.tools.logs.settings import LogsSettings
 from interlock.tools.logs.sources import LogSources
 from tests.support.preloaded.program import find_preloaded_program
+from tests.support.real_log_stores import REAL
 from tests.tools.logs import real_servers
 from tests.tools.logs.conftest import Open, minutes_ago, nanoseconds
 from tests.tools.logs.shelves import (
     STAND_INS,
-    ElasticShelf,
     LokiShelf,
     Serve,
     Shelf,
@@ -45,11 +45,6 @@ STARTED, REFUSED, TRACE, SLOW = (
     "WARN slow",
 )
 WEB = {"namespace": "web", "pod": "web-api-0", "service": "web", "team": "pay web"}
-REAL: dict[str, tuple[Callable[[], Any], Callable[[str], Shelf]]] = {
-    "real-opensearch": (real_servers.opensearch, lambda url: ElasticShelf("opensearch", url=url)),
-    "real-victorialogs": (real_servers.victoria_logs, lambda url: VictoriaShelf(url=url)),
-    "real-loki": (real_servers.loki, lambda url: LokiShelf(url=url)),
-}
 STORES = [*STAND_INS, *(pytest.param(name, marks=pytest.mark.prove) for name in REAL)]
 
 
