@@ -35,7 +35,8 @@ class UnavailableStore(Store):
         """Raise StoreFailed with the error that occurred when the store was opened."""
         raise StoreFailed(self._open_error.message, hint=self._open_error.hint)
 
-    read = write
+    def read(self, *, streams_rows: bool = False) -> NoReturn:
+        self.write()
 
     def close(self) -> None:
         """Do nothing, because no database is open."""
