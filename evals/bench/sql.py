@@ -76,15 +76,15 @@ class _Run:
 @click.option("--pods", "pod_count", default=10_000)
 @click.option("--lines", "line_count", default=1_000_000)
 @click.option("--only-peers", is_flag=True, help="Leave out labels, free text and memory.")
-@click.option("--only-fields", is_flag=True, help="Measure only the count by a field.")
-def main(pod_count: int, line_count: int, *, only_peers: bool, only_fields: bool) -> None:
+@click.option("--only-counts", is_flag=True, help="Measure only the counts by a field and by a text.")
+def main(pod_count: int, line_count: int, *, only_peers: bool, only_counts: bool) -> None:
     """Measure and report."""
     ctypes.CDLL(None).prctl(_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # bubblewrap does not wait for all its children
     with tempfile.TemporaryDirectory() as folder:
         with create_replay_server(_record_logs(Path(folder, "recording"), line_count)) as server:
             home = _write_home(Path(folder, "logs"), server.url)
-            report(list(_compare_field_counts(home)))
-            if only_fields:
+            report(list(_measure_counts(home)))
+            if only_counts:
                 return
             report([_compare_with_shell("p95 by status", _P95_SQL, _P95_SHELL, home)])
             report([] if only_peers else list(_measure_load("free text", _TEXT_SQL, _P95_SQL, home)))
@@ -149,13 +149,17 @@ def _compare_with_shell(name: str, query: str, shell_command: str, home: Path) -
     )
 
 
-def _compare_field_counts(home: Path) -> Iterator[Figure]:
+def _measure_counts(home: Path) -> Iterator[Figure]:
     _run_command(
         "kubectl logs -n shop -l app=api --tail=-1 > all.log && head -n 200000 all.log > api.log", home
     )
     source = {"kind": "files", "paths": [str(home / "api.log")]}
     (home / "files.yaml").write_text(json.dumps({"logs": {"sources": {"files": source}}}))
     start_seconds = _run_command(shlex.join([PROGRAM, "sql", "SELECT 1"]), home).cpu_seconds
+    text_run = _run_command(shlex.join([PROGRAM, "sql", _TEXT_SQL]), home)
+    yield Figure(
+        "count by a text in pods", text_run.cpu_seconds - start_seconds, "CPU-s", "reported", "", holds=True
+    )
     for name, variable, file_name in (
         ("pods", "", "all.log"),
         ("a file", "INTERLOCK_CONFIG=files.yaml ", "api.log"),
