@@ -58,6 +58,7 @@ OTHER = {
     "surfaces/slack/socket_listener.py": "the pipe of our own program",
     "surfaces/http/pages/style.py": "the style and script that we ship",
     "tools/diagnose/checks/registry.py": "the table of log checks that we ship",
+    "tools/sql/files/workbooks.py": "the rows that our own parser packed, in memory",
     "tools/summaries.py": "the summaries that we ship",
     "tools/drafts/editing/repository.py": "exact bytes, which a draft must keep",
     "tools/drafts/review/trees.py": "bytes to compare with Git, which the preview decodes",

@@ -14,7 +14,7 @@ from interlock.core.redaction.gates import GATES_BY_RULE_ID
 from interlock.core.redaction.redactor import MAX_COUNTED_TEXT_BYTES
 from interlock.core.redaction.rules import load_all_redaction_rules
 from interlock.core.redaction.scan import list_triggered_rules
-from tests.core.redaction.test_decoded_formats import list_hidden_values
+from tests.support.hidden_examples import list_hidden_values
 
 RULES = load_all_redaction_rules()
 KEYWORDS = sorted({keyword for rule in RULES for keyword in rule.keywords})

@@ -19,7 +19,7 @@ from interlock.tools.sql.batches import mask_markers
 from interlock.tools.sql.messages import Scan
 from interlock.tools.sql.tables.log_columns import iter_log_rows
 from interlock.tools.sql.tables.pod_rows import PodRowBuilder
-from tests.core.redaction.test_decoded_formats import list_hidden_values
+from tests.support.hidden_examples import list_hidden_values
 from tests.support.secret_logs import (
     REDACTION,
     REDACTOR,

@@ -14,8 +14,8 @@ from interlock.core.redaction import Redactor
 from interlock.tools.sql.files.decoding import decode_file, read_text_tables
 from interlock.tools.sql.files.sheets import pack_sheet
 from interlock.tools.sql.inputs import MAX_FILE_BYTES
-from tests.core.redaction.test_decoded_formats import list_hidden_values
 from tests.fakes.cost_export import iter_cost_records, write_filler, write_table, write_workbook
+from tests.support.hidden_examples import list_hidden_values
 from tests.tools.sql.conftest import PASSWORD
 
 REDACTOR = Redactor(marker_key=b"k" * 32)

@@ -1,6 +1,5 @@
 """A stored file is redacted, belongs to one conversation, and ends with retention or erasure."""
 
-from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
@@ -9,17 +8,14 @@ from interlock.agent.question.quotes import Quote, Upload
 from interlock.agent.question.uploads import list_earlier_files, read_uploads, store_upload
 from interlock.core.clock import SystemClock
 from interlock.core.redaction import Redactor
-from interlock.core.store import open_default_sqlite_store
 from interlock.core.store.retention import Retention
-from tests.support.database.migrated import migrated
 
 UPLOAD = Upload("a.csv", lambda: b"password\nplum42x\n")
 
 
 @pytest.fixture
-def runtime(tmp_path):
-    with closing(open_default_sqlite_store(migrated(tmp_path / "state"))) as store:
-        yield SimpleNamespace(store=store, redactor=Redactor(marker_key=b"k" * 32))
+def runtime(either_store):
+    return SimpleNamespace(store=either_store, redactor=Redactor(marker_key=b"k" * 32))
 
 
 def test_only_its_conversation_finds_the_redacted_file(runtime):
