@@ -386,14 +386,14 @@ class Redactor:
         if not self._hides_whole_connection_strings:
             matches = narrow_connection_strings(raw, matches)
         spellings = _list_secret_spellings(raw, {*copy_values, *structural_values}, matches)
-        if self._seen_spellings is not None and len(self._seen_spellings) < _MAX_SEEN_SPELLINGS:
-            self._seen_spellings.update(spellings)
+        new_spellings = tuple(spellings)
         spellings += [spelling for spelling in self._earlier_spellings if spelling in raw]
         known_secret_patterns.append(build_literals_pattern(spellings))
         spellings = [spelling for spelling in spellings if spelling.lower() not in self._typed_bytes]
         matches += _find_secret_copies(raw, _select_repeated_spellings(raw, spellings, matches))
         existing_marker_spans, imitations = markers.find_markers_and_imitations(raw, known_secret_patterns)
         inserted_marker_spans = frozenset(marked_text.marker_spans)
+        self._remember_spellings(new_spellings, raw, [*inserted_marker_spans, *existing_marker_spans])
         matches += [match for match in imitations if (match.start, match.end) not in inserted_marker_spans]
         return merge_overlapping_matches(
             exclude_markers_from_matches(
@@ -402,6 +402,15 @@ class Redactor:
                 raw,
             )
         )
+
+    def _remember_spellings(
+        self, spellings: Sequence[bytes], raw: bytes, marker_spans: Iterable[tuple[int, int]]
+    ) -> None:
+        """A rule takes what follows `<secret:` in a marker for a secret. Hiding its copies would break the marker."""
+        if not spellings or self._seen_spellings is None or len(self._seen_spellings) >= _MAX_SEEN_SPELLINGS:
+            return
+        labels = {_cut_marker_label(raw[start:end].partition(b":")[2]) for start, end in marker_spans}
+        self._seen_spellings.update(text for text in spellings if _cut_marker_label(text) not in labels)
 
     def _scan_text(self, raw: bytes) -> tuple[list[SecretMatch], set[str]]:
         """Return the matches that the text alone determines, and the secrets that its structure reveals."""
@@ -470,6 +479,10 @@ def _select_distinctive_values(raw: bytes, matches: Iterable[SecretMatch]) -> se
     }
     texts = (value.decode("utf-8", "replace") for value in matched_values)
     return {value for value in texts if structure.should_redact_copies(value, strict=True)}
+
+
+def _cut_marker_label(text: bytes) -> bytes:
+    return text.partition(b">")[0].partition(b" ")[0]
 
 
 def _iter_cell_offsets(cells: Iterable[str]) -> Iterator[int]:

@@ -61,6 +61,15 @@ def test_a_copy_of_a_secret_is_hidden_in_a_distant_row(suffix):
     assert PASSWORD not in file.text
 
 
+@pytest.mark.parametrize("origin", ["typed", "live"])
+def test_hiding_copies_leaves_the_markers_whole(origin):
+    for text, _ in list_hidden_values(0):
+        redactor = REDACTOR.copy_for_origin(origin).copy_for_call()
+        content = json.dumps(redactor.clean_text(text)).encode()
+        hide_copies = redactor.take_copy_hider() or bytes
+        assert hide_copies(content) == content
+
+
 def test_what_stands_beside_a_long_list_can_declare_it_secret():
     document = json.dumps({"items": [{"data": {"a": "cGx1bQ=="}}], "kind": "SecretList"}, indent=1)
     table = read_text_tables("a.json", io.StringIO(document), REDACTOR)["items"]
