@@ -121,9 +121,8 @@ def _measure_refusals(slack: Slack) -> Iterator[Figure]:
 
 
 def _post_file(slack: Slack, name: str, content: bytes) -> str:
-    return slack.say(
-        "UANA", "COPS", "the costs", files=[slack.upload(name, content, "application/octet-stream")]
-    )
+    file = slack.upload(name, content, "application/octet-stream")
+    return str(slack.say("UANA", "COPS", "the costs", files=[file]))
 
 
 def _ask_in_thread(slack: Slack, root: str) -> float:
