@@ -36,7 +36,7 @@ class PodRowBuilder:
     def __init__(self, scan: Scan, redactor: Redactor, text: str = "", sample_lines: int = 1_000) -> None:
         self._scan = scan
         self._redactor = redactor
-        self._secret_redactor = redactor.copy_with_pii(("iban",))
+        self._secret_redactor = redactor.copy_with_pii(["iban"])
         self._text = text.lower()
         self._expects_secrets = False
         self._missing_sample_lines = sample_lines
