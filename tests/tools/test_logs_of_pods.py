@@ -98,7 +98,7 @@ def test_in_a_log_that_is_not_read_back_far_enough_nothing_is_called_new(
     door = calls(cluster=served(tree.replay()))
     found = door.call_tool("log_search", {"namespace": "shop", "patterns": True})
     assert "1000 100.0 % 2026-03-02T11:23:20Z to 2026-03-02T11:39:59Z: request <*>" in found.text
-    assert found.limits[0] == "older lines may match too: these are the newest 1000"
+    assert found.limits[0].startswith("older lines may match too: these are the newest 1000, back to ")
     assert found.limits[1].endswith("the logs of the pods do not reach back so far")
     newest = door.call_tool("log_search", {"namespace": "shop", "since_minutes": 30, "limit": 1000})
     assert len(newest.limits) == 1  # of lines outside the window, none that may be missing

@@ -45,6 +45,13 @@ def test_lines_of_several_pods_come_as_one_log(settings: Path, capsys: pytest.Ca
     assert capsys.readouterr().out.splitlines() == ["api-1 line 0", "api-2 line 1", "api-1 line 2"]
 
 
+def test_end_leaves_out_newer_lines(settings: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    arguments = ["logs", "api", "--config", str(settings), "--end", minutes_ago(7.5).isoformat()]
+    assert run_cli(arguments) == 0
+    assert capsys.readouterr().out.splitlines() == ["api-1 line 0", "api-2 line 1"]
+    assert run_cli([*arguments, "--follow"]) == 2
+
+
 def test_a_program_reads_one_object_a_line(settings: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert (
         run_cli(

@@ -33,8 +33,8 @@ WORLDS = (
 REQUEST_ID = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
 
 
-def stamp_rows(rows):
-    return [Written(START + timedelta(milliseconds=10 * number), row) for number, row in enumerate(rows, 1)]
+def stamp_rows(rows, step_ms=10):
+    return [Written(START + timedelta(milliseconds=step_ms * number), row) for number, row in enumerate(rows, 1)]
 
 
 def connect_search(product, source, redaction=WORD_SEARCH, **options):
@@ -48,13 +48,13 @@ def connect_search(product, source, redaction=WORD_SEARCH, **options):
 def store_rows(request):
     """A function that puts rows into one kind of store, and returns its settings."""
     if request.param in REMOTE_KINDS:
-        yield lambda serve, rows: serve_lines(request.param, serve, stamp_rows(rows))
+        yield lambda serve, rows, **options: serve_lines(request.param, serve, stamp_rows(rows, **options))
         return
     start_server, open_shelf = REAL[request.param]
 
-    def write_rows(_serve, rows):
+    def write_rows(_serve, rows, **options):
         shelf = open_shelf(url)
-        shelf.write(stamp_rows(rows))
+        shelf.write(stamp_rows(rows, **options))
         return shelf.settings
 
     try:
@@ -68,6 +68,8 @@ def build_secret_rows(password, card, yaml_secret, key_part):
     key_rows = ["-----BEGIN PRIVATE KEY-----", f"{key_part}/{'Ab3' * 17}", "-----END PRIVATE KEY-----"]
     rows = [
         f"ERROR rejected password={password} user=app",
+        f"WARN reconnecting with {password} again",
+        f"INFO token=\x1b[1m{password}\x1b[0m",
         f"WARN declined card {card} today",
         "- name: DB_PASSWORD",
         f"  value: {yaml_secret}",
@@ -98,6 +100,7 @@ def test_two_worlds_differ_only_in_the_notice_for_a_whole_word(store_rows, serve
         texts += [secret[: generator.randrange(8, len(secret))], secret[generator.randint(1, 4) :]]
     guesses = [{"text": text} for text in texts]
     guesses += [{"regex": f"{password[:9]}.*"}, {"regex": f"rejected.*{password[:2]}", "count_by": "pod"}]
+    guesses += [{"text": "reconnecting"}, {"regex": f"reconnecting.*{password[:4]}"}]
     for guess in guesses:
         right_result, wrong_result = (observe_search(search, **guess) for search in searches)
         assert right_result == wrong_result, guess
@@ -128,7 +131,7 @@ def test_an_old_line_is_found_by_its_whole_words(store_rows, serve, product):
         evidence = search(**arguments)
         assert evidence.data["text"].startswith(rows[row_index]), arguments
         assert evidence.data["total"] == 1, arguments
-    assert f"parts of words were searched back to {START:%Y-%m-%dT%H:%M:%SZ}" in evidence.text
+    assert f"parts of words were searched back to {START:%Y-%m-%dT%H:%M:%S}." in evidence.text
     assert LIMIT_NOTICE not in evidence.text
 
 
@@ -178,6 +181,79 @@ def test_a_hit_shows_nothing_that_its_neighbours_hide(serve, product, kind, copy
         evidence = connect_search(product, source)(text=secret)
         assert not evidence.data["total"], rows[:3]
         assert LIMIT_NOTICE not in evidence.text
+
+
+@pytest.mark.parametrize("named_at", [0, 20, 41], ids=["oldest_read", "middle_read", "scan"])
+def test_a_secret_that_one_read_reveals_is_hidden_in_all_hits(serve, product, named_at):
+    """Each hit has its own pod, so there are more hits than reads."""
+
+    def connect_world(world):
+        loki = fill_loki(FILLER * 3)
+        for number in range(42):
+            has_copy = number in (named_at, 21, 22) or (number == 1 and named_at != 20)
+            rows = [f"INFO login password={world[0]}"] if number == named_at else []
+            rows.append(f"WARN reconnecting with {world[0] if has_copy else 'nothing'} again")
+            time_ns = nanoseconds(START + timedelta(minutes=number == 41, microseconds=10 * number))
+            for offset, row in enumerate(rows):
+                loki.push(time_ns + 1000 * offset, row, namespace="shop", pod=f"web-{number}")
+        return connect_search(product, {"kind": "loki", "url": serve(loki), "scan_lines": 100})
+
+    right_search, wrong_search = map(connect_world, WORLDS)
+    for guess in ({"text": "reconnecting"}, {"regex": f"reconnecting.*{WORLDS[0][0][:4]}", "limit": 1}):
+        assert observe_search(right_search, **guess) == observe_search(wrong_search, **guess)
+
+
+def test_hits_beyond_the_budget_of_reads_are_kept(serve, product):
+    loki = fill_loki(FILLER * 14)
+    for number in range(300):
+        row = f"INFO paid ord_55501234 in req_{number:08}"
+        loki.push(nanoseconds(START) + 1000 * number, row, namespace="shop", pod=f"web-{number}")
+    search = connect_search(product, {"kind": "loki", "url": serve(loki), "scan_lines": 400})
+    evidence = search(text="ord_55501234", limit=1000)
+    assert evidence.data["total"] == 300
+    assert LIMIT_NOTICE not in evidence.text
+    assert len(loki.asked) < 100
+
+
+@pytest.mark.parametrize("limit", [20, 100])
+def test_paging_as_advised_finds_every_line(store_rows, serve, product, limit):
+    rows = [f"INFO step {number}" for number in range(60)]
+    search = connect_search(product, store_rows(serve, rows, step_ms=130.7))
+    found_rows = set()
+    end = WINDOW["end"]
+    for _ in rows:
+        evidence = search(text="step", end=end, limit=limit)
+        found_rows.update(evidence.data["text"].splitlines())
+        advised_ends = re.findall(r"back to (\S+Z)", " ".join(evidence.limits))
+        if not advised_ends:
+            break
+        (end,) = set(advised_ends)
+    assert found_rows == set(rows)
+
+
+def test_a_word_after_an_escape_is_found_or_not_denied(store_rows, serve, product):
+    rows = ["INFO \x1b[1;32mjob_88801234\x1b[0m died", r'{"msg":"in \u003cjob_88801234\u003e"}']
+    rows += [json.dumps({"msg": f"failed:{sign}job_88801234"}) for sign in ("\n", "\t", "\x1b[32m")]
+    source = store_rows(serve, [*rows, "INFO njob_88801234 32mjob_88801234", *FILLER])
+    search = connect_search(product, source)
+    evidence = search(text="job_88801234")
+    if source["kind"] in ("loki", "victorialogs", "cloudwatch"):
+        assert evidence.data["total"] == len(rows)
+    assert evidence.data["incomplete"]
+    assert "No line matches" not in evidence.text
+    assert not search(text="job_8880123").data["total"]
+
+
+@pytest.mark.parametrize(
+    ("regex", "reason"),
+    [("ord_55501234|ord_77701234", "alternative"), ("ord_5", "8 or more"), ("ord_55501234", "whole words")],
+)
+def test_a_cut_search_without_a_match_says_why_and_how_to_go_on(serve, product, regex, reason):
+    evidence = connect_search(product, {"kind": "loki", "url": serve(fill_loki([]))})(regex=regex)
+    assert reason in evidence.text
+    assert "set `end`" in evidence.text
+    assert "No match among the lines that were read" in evidence.text
+    assert "newest 0" not in repr(evidence.limits)
 
 
 def test_a_row_is_found_in_a_busy_log_of_rows(serve, product):
