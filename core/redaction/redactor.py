@@ -145,6 +145,10 @@ class Redactor:
         redactor._earlier_spellings = (*self._earlier_spellings, *(text.encode() for text in spellings))
         return redactor
 
+    def copy_with_seen_secrets(self) -> Redactor:
+        """Return a redactor that also hides the copies of the secrets which this call has found so far."""
+        return self.copy_with_known_secrets(map(bytes.decode, tuple(self._seen_spellings or ())))
+
     def take_copy_hider(self) -> Callable[[bytes], bytes] | None:
         """Return a function that hides, in JSON, the copies of the secrets that this call has found. Forget them.
 

@@ -146,6 +146,9 @@ class LineFilter(Protocol):
     """A pattern that the raw bytes of every matching line have in some letter case, or ''."""
     mask_markers: Callable[[str], str]
 
+    def hide_seen_secrets(self) -> None:
+        """From now on, also hide the copies of the secrets that the call has found so far."""
+
     def may_match(self, raw_line: LogLine) -> bool:
         """Return False if the line cannot match, without redacting it."""
 

@@ -67,6 +67,9 @@ class RedactedLineFilter:
         is_prefiltered = self.prefilter_regex and '"' not in query.text
         self._prefilter = compile_linear(text_regex, ignore_case=True) if is_prefiltered else None
 
+    def hide_seen_secrets(self) -> None:
+        self._redactor = self._redactor.copy_with_seen_secrets()
+
     def may_match(self, raw_line: LogLine) -> bool:
         if self._prefilter is None:
             return True

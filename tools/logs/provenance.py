@@ -15,6 +15,7 @@ from interlock.tools.logs.json_search import list_json_names
 from interlock.tools.logs.match import list_line_namespaces
 from interlock.tools.logs.message import escape_line_breaks
 from interlock.tools.logs.pods import PodLogStore
+from interlock.tools.logs.windows import format_cut_time
 from interlock.tools.tool import HIDDEN_TEXT_NOTE, Result
 
 INCOMPLETE_PREFIX = "incomplete: "
@@ -109,7 +110,7 @@ def describe_empty_result(page: LogPage, query_description: str, query: LogQuery
     if page.notes and not (page.scanned or page.pods_read or page.searched_stores):
         return f"no log was read: {query_description}"
     if gap_reasons := list_incomplete_search_reasons(page, query):
-        return f"{format_incomplete_notice(gap_reasons)}. No line matches in the rest: {query_description}"
+        return f"{format_incomplete_notice(gap_reasons)}. No match among the lines that were read: {query_description}"
     note = f"; {HIDDEN_TEXT_NOTE}" if query.text or query.regex else ""
     if list_json_names(query.text):
         note += "; a JSON line can be stored in another form, so also search for the value alone"
@@ -118,7 +119,8 @@ def describe_empty_result(page: LogPage, query_description: str, query: LogQuery
 
 def describe_search_coverage(page: LogPage) -> str:
     """Describe which stores, or how many lines and pods, the search read, and how far back."""
-    reach = f"; oldest line read: {format_time(page.oldest_read)}" if page.oldest_read else ""
+    format_reach = format_cut_time if page.is_scan_cut or page.has_more else format_time
+    reach = f"; oldest line read: {format_reach(page.oldest_read)}" if page.oldest_read else ""
     return _describe_read_amount(page) + reach
 
 
@@ -177,8 +179,14 @@ def _describe_missing_times_and_levels(page: LogPage) -> Iterator[str]:
 
 def describe_search_limitations(page: LogPage) -> Iterator[str]:
     """Yield one sentence for each thing that the search omitted or could not determine."""
-    if page.has_more:
-        yield f"older lines may match too: these are the newest {len(page.lines)}"
+    if page.has_more and page.lines:
+        # Where a scan was cut later, going on from the oldest match would skip lines.
+        times = (page.lines[0].at, page.oldest_read if page.is_scan_cut else None)
+        cut_time = max(filter(None, times), default=None)
+        reach = f", back to {format_cut_time(cut_time)}" if cut_time else ""
+        yield f"older lines may match too: these are the newest {len(page.lines)}{reach}"
+    elif page.has_more:
+        yield "older lines may match"
     elif page.total > len(page.lines):
         yield f"{page.total - len(page.lines)} older matching lines left out by the limit"
     if page.outside_window_count:

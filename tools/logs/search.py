@@ -107,7 +107,7 @@ class LogSearch(Tool[LogSearchArgs]):
         "The newest matching lines, oldest of them first: `FILE:LINE TIME LEVEL SERVICE HOST message`, "
         "or `STORE:NUMBER ...` for stores such as Loki. All configured stores are asked at once. "
         "Without a log store it searches the pods' own logs, by workload or namespace. "
-        "Says how many lines match, and how many match but lie outside the time window. "
+        "Says if more lines may match, also outside the window; `count_by` counts them. "
         "With `patterns` it says what up to 10,000 lines have in common, which tells what is new in a loud log."
     )
     systems = ("logs",)

@@ -12,6 +12,8 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.logs.levels import list_level_search_terms
 
 _WORD_PATTERN = compile_linear(r"[A-Za-z0-9_]+")
+_ESCAPE_REGEX = r"(?:\x1b|\\u001b)\[[0-9;]*[mK]|\\[nrt]|\\u00[0-3][0-9a-f]"
+"""A colour code or a JSON escape. It ends in a letter or digit, which a store joins to the next word."""
 
 
 def build_wildcard_search_terms(text: str) -> list[str]:
@@ -27,11 +29,12 @@ def build_wildcard_search_terms(text: str) -> list[str]:
     return words
 
 
-def build_whole_words_regex(literal: str) -> str:
+def build_whole_words_regex(literal: str, *, only_after_escape: bool = False) -> str:
     """Build an RE2 pattern for a store without an index of words. `\\b` knows only ASCII letters."""
-    start = r"\b" if literal[0].isascii() else r"(?:^|\W)"
+    boundary = r"\b" if literal[0].isascii() else r"^|\W"
+    start = _ESCAPE_REGEX if only_after_escape else f"{boundary}|{_ESCAPE_REGEX}"
     end = r"\b" if literal[-1].isascii() else r"(?:\W|$)"
-    return f"(?i){start}{re.escape(literal)}{end}"
+    return f"(?i)(?:{start}){re.escape(literal)}{end}"
 
 
 def build_level_search_expression(min_level: str) -> str:

@@ -34,6 +34,7 @@ from interlock.tools.logs.match import MaySee, can_show_line, match_line_against
 from interlock.tools.logs.names import read_concept_value
 from interlock.tools.logs.neighbours import NARROW_GAP, WIDE_GAP
 from interlock.tools.logs.traces import merge_stack_traces_newest_first
+from interlock.tools.logs.windows import format_cut_time
 
 MAX_SCANNED_LINES = 20_000
 """Maximum number of lines that one search scans when the store cannot apply the requested filters."""
@@ -286,7 +287,7 @@ def choose_page_size(query: LogQuery, full_page_size: int) -> int:
 def _describe_scan_limit(source: str, count: int, oldest_time: datetime | None) -> str:
     note = f"only the newest {count} lines of {source} were looked through"
     if oldest_time:
-        note += f", back to {oldest_time:%Y-%m-%dT%H:%M:%SZ}"
+        note += f", back to {format_cut_time(oldest_time)}"
     return note
 
 

@@ -16,5 +16,11 @@ def resolve_query_window(query: LogQuery, max_duration: timedelta) -> tuple[date
     return query.start or end - max_duration, end
 
 
+def format_cut_time(oldest_time: datetime) -> str:
+    """Round up to the next millisecond, so that a search that ends at this time skips no line."""
+    next_time = oldest_time.astimezone(UTC) + timedelta(milliseconds=1)
+    return next_time.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
 def bytes_to_gigabytes(size_bytes: float) -> float:
     return size_bytes / 10**9

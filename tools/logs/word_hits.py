@@ -2,20 +2,26 @@
 
 Threat: a hit comes without the lines that reveal its secret, such as the name before a YAML value.
 Mechanism: a hit that can be a row of a document is redacted with the lines around it, or else withheld.
+Other hits get their neighbours within a budget. No hit is matched before all reads have revealed their secrets.
 """
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Hashable, Sequence
+import re
+from collections import Counter, deque
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
+from itertools import chain
 from typing import NamedTuple
 
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import discard_gaps
-from interlock.tools.logs.backend import LineFilter, LogLine, LogPage, LogQuery
+from interlock.core.redaction.structure import should_redact_copies
+from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.levels import is_level_at_least
+from interlock.tools.logs.line_filter import RedactedLineFilter
+from interlock.tools.logs.line_redaction import redact_line_runs
 from interlock.tools.logs.match import list_tag_values
 from interlock.tools.logs.neighbours import (
     NARROW_GAP,
@@ -26,15 +32,14 @@ from interlock.tools.logs.neighbours import (
 )
 from interlock.tools.logs.store import LogStore, drop_irrelevant_fields, sort_lines_by_time
 from interlock.tools.logs.traces import merge_stack_traces
+from interlock.tools.read_redaction import ReadRedaction
 
 MAX_FETCHED_LINES = 10_000
-_MAX_NEIGHBOUR_LINES = 50_000
-_MAX_READS = 100
-_MAX_METERED_READS = 6
 _FIRST_READ_LINES = 500
 _BATCH_LINES = 100
-_FEW_HITS = 10
-"""Up to so many hits all get their neighbours, which can also reveal a plain copy of a secret."""
+_LEARNING_BATCH_LINES = 400
+"""The redactor notes at most 500 secrets in one call."""
+_TOKEN_PATTERN = re.compile(r"""[^\s"'=:,;()\[\]{}<>]{8,}""")
 _SHORT_SPAN = timedelta(seconds=5)
 _LONG_SPAN = timedelta(minutes=10)
 
@@ -54,31 +59,38 @@ def identify_line(line: LogLine) -> Hashable:
 class HitMatcher:
     """Matches the hits of one search.
 
-    `has_seen_literal` says whether a redacted hit passes `literal_filter`, so that the literal is no secret.
+    `has_seen_literal` says whether a redacted hit still has the literal, which is then no secret.
     """
 
-    def __init__(self, store: LogStore, query: LogQuery, literal_filter: LineFilter) -> None:
+    def __init__(self, store: LogStore, query: LogQuery, redaction: ReadRedaction) -> None:
         self.dropped_count = 0
         self.has_withheld_hit = False
         self.has_seen_literal = False
         self._store = store
         self._query = query
-        self._literal_filter = literal_filter
-        self._remaining_reads = _MAX_METERED_READS if store.capabilities.is_metered else _MAX_READS
-        self._remaining_lines = _MAX_NEIGHBOUR_LINES
+        self._redactor = redaction.redactor
+        self._literal_filter = RedactedLineFilter(LogQuery(text=query.whole_words), redaction)
+        self._remaining_reads = self._remaining_lines = 0
         self._open_ids: set[Hashable] = set()
-        self._matched_alone_ids: set[Hashable] = set()
+        self._reads: list[tuple[list[LogLine], list[int]]] = []
         self._matches: list[LogLine] = []
 
     def select_matches(self, hits: Sequence[LogLine]) -> list[LogLine]:
         """Return at least the newest matches up to the query's limit. Both lists are in time order."""
         self._open_ids = set(map(identify_line, hits))
-        reads_all_neighbours = len(hits) <= _FEW_HITS and not self._store.capabilities.is_metered
+        for start in range(0, len(hits), _LEARNING_BATCH_LINES):
+            redact_line_runs([[hit] for hit in hits[start : start + _LEARNING_BATCH_LINES]], self._redactor)
+        is_metered = self._store.capabilities.is_metered
+        row_hits = filter(needs_neighbours, reversed(hits))
+        self._read_around_hits(row_hits, max_reads=6 if is_metered else 100, max_lines=50_000)
+        other_hits = _rank_hits_by_risk([hit for hit in hits if not needs_neighbours(hit)])
+        self._read_around_hits(other_hits, max_reads=3 if is_metered else 30, max_lines=20_000)
+        for line_filter in filter(None, (self._literal_filter, self._query.line_filter)):
+            line_filter.hide_seen_secrets()
+        for lines, indexes in self._reads:
+            self._match_lines(lines, indexes, WIDE_GAP)
         for stop in range(len(hits), 0, -_BATCH_LINES):
             batch = hits[max(0, stop - _BATCH_LINES) : stop]
-            for hit in reversed(batch):
-                if identify_line(hit) in self._open_ids and (reads_all_neighbours or needs_neighbours(hit)):
-                    self._match_with_neighbours(hit)
             self._match_alone([hit for hit in batch if identify_line(hit) in self._open_ids])
             batch_start = batch[0].at
             newer_matches = [
@@ -93,10 +105,18 @@ class HitMatcher:
         self.has_withheld_hit |= len(indexes) < len(hits)
         self.dropped_count += len(hits) - len(indexes)
         self._match_lines(hits, indexes, NARROW_GAP)
-        self._matched_alone_ids.update(map(identify_line, hits))
 
-    def _match_with_neighbours(self, hit: LogLine) -> None:
-        """Match the hit, and every other hit whose neighbours the same read brings."""
+    def _read_around_hits(self, hits: Iterable[LogLine], max_reads: int, max_lines: int) -> None:
+        self._remaining_reads = max_reads
+        self._remaining_lines = max_lines
+        for hit in hits:
+            if self._remaining_reads <= 0 or self._remaining_lines <= 0:
+                break
+            if identify_line(hit) in self._open_ids:
+                self._read_around_hit(hit)
+
+    def _read_around_hit(self, hit: LogLine) -> None:
+        """Keep the lines around the hit, with the index of every hit whose neighbours are among them."""
         neighbours = self._fetch_neighbours(hit, _SHORT_SPAN)
         if neighbours is None:
             return
@@ -105,11 +125,10 @@ class HitMatcher:
         lines, safe_indexes, _ = neighbours
         line_ids = list(map(identify_line, lines))
         indexes = [index for index in safe_indexes if line_ids[index] in self._open_ids]
-        indexes = [index for index in indexes if line_ids[index] not in self._matched_alone_ids]
         self._open_ids.difference_update(line_ids[index] for index in indexes)
         if self._query.merges_traces:
             lines, indexes = _merge_traces(lines, indexes, self._query.level)
-        self._match_lines(lines, indexes, WIDE_GAP)
+        self._reads.append((lines, indexes))
 
     def _match_lines(self, lines: Sequence[LogLine], indexes: Sequence[int], gap: int) -> None:
         query = self._query
@@ -135,6 +154,8 @@ class HitMatcher:
             if page is None:
                 break
             lines = [line for line in page.lines if line.host == hit.host]
+            for offset in range(0, len(lines), _LEARNING_BATCH_LINES):  # the redactor notes their secrets
+                redact_line_runs([lines[offset : offset + _LEARNING_BATCH_LINES + WIDE_GAP]], self._redactor)
             positions = [index for index, line in enumerate(lines) if identify_line(line) == hit_id]
             start = (
                 count_neighbours(lines, NARROW_GAP, _continues_document) + WIDE_GAP if page.has_more else 0
@@ -181,6 +202,20 @@ class HitMatcher:
             labels=query.labels,
             line_filter=query.line_filter if query.labels else None,
         )
+
+
+def _rank_hits_by_risk(hits: Sequence[LogLine]) -> Iterator[LogLine]:
+    """Yield the newest first, but begin with those that are the oldest to have some token that can be a secret."""
+    tokens_by_hit = [_TOKEN_PATTERN.findall(hit.text) for hit in hits]
+    remaining_counts = Counter(chain.from_iterable(tokens_by_hit))
+    other_hits = []
+    for hit, tokens in zip(reversed(hits), reversed(tokens_by_hit), strict=True):
+        remaining_counts.subtract(tokens)
+        if any(should_redact_copies(token, strict=True) for token in tokens if not remaining_counts[token]):
+            yield hit
+        else:
+            other_hits.append(hit)
+    yield from other_hits
 
 
 def _continues_document(line: LogLine) -> bool:

@@ -19,10 +19,10 @@ from interlock.core.evidence.gaps import discard_gaps
 from interlock.core.text.regex_literals import find_required_words
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.budget import ScanBudget
-from interlock.tools.logs.line_filter import RedactedLineFilter
 from interlock.tools.logs.logql import list_required_texts
 from interlock.tools.logs.match import MaySee
 from interlock.tools.logs.store import LogStore, add_notes_to_page, count_up_equal_numbers
+from interlock.tools.logs.windows import format_cut_time
 from interlock.tools.logs.word_hits import MAX_FETCHED_LINES, HitMatcher, identify_line
 from interlock.tools.read_redaction import ReadRedaction
 
@@ -33,7 +33,7 @@ _LITERAL_PATTERN = re.compile(r"\w++(?:[ .,:/-]{1,3}+\w++){0,11}")
 """None of these signs is a wildcard or ends a quoted string in any store."""
 _FIELD_NAME_PATTERN = re.compile(r'[\w.-]{1,200}+(?:=|" ?:)')
 """A store can keep a field's name apart from its value."""
-_ADVICE = "set `end` to go on, or narrow by workload, level or label"
+_ADVICE = "to go on, set `end` (--end) to that time, or narrow by workload, level or label"
 
 
 def choose_literal(query: LogQuery, redaction: ReadRedaction) -> str:
@@ -77,6 +77,8 @@ class WordSearch:
             remedy = "With the setting redaction.word_search, the store finds whole words in the whole window"
         elif literal := choose_literal(self.asked_query, self.redaction):
             return self._add_older_matches(page, replace(query, whole_words=literal), page.oldest_read)
+        elif len(find_required_words(self.asked_query.regex)) > 1:
+            remedy = f"The store finds one whole word of {MIN_LITERAL_LENGTH} or more characters at a time: search for each alternative alone"
         else:
             remedy = f"The store finds only whole words of {MIN_LITERAL_LENGTH} or more characters, and no address or IBAN"
         return add_notes_to_page(page, [f"{_ADVICE}. {remedy}"])
@@ -90,7 +92,7 @@ class WordSearch:
                 page, [f"the search for whole words failed ({error.message}): {_ADVICE}"]
             )
         hits = [line for line in hit_page.lines if line.at and line.at <= cut_time]
-        matcher = HitMatcher(self.store, query, RedactedLineFilter(LogQuery(text=literal), self.redaction))
+        matcher = HitMatcher(self.store, query, self.redaction)
         older_lines = _remove_known_lines(matcher.select_matches(hits), page.lines)
         self.redaction.write_audit_event(
             "logs.word_search", {"source": self.name, "dropped": matcher.dropped_count}
@@ -106,8 +108,8 @@ class WordSearch:
         elif not (hit_page.complete or is_at_limit):
             shortfall = ", but the store did not answer in full"
         note = (
-            f"parts of words were searched back to {cut_time:%Y-%m-%dT%H:%M:%SZ}; in the rest of the window, "
-            f"{self.name} looked for `{literal}` as whole words, with a limit on its hits{shortfall}"
+            f"parts of words were searched back to {format_cut_time(cut_time)}; in older lines, "
+            f"{self.name} looked for `{literal}` as whole words, with a limit on its hits{shortfall}; {_ADVICE}"
         )
         return replace(
             add_notes_to_page(page, [note]),

@@ -62,6 +62,7 @@ _FILE_STORE_NAME = "named-files"
 @click.option(
     "--since", type=DurationInMinutes(), help="How far back to search (default: 1h, or the whole of a FILE)."
 )
+@click.option("--end", default="", metavar="TIME", help="Search back from a time, as 2026-03-02T10:00:00Z.")
 @click.option(
     "--grep", default="", metavar="REGEX", help="Only lines that match this regular expression (RE2)."
 )
@@ -115,6 +116,7 @@ def logs(
     source: RuntimeOptions,
     as_json: bool,
     more_files: tuple[str, ...] = (),
+    end: str = "",
 ) -> None:
     """Print the logs of a workload, a namespace or files.
 
@@ -137,14 +139,16 @@ def logs(
         "source": store,
         "regex": grep,
         "level": level,
+        "end": end,
     }
     filters["query"] = query
     args: dict[str, JsonValue] = {key: value for key, value in filters.items() if value}
     args |= (
         {"limit": limit, "labels": dict(map(_parse_label_argument, labels))} if labels else {"limit": limit}
     )
-    if patterns and follow:
-        raise click.UsageError("--patterns and --follow cannot be combined: use one of them")
+    if follow and (patterns or end):
+        option = "--patterns" if patterns else "--end"
+        raise click.UsageError(f"{option} and --follow cannot be combined: use one of them")
     with source.open_runtime(flags) as runtime:
         if patterns:
             from interlock.surfaces.cli.log_patterns import print_log_patterns

@@ -34,7 +34,9 @@ REQUEST_ID = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
 
 
 def stamp_rows(rows, step_ms=10):
-    return [Written(START + timedelta(milliseconds=step_ms * number), row) for number, row in enumerate(rows, 1)]
+    return [
+        Written(START + timedelta(milliseconds=step_ms * number), row) for number, row in enumerate(rows, 1)
+    ]
 
 
 def connect_search(product, source, redaction=WORD_SEARCH, **options):

@@ -40,6 +40,7 @@ from interlock.tools.logs.paging import (
     nanoseconds_to_datetime,
     to_epoch_nanoseconds,
 )
+from interlock.tools.logs.search_terms import build_whole_words_regex
 from interlock.tools.logs.settings import LogSourceSettings
 from interlock.tools.logs.store import (
     MAX_SCANNED_LINES,
@@ -142,11 +143,12 @@ class VictoriaStore:
         ]
         if query.whole_words:
             phrase = quote_go_string(query.whole_words)
-            parts.append(
-                _join_filters_with_or(
-                    [f"{name}:i({phrase})" for name in self._list_text_search_fields(query)]
-                )
-            )
+            word_filters = [f"{name}:i({phrase})" for name in self._list_text_search_fields(query)]
+            escape_regex = quote_go_string(r"\x1b|\\")  # a fast test, which spares most lines the slow one
+            word_regex = quote_go_string(build_whole_words_regex(query.whole_words, only_after_escape=True))
+            for name in map(quote_go_string, self._list_message_fields()):
+                word_filters.append(f"({name}:~{escape_regex} {name}:~{word_regex})")
+            parts.append(_join_filters_with_or(word_filters))
         if query.level and build_level_prefilter_regex(query.level):
             parts.append(self._build_level_filter(query.level))
         return " ".join(parts) or "*"
