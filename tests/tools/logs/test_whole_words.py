@@ -369,6 +369,27 @@ def test_elasticsearch_finds_words_in_every_type_of_field(serve, product, messag
     assert [search(text=text).data["total"] for text in texts] == [1, 1, 1, 0, 0]
 
 
+@pytest.mark.system
+@pytest.mark.parametrize(("max_size", "later_sizes"), [(10_000, [5_000]), (1_000, [5_000, 1_000, 1_000])])
+def test_a_long_scan_takes_large_pages_if_the_index_allows_them(serve, product, max_size, later_sizes):
+    elastic = Elastic(types={"@timestamp": "date", "message": "text"})
+    for line in stamp_rows(["paid", *["tick"] * 99] * 61):
+        elastic.add("logs-1", line.at.isoformat(), line.text)
+    sizes = []
+
+    def refuse_large_pages(request):
+        if not request.path.endswith("/_search"):
+            return elastic(request)
+        sizes.append(json.loads(request.body)["size"])
+        return Reply(400, b"Result window is too large") if sizes[-1] > max_size else elastic(request)
+
+    source = {"kind": "elasticsearch", "url": serve(refuse_large_pages), "scan_lines": None}
+    evidence = connect_search(product, source)(text="paid")
+    assert evidence.data["total"] == 61
+    assert not evidence.gaps
+    assert sizes[5:] == later_sizes
+
+
 def test_a_store_that_matches_parts_of_words_confirms_none(serve, product):
     """An index of n-grams behaves in this way."""
 

@@ -18,8 +18,8 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput, NotFound
-from interlock.core.evidence.gaps import report_partial_read
+from interlock.core.errors import BadInput, InterlockError, NotFound
+from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
 from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import require_response_field
@@ -60,6 +60,8 @@ from interlock.tools.logs.store_counts import CountRequest, LineCount
 
 DEFAULT_INDEXES = "logs-*,filebeat-*,logstash-*"
 _PAGE_SIZE = 1_000
+_LARGE_PAGE_SIZE = 5_000
+"""For the later pages of a long scan, because the store sorts the whole window for each page."""
 _STEP_KEY = "step:start"
 _MAX_COUNTED_HITS = 10_000
 _MAX_SEARCHED_FIELDS = 100
@@ -415,13 +417,22 @@ class ElasticStore:
         page_end: datetime | str | None = query.end
         already_read_ids: list[JsonValue] = []
         page_size = choose_page_size(query, _PAGE_SIZE)
+        can_grow = query.hides_criteria
+        read_count = 0
         while True:
             body = self._build_search_body(
                 [*filters, _build_time_range_filter(time_field, query.start, page_end)],
                 page_size,
                 already_read_ids,
             )
-            response = JsonView(self._send_search_request({**body, **search_options}))
+            try:
+                response = JsonView(self._send_search_request({**body, **search_options}))
+            except InterlockError as error:
+                if page_size != _LARGE_PAGE_SIZE:
+                    raise
+                dismiss_failed_read(error)  # the index or the size of its records can forbid a large page
+                page_size, can_grow = _PAGE_SIZE, False
+                continue
             totals += [] if already_read_ids else [response.get_child("hits", "total")]
             notes += [report_partial_read("logs", note) for note in self._iter_partial_result_notes(response)]
             hits = response.get_children("hits", "hits")
@@ -438,7 +449,9 @@ class ElasticStore:
             already_read_ids = (
                 [*already_read_ids, *ids_at_oldest_time] if oldest_time == page_end else ids_at_oldest_time
             )
-            page_end, page_size = oldest_time, _PAGE_SIZE
+            page_end = oldest_time
+            read_count += len(hits)
+            page_size = _LARGE_PAGE_SIZE if can_grow and read_count >= _LARGE_PAGE_SIZE else _PAGE_SIZE
 
     def _build_search_body(
         self, filters: list[JsonValue], size: int, excluded_ids: Sequence[JsonValue] = ()
