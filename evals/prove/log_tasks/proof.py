@@ -95,12 +95,13 @@ def main(
     calls = [*day.tasks, *build_comparisons(day.end)]
     figures = []
     for kind in kinds:
+        output_path = data / f"{kind}-latest.jsonl"
         with _open_store(kind, data, day) as source:
+            if not prepare:
+                _run_calls(Path(sys.executable), source, calls, output_path)
             other_results = _ask_other_checkout(beside, source, calls, data) if beside else []
-            if prepare:
-                continue
-            output_path = data / f"{kind}-latest.jsonl"
-            _run_calls(Path(sys.executable), source, calls, output_path)
+        if prepare:
+            continue
         results = _read_results(output_path)
         figures += _grade_tasks(kind, day.tasks, results, other_results)
         if beside:
