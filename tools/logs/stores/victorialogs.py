@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import re
+import time
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 from functools import partial
@@ -62,6 +63,10 @@ _MAX_WORD_FIELDS = 80
 _MISSING_MESSAGE_PREFIX = "missing _msg field"
 """The start of the placeholder message that VictoriaLogs gives to an entry that arrived without a message."""
 _MAX_WINDOW = timedelta(days=3650)
+_FIRST_SLICE_NANOSECONDS = 300 * 10**9
+_MAX_UNSLICED_NANOSECONDS = 2 * 3600 * 10**9
+_MAX_TIMEOUTS_PER_PAGE = 10
+"""All slices of a page may take this many times the source's `seconds`."""
 
 
 class VictoriaStore:
@@ -92,8 +97,10 @@ class VictoriaStore:
         """Return the newest log lines that match the query."""
         notes: list[str] = []
         page_sizes = choose_page_size(query, _PAGE_SIZE), MAX_SCANNED_LINES
+        has_level_filter = query.level and build_level_prefilter_regex(query.level)
+        fetch_page = self._fetch_page_in_slices if has_level_filter else self._fetch_line_page
         pages = iter_pages_backwards(
-            partial(self._fetch_line_page, self._build_logsql_filter(query)),
+            partial(fetch_page, self._build_logsql_filter(query)),
             *resolve_query_window(query, _MAX_WINDOW),
             page_sizes,
             notes,
@@ -220,6 +227,32 @@ class VictoriaStore:
             ]
         )
 
+    def _fetch_page_in_slices(self, logsql_filter: str, start: int, before: int, size: int) -> TimedPage:
+        """Fetch one page with a request for each slice of the window. Slices grow while they are quick.
+
+        The server runs a long regex on every line to find a level, so one request for a busy day times out.
+        """
+        if before - start <= _MAX_UNSLICED_NANOSECONDS:
+            return self._fetch_line_page(logsql_filter, start, before, size)
+        lines: list[tuple[int, LogLine]] = []
+        width = _FIRST_SLICE_NANOSECONDS
+        deadline = time.monotonic() + _MAX_TIMEOUTS_PER_PAGE * self._settings.seconds
+        while before > start and len(lines) < size:
+            started_at = time.monotonic()
+            if started_at > deadline:
+                raise Unreachable(
+                    f"{self._name} takes too long to filter this window by level",
+                    hint="shorten the window, or name a namespace or workload",
+                )
+            slice_start = max(start, before - width)
+            # The `limit` parameter would end early, but it reads a slice with few matches several times.
+            windowed_query = _add_time_filter(logsql_filter, slice_start, before)
+            lines += self._fetch_sorted_lines(windowed_query, size - len(lines))
+            before = slice_start
+            if time.monotonic() - started_at < self._settings.seconds / 20:
+                width *= 2
+        return TimedPage(lines, is_full=len(lines) >= size)
+
     def _fetch_line_page(self, logsql_filter: str, start: int, before: int, size: int) -> TimedPage:
         """Fetch one page of the newest lines.
 
@@ -227,14 +260,17 @@ class VictoriaStore:
         too few lines or none (VictoriaLogs issue 802). So a page that is not full is requested again with an
         explicit sort.
         """
-        windowed_query = f"_time:[{_format_nanosecond_timestamp(start)}, {_format_nanosecond_timestamp(before)}) ({logsql_filter})"
+        windowed_query = _add_time_filter(logsql_filter, start, before)
         lines = self._fetch_timed_lines({"query": windowed_query, "limit": str(size)})
         if len(lines) < size:
-            sorted_lines = self._fetch_timed_lines(
-                {"query": f"{windowed_query} | sort by (_time, _stream_id) desc limit {size}"}
-            )
+            sorted_lines = self._fetch_sorted_lines(windowed_query, size)
             lines = max(lines, sorted_lines, key=len)
         return TimedPage(lines, is_full=len(lines) >= size)
+
+    def _fetch_sorted_lines(self, windowed_query: str, size: int) -> list[tuple[int, LogLine]]:
+        return self._fetch_timed_lines(
+            {"query": f"{windowed_query} | sort by (_time, _stream_id) desc limit {size}"}
+        )
 
     def _fetch_timed_lines(self, params: dict[str, str]) -> list[tuple[int, LogLine]]:
         # A cluster can be set to skip its lost storage nodes, and its reply would not say so.
@@ -281,6 +317,10 @@ class VictoriaStore:
 
 
 open_store = VictoriaStore
+
+
+def _add_time_filter(logsql_filter: str, start: int, before: int) -> str:
+    return f"_time:[{_format_nanosecond_timestamp(start)}, {_format_nanosecond_timestamp(before)}) ({logsql_filter})"
 
 
 def _join_filters_with_or(filters: list[str]) -> str:
