@@ -4,6 +4,7 @@ import json
 import random
 import re
 from datetime import timedelta
+from functools import cache
 
 import pytest
 
@@ -23,8 +24,6 @@ from tests.tools.logs.shelves import Written
 WORD_SEARCH = NO_RIGHT | {"word_search": "people"}
 SCAN_LINES = 25
 FILLER = ["INFO tick and tock"] * (SCAN_LINES + 5)
-START = minutes_ago(30).replace(microsecond=0)
-WINDOW = {"start": START.isoformat(), "end": (START + timedelta(minutes=20)).isoformat()}
 LIMIT_NOTICE = "reached its limit"
 WORLDS = (
     ("Xk3v" + "Pq9LmZ27", "4111 1111 1111 1111", "Zebra7" + "Quartz91xW", "Mq4T" + "z8KpW2vN"),
@@ -33,15 +32,26 @@ WORLDS = (
 REQUEST_ID = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
 
 
+@cache
+def choose_start():
+    return minutes_ago(30).replace(microsecond=0)
+
+
+def build_window():
+    start = choose_start()
+    return {"start": start.isoformat(), "end": (start + timedelta(minutes=20)).isoformat()}
+
+
 def stamp_rows(rows, step_ms=10):
     return [
-        Written(START + timedelta(milliseconds=step_ms * number), row) for number, row in enumerate(rows, 1)
+        Written(choose_start() + timedelta(milliseconds=step_ms * number), row)
+        for number, row in enumerate(rows, 1)
     ]
 
 
 def connect_search(product, source, redaction=WORD_SEARCH, **options):
     runtime = product({"prod": {"scan_lines": SCAN_LINES, **source}}, redaction=redaction, **options)
-    return lambda **arguments: runtime.call_tool("log_search", WINDOW | arguments)
+    return lambda **arguments: runtime.call_tool("log_search", build_window() | arguments)
 
 
 @pytest.fixture(
@@ -133,7 +143,7 @@ def test_an_old_line_is_found_by_its_whole_words(store_rows, serve, product):
         evidence = search(**arguments)
         assert evidence.data["text"].startswith(rows[row_index]), arguments
         assert evidence.data["total"] == 1, arguments
-    assert f"parts of words were searched back to {START:%Y-%m-%dT%H:%M:%S}." in evidence.text
+    assert f"parts of words were searched back to {choose_start():%Y-%m-%dT%H:%M:%S}." in evidence.text
     assert LIMIT_NOTICE not in evidence.text
 
 
@@ -195,7 +205,7 @@ def test_a_secret_that_one_read_reveals_is_hidden_in_all_hits(serve, product, na
             has_copy = number in (named_at, 21, 22) or (number == 1 and named_at != 20)
             rows = [f"INFO login password={world[0]}"] if number == named_at else []
             rows.append(f"WARN reconnecting with {world[0] if has_copy else 'nothing'} again")
-            time_ns = nanoseconds(START + timedelta(minutes=number == 41, microseconds=10 * number))
+            time_ns = nanoseconds(choose_start() + timedelta(minutes=number == 41, microseconds=10 * number))
             for offset, row in enumerate(rows):
                 loki.push(time_ns + 1000 * offset, row, namespace="shop", pod=f"web-{number}")
         return connect_search(product, {"kind": "loki", "url": serve(loki), "scan_lines": 100})
@@ -209,7 +219,7 @@ def test_hits_beyond_the_budget_of_reads_are_kept(serve, product):
     loki = fill_loki(FILLER * 14)
     for number in range(300):
         row = f"INFO paid ord_55501234 in req_{number:08}"
-        loki.push(nanoseconds(START) + 1000 * number, row, namespace="shop", pod=f"web-{number}")
+        loki.push(nanoseconds(choose_start()) + 1000 * number, row, namespace="shop", pod=f"web-{number}")
     search = connect_search(product, {"kind": "loki", "url": serve(loki), "scan_lines": 400})
     evidence = search(text="ord_55501234", limit=1000)
     assert evidence.data["total"] == 300
@@ -222,7 +232,7 @@ def test_paging_as_advised_finds_every_line(store_rows, serve, product, limit):
     rows = [f"INFO step {number}" for number in range(60)]
     search = connect_search(product, store_rows(serve, rows, step_ms=130.7))
     found_rows = set()
-    end = WINDOW["end"]
+    end = build_window()["end"]
     for _ in rows:
         evidence = search(text="step", end=end, limit=limit)
         found_rows.update(evidence.data["text"].splitlines())
@@ -284,7 +294,10 @@ def fill_loki(rows):
 def test_a_failed_read_withholds_the_hit_and_keeps_the_scan(serve, product, refused_part, note):
     loki = fill_loki(["  order: ord_55501234"])
     loki.push(
-        nanoseconds(START + timedelta(minutes=1)), "INFO paid ord_55501234", namespace="shop", pod="api-1"
+        nanoseconds(choose_start() + timedelta(minutes=1)),
+        "INFO paid ord_55501234",
+        namespace="shop",
+        pod="api-1",
     )
 
     def refuse_some_queries(request):
@@ -349,7 +362,7 @@ def test_dropped_hits_are_counted_in_the_audit_log(serve, product):
     }
     runtime = product({"prod": source}, redaction=WORD_SEARCH)
     for guess in (password, password[:-1]):
-        runtime.call_tool("log_search", WINDOW | {"text": guess})
+        runtime.call_tool("log_search", build_window() | {"text": guess})
     records = [record for record in runtime.audit.tail(20) if record.kind == "logs.word_search"]
     assert sorted(record.body["dropped"] for record in records) == [0, 3]
 
@@ -360,7 +373,11 @@ def test_elasticsearch_finds_words_in_every_type_of_field(serve, product, messag
         types={"@timestamp": "date", "message": message_type, "order": "keyword"}, cheap=is_cheap
     )
     elastic.add(
-        "logs-1", START.isoformat(), "card was Declined today", order="ord_55501234", invoice=90817263
+        "logs-1",
+        choose_start().isoformat(),
+        "card was Declined today",
+        order="ord_55501234",
+        invoice=90817263,
     )
     for line in stamp_rows(FILLER):
         elastic.add("logs-1", line.at.isoformat(), line.text)
