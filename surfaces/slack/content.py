@@ -137,12 +137,22 @@ def _iter_forwards_and_files(message: JsonView, author: str) -> Iterator[Piece]:
         yield Piece(
             source="forwarded message", text=_extract_attachment_text(attachment), author=piece_author
         )
-    for container in (message, *attachments):
-        yield from (_build_file_piece(file, author) for file in container.get_children("files"))
+    containers = (message, *attachments)
+    files = [file for container in containers for file in container.get_children("files")]
+    yield from _number_repeated_files([_build_file_piece(file, author) for file in files])
+    for container in containers:
         if container.get_text("image_url") or any(
             block.get_text("type") == "image" for block in container.get_children("blocks")
         ):
             yield Piece(source="a picture", unread="I open no links")
+
+
+def _number_repeated_files(files: list[Piece]) -> Iterator[Piece]:
+    """A file replaces an earlier one of its name, but not within one message."""
+    sources = [file.source for file in files]
+    for number, file in enumerate(files, 1):
+        numbered_source = file.source.replace(" ", f" {number}/", 1)
+        yield file.model_copy(update={"source": numbered_source}) if sources.count(file.source) > 1 else file
 
 
 def _is_forwarded_message(attachment: JsonView) -> bool:

@@ -58,3 +58,17 @@ def test_a_version_and_a_local_time_keep_their_meaning(tmp_path, interlock):
     result = json.loads(interlock("sql", query, "--input", "a.csv", "--json", "--replay", "demo").out)
     assert result["rows"] == [["1.30", "2026-12-02 01:00:00", "2026-12-02T00:00:00Z", 1.55]]
     assert "account" not in str(result["notes"])
+
+
+def test_a_result_shows_the_rows_where_a_total_can_stand(tmp_path, interlock):
+    teams = ["Budget", "ads", "search", "Summe", "Mittel"]
+    records = [{"team": team, "cost": "7"} for team in teams]
+    for name in ("a.csv", "a.json"):
+        (tmp_path / name).write_bytes(write_table(records, name[2:]))
+        result = interlock("sql", "SELECT sum(cost::INT) FROM file()", "--input", name)
+        assert [team for team in teams if team in result.err] == ["Budget", "Summe", "Mittel"]
+
+
+def test_a_failed_sum_says_why_its_column_is_text(tmp_path, interlock):
+    (tmp_path / "a.csv").write_text("team;cost\na;1.200\n")
+    assert "no certain number" in interlock("sql", "SELECT sum(cost) FROM file()", "--input", "a.csv").err

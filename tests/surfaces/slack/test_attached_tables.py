@@ -51,6 +51,9 @@ def test_the_newest_file_of_a_name_gives_the_sum_on_each_surface(serving, slack,
         assert "more than 50 MB" in answer
         assert "more than 50 MB" in results.pop()
 
+        served.ask("add up both", files=[upload_file(write_export(seed)[0]) for seed in (1, 2)])
+        assert f"file 1/{NAME}, file 2/{NAME}" in results.pop()
+
         path = tmp_path / NAME
         path.write_bytes(content)
         events = runtime.ask(

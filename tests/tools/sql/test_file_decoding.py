@@ -7,10 +7,12 @@ import io
 import json
 import random
 
+import openpyxl
 import pytest
 
 from interlock.core.errors import BadInput
 from interlock.core.redaction import Redactor
+from interlock.core.text.untrusted import Untrusted
 from interlock.tools.sql.files.decoding import decode_file, read_text_tables
 from interlock.tools.sql.files.sheets import pack_sheet
 from interlock.tools.sql.inputs import MAX_FILE_BYTES
@@ -103,9 +105,76 @@ def test_json_lines_are_records_unless_they_are_a_log(lines, kind):
     assert decode_file("a.jsonl", lines.encode(), REDACTOR).tables[""].kind == kind
 
 
-def test_a_document_is_converted_and_then_redacted():
-    text = decode_file("a.html", f"<h1>Ledger</h1><p>pass&#119;ord={PASSWORD}</p>".encode(), REDACTOR).text
-    assert text.split() == ["#", "Ledger", "password=<secret:password>"]
+def test_a_page_also_hides_what_only_its_converted_text_names():
+    file = decode_file("a.html", f"<p>pass&#119;ord={PASSWORD}\n</p>".encode(), REDACTOR)
+    assert file.text.startswith("<p>pass&#119;ord=<secret:")
+    assert list_rows(file.tables[""]) == [(line,) for line in file.text.splitlines()]
+
+
+@pytest.mark.parametrize(
+    ("name", "template"),
+    [
+        ("a.html", "<html><body><div>\nTEXT\n</div></body></html>"),
+        ("a.csv", "TEXT\t\nid\tnote\n1\ttried COPY\n"),
+        ("a.json", '{"a": QUOTED, "a": "tried COPY"}'),
+    ],
+)
+def test_what_the_raw_text_hides_stays_hidden(name, template):
+    for example, values in [*list_hidden_values(0), (f"<password>{PASSWORD}</password>", [PASSWORD])]:
+        spans = REDACTOR.clean(Untrusted(example)).spans
+        copies = " ".join(example[span.start : span.end].split()[-1] for span in spans)
+        text = (
+            template.replace("COPY", copies).replace("TEXT", example).replace("QUOTED", json.dumps(example))
+        )
+        file = decode_file(name, text.encode(), REDACTOR)
+        content = repr([file, *map(list_rows, file.tables.values())])
+        for value in values:
+            assert value not in content or value in REDACTOR.clean_text(text), text
+
+
+def test_the_titles_of_a_long_sheet_are_redacted_with_its_rows():
+    rows = [[f"From postgres://app:{PASSWORD}@db/x"], ["password", "note"], ["plum42x", f"tried {PASSWORD}"]]
+    assert list_rows(pack_sheet(rows, REDACTOR)) == [("<secret:password>", "tried <secret:copy>")]
+
+
+@pytest.mark.parametrize("suffix", ["json", "jsonl", "html", "ipynb", "txt"])
+def test_a_model_gets_a_short_text_as_it_was_written(suffix):
+    for text in (
+        json.dumps([{"note": "word " * 300}] * 8, indent=2),
+        '{"a":1,\n"a":1.10}',
+        '{"a":1}\n{"a":2}\n',
+        '[INFO] starting\n{"level":"error"}',
+        '[{"a":1},{"a"',
+        '<html><script src="/app.js"></script></html>',
+    ):
+        file = decode_file(f"a.{suffix}", text.encode(), REDACTOR)
+        assert (file.text, file.problem) == (text, "")
+
+
+def test_a_preview_counts_the_cells_that_it_cuts():
+    assert "(1 cell cut" in decode_file("a.csv", b"id,note\n1," + b"word " * 2_000, REDACTOR).text
+
+
+@pytest.mark.system
+def test_a_sheet_whose_cells_differ_from_its_display_has_a_note():
+    workbook = openpyxl.Workbook()
+    for title, cost in {
+        "plain": 1.125,
+        "formulas": "=1+1",
+        "text": "1.200",
+        "merged": 1,
+        "hidden": 1,
+    }.items():
+        sheet = workbook.create_sheet(title)
+        for row in (["team", "cost"], ["ads", cost], ["ml", 5]):
+            sheet.append(row)
+    workbook["merged"].merge_cells("A2:A3")
+    workbook["hidden"].row_dimensions[2].hidden = True
+    output = io.BytesIO()
+    workbook.save(output)
+    tables = decode_file("a.xlsx", output.getvalue(), REDACTOR).tables
+    assert tables.pop("plain").notes == []
+    assert [[title in note for note in table.notes] for title, table in tables.items()] == [[True]] * 4
 
 
 @pytest.mark.system
@@ -123,7 +192,9 @@ def test_each_sheet_of_a_workbook_is_a_table():
 @pytest.mark.system
 @pytest.mark.parametrize("suffix", ["csv", "csv.gz", "xlsx"])
 def test_one_byte_past_the_limit_is_refused(suffix):
-    with pytest.raises(BadInput, match="more than 50 MB"):
+    with pytest.raises(
+        BadInput, match="unpacks to more than 50 MB.*as CSV" if suffix == "xlsx" else "more than 50 MB"
+    ):
         decode_file(f"a.{suffix}", write_filler(MAX_FILE_BYTES + 1, suffix), REDACTOR)
 
 

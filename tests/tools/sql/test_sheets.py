@@ -74,6 +74,7 @@ def test_a_row_of_another_width_is_named():
         (["1200", "950", "-"], "because '-' is no"),
         (["1.200", "950"], "because '1.200' is no"),
         (["1.1", "1.10"], "count as equal"),
+        (["15.1", "15.10"], "count as equal"),
         (["1.29", "1.30"], "For versions"),
         (["12/01/2025", "01/02/2026"], "cost is text"),
         (["12/31/25", "01/15/26"], "cost is text"),
@@ -97,6 +98,7 @@ def test_a_doubtful_column_has_a_note(cells, note):
         (["$1,200.50", "-$3"], ["1200.500000", "-3.000000"]),
         (["1.200,50 €"], ["1200.500000"]),
         (["1.5E-9", "2"], ["0.0000000015", "2.0000000000"]),
+        (["10.25", "20.10"], ["10.250000", "20.100000"]),
         (["TRUE", "false"], ["true", "false"]),
     ],
 )
@@ -113,3 +115,22 @@ def test_titles_above_the_header_are_left_out():
     _, rows, notes = read_sheet('Costs\nMay\n\nteam,cost\n"ml, core",4\n')
     assert rows == [("ml, core", "4")]
     assert "Row 4 was taken as the header" in notes[0]
+
+
+@pytest.mark.parametrize("separator", ";,\t|")
+def test_a_title_changes_no_row(separator):
+    body = "team,cost\na,1\nb,5\n".replace(",", separator)
+    for title in ("Cost report\n", "Costs, May; net\n\n", "Costs, May\nnet\n"):
+        table = decode_file("a.csv", (title.replace(separator, "") + body).encode(), Redactor()).tables[""]
+        assert list(table.iter_rows(["team", "cost"])) == [("a", "1"), ("b", "5")]
+
+
+@pytest.mark.parametrize("text", ["cost\n1,5\n2,5", "name\nDoe, Jo\nRoe, Al", "password\na,b\nc,1"])
+def test_the_header_of_a_single_column_is_no_title(text):
+    assert [*decode_file("a.csv", text.encode(), Redactor()).tables[""].columns] == text.split()[:1]
+
+
+@pytest.mark.parametrize("other_cell", ["1.29", "1,29", "x"])
+def test_another_column_never_decides_the_decimal_sign_without_a_note(other_cell):
+    _, _, notes = read_sheet(f"other;cost\n{other_cell};1.200")
+    assert [note.split()[0] for note in notes] == ["cost"]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import duckdb
@@ -45,14 +45,18 @@ class Conversion:
 
 
 def choose_conversions(connection: duckdb.DuckDBPyConnection, table: PackedTable) -> dict[str, Conversion]:
-    """A column that fits both decimal signs follows the others."""
+    """A column that fits both decimal signs follows the others, with a note."""
     choices = {name: _ColumnProbe(connection).list_choices(name, table) for name in table.columns}
     certain_signs = {sign for by_sign in choices.values() for sign in by_sign if sign and len(by_sign) == 1}
     usual_sign = certain_signs.pop() if len(certain_signs) == 1 else table.decimal_sign
     connection.execute("DROP TABLE IF EXISTS probed_cells")
-    return {
-        name: by_sign.get(usual_sign) or next(iter(by_sign.values())) for name, by_sign in choices.items()
-    }
+    conversions = {}
+    for name, by_sign in choices.items():
+        conversions[name] = by_sign.get(usual_sign) or next(iter(by_sign.values()))
+        if len(by_sign) > 1 and usual_sign != table.decimal_sign:
+            doubt = f"was read with the decimal sign {usual_sign!r} only because another column has it. Its cells can be wrong by a factor of 1000."
+            conversions[name] = replace(conversions[name], doubt=doubt)
+    return conversions
 
 
 def iter_column_notes(
@@ -146,7 +150,9 @@ class _ColumnProbe:
             number = CELL
         may_be_versions = self._holds_for_all(rf"regexp_full_match({CELL}, '\d\d?\.(0|[1-9]\d?)')")
         doubt = ""
-        if may_be_versions and not self._holds_for_all(f"{CELL} NOT LIKE '%._0'"):
+        has_short_version = f"bool_or({CELL} LIKE '_._0') AND bool_and({CELL} LIKE '_.%')"
+        has_equal_numbers = f"count(DISTINCT {CELL}) > count(DISTINCT {CELL}::DOUBLE)"
+        if may_be_versions and self._compute_value(f"{has_short_version} OR {has_equal_numbers}"):
             doubt = "was read as numbers, so cells such as 1.1 and 1.10 count as equal. For versions, name it in file's option `text :=`."
         return Conversion(self._choose_number_type(number), number, doubt)
 

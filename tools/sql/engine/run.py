@@ -118,7 +118,13 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
         raise BadInput("the query is nested too deeply") from None
     except duckdb.Error as error:
         tables = "; ".join(_format_table(name, schema).replace('"', "") for name, schema in schemas.items())
-        raise BadInput(str(error)[:1000], hint=tables or None) from None
+        doubts = [
+            f"{column} {conversion.doubt}"
+            for by_column in conversions.values()
+            for column, conversion in by_column.items()
+            if conversion.doubt and column.lower() in list_column_names(tree)
+        ]
+        raise BadInput("\n".join([*doubts, str(error)[:1000]]), hint=tables or None) from None
 
 
 def _open_table(

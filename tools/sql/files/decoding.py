@@ -2,6 +2,7 @@
 
 Threat: an encoding hides a secret from the redactor, or a small file unpacks to a huge one.
 Mechanism: the unpacked size is checked first. Values are redacted after they are decoded, and cut only after that.
+Decoding can drop what names a secret, so a short text is also searched as it was written.
 """
 
 from __future__ import annotations
@@ -18,12 +19,13 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.formats.text_file import ENCODING_SAMPLE_BYTES, detect_encoding
 from interlock.core.redaction import Redactor
+from interlock.index.formats import MAX_FILE_BYTES as MAX_MARKUP_BYTES
 from interlock.index.formats import select_file_reader
 from interlock.index.readers import REFLOW_NOTE, decode_plain_text
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.sql.files.json_records import read_json_lines, read_json_lists
 from interlock.tools.sql.files.packing import DecodedFile, PackedTable
-from interlock.tools.sql.files.preview import MAX_WHOLE_CHARS, format_preview
+from interlock.tools.sql.files.preview import format_preview
 from interlock.tools.sql.files.row_batches import BATCH_BYTES, iter_lines, iter_overlapping_batches
 from interlock.tools.sql.files.sheets import find_separator, pack_sheet, read_csv
 from interlock.tools.sql.files.workbooks import read_workbook
@@ -39,11 +41,14 @@ from interlock.tools.sql.inputs import (
 LINE_COLUMN = "message"
 _LOG_KEYS = frozenset({"ts", "level", "message", "fields"})
 _SAMPLE_CHARS = 500_000
+_MARKUP_SUFFIXES = (".html", ".htm", ".mht", ".mhtml", ".ipynb", ".rtf", ".doc")
+_BINARY_OFFICE_STARTS = (b"PK", b"\xd0\xcf")
 
 
 def decode_file(name: str, content: bytes, redactor: Redactor) -> DecodedFile:
     """Raises BadInput with a reason that calls the file "it"."""
     name = name.lower().removesuffix(".gz")
+    redactor = redactor.copy_for_call()
     stream, size = _unpack_content(content)
     if name.endswith((".xlsx", ".xlsm")):
         return _decode_workbook(stream.read(), redactor)
@@ -52,7 +57,12 @@ def decode_file(name: str, content: bytes, redactor: Redactor) -> DecodedFile:
         return _decode_text(name, stream, size, redactor)
     if size > max_bytes:
         raise BadInput(f"a document of its kind may have {max_bytes >> 20} MB")
-    document = extract_text(stream.read())
+    content = stream.read()
+    document = extract_text(content)
+    is_markup = name.endswith(_MARKUP_SUFFIXES) and not content.startswith(_BINARY_OFFICE_STARTS)
+    if is_markup and size <= MAX_MARKUP_BYTES:
+        _, redactor = _redact_and_learn_secrets(document.text or "", redactor)
+        return _decode_text(name, io.BytesIO(content), size, redactor)
     if not document.text:
         raise BadInput(document.note.removeprefix("not read: ") or "it has no text")
     text_bytes = document.text.encode(errors="replace")
@@ -78,13 +88,13 @@ def _unpack_content(content: bytes) -> tuple[BinaryIO, int]:
 
 
 def _decode_workbook(content: bytes, redactor: Redactor) -> DecodedFile:
-    redactor = redactor.copy_for_call()
     sheets = read_workbook(content)
-    tables: dict[str, PackedTable] = {
-        redactor.clean_text(sheet.title): pack_sheet(sheet.iter_rows(), redactor)
-        for sheet in sheets
-        if sheet.content
-    }
+    tables: dict[str, PackedTable] = {}
+    for sheet in sheets:
+        if sheet.content:
+            table = pack_sheet(sheet.iter_rows(), redactor)
+            table.notes += sheet.notes
+            tables[redactor.clean_text(sheet.title)] = table
     if not tables:
         raise BadInput("it has no visible cell")
     _hide_secret_copies(tables, redactor)
@@ -116,23 +126,29 @@ def _decode_text(name: str, content: BinaryIO, size: int, redactor: Redactor) ->
 
 
 def _decode_short_text(name: str, text: str, redactor: Redactor) -> DecodedFile:
-    """A model can read all of a short log or document, and of a broken table."""
+    """A model gets a short text as it was written, unless it is a valid CSV file."""
     if not text.strip():
         raise BadInput("it is empty")
+    redacted_text, redactor = _redact_and_learn_secrets(text, redactor)
     document = parse_json_or_none(text)
-    is_json_document = isinstance(document, dict) and not name.endswith((".jsonl", ".ndjson"))
-    if is_json_document or (isinstance(document, list) and len(text) < MAX_WHOLE_CHARS):
-        indent = 1 if "\n" in text.strip() else None
-        return DecodedFile(json.dumps(redactor.clean_value(document)[0], indent=indent, ensure_ascii=False))
+    is_json_object = isinstance(document, dict) and not name.endswith((".jsonl", ".ndjson"))
+    if is_json_object or isinstance(document, list):
+        redacted_document, _ = redactor.clean_value(document)
+        return DecodedFile(redacted_text, json_text=json.dumps(redacted_document, ensure_ascii=False))
     try:
         tables = read_text_tables(name, io.StringIO(text), redactor)
     except BadInput as error:
-        return DecodedFile(redactor.clean_text(text), problem=error.message)
-    if "" in tables and tables[""].kind == "log":
-        return DecodedFile("\n".join(line for (line,) in tables[""].iter_rows([LINE_COLUMN])), tables)
-    if not name.endswith(SHEET_SUFFIXES + JSON_SUFFIXES):
-        return DecodedFile(redactor.clean_text(text), tables)
-    return _describe_tables(tables)
+        if not name.endswith(JSON_SUFFIXES):
+            return DecodedFile(redacted_text, problem=error.message)
+        tables = {"": _read_log(io.StringIO(redacted_text), redactor)}
+        tables[""].notes.append(f"It was read as a log, because {error.message}.")
+    return _describe_tables(tables) if name.endswith(SHEET_SUFFIXES) else DecodedFile(redacted_text, tables)
+
+
+def _redact_and_learn_secrets(text: str, redactor: Redactor) -> tuple[str, Redactor]:
+    """Also return a redactor that hides the copies of all secrets found in the file so far."""
+    redacted_text = redactor.clean_text(text)
+    return redacted_text, redactor.copy_for_result("")
 
 
 def read_text_tables(name: str, stream: TextIO, redactor: Redactor) -> dict[str, PackedTable]:

@@ -58,6 +58,8 @@ class DecodedFile:
     tables: dict[str, PackedTable] = field(default_factory=dict)
     unread_reason: str = ""
     problem: str = ""
+    json_text: str = ""
+    """A short JSON document for SQL, because redaction can leave `text` invalid as JSON."""
 
 
 def unpack_cells(batch: bytes) -> list[Any]:

@@ -15,6 +15,7 @@ from interlock.tools.sql.files.packing import PackedTable
 MAX_WHOLE_CHARS = 8_000
 _EDGE_ROWS = 3
 _EDGE_CHARS = 3_000
+_ROW_SUMMARY_CHARS = 80
 _CELL_CHAR_LIMITS = (1_000, 200, 60, 20)
 
 
@@ -38,12 +39,31 @@ def format_preview(table: PackedTable, key: str) -> str:
     )
 
 
+def describe_edge_rows(table: PackedTable) -> str:
+    """Show the rows where a total usually stands. No arithmetic finds every total, so the reader judges."""
+    row_count = sum(table.batch_sizes)
+    if row_count < 2:
+        return ""
+    names = [*table.columns]
+    first_row = _summarize_row(next(table.iter_rows(names)))
+    last_rows = deque(table.iter_rows(names, slice(-2, None)), maxlen=min(2, row_count - 1))
+    ending = " ".join(map(_summarize_row, last_rows))
+    return f"including any row of totals: it starts with {first_row} and ends with {ending}"
+
+
+def _summarize_row(row: Sequence[object]) -> str:
+    text = " | ".join(filter(None, map(_format_cell, row)))
+    line = " ".join(text.split())
+    return f"[{truncate_with_ellipsis(line, _ROW_SUMMARY_CHARS)}]"
+
+
 def _format_edge(rows: Sequence[Sequence[object]]) -> str:
     for max_cell_chars in _CELL_CHAR_LIMITS:
         text = _format_rows(rows, max_cell_chars)
         if len(text) <= _EDGE_CHARS:
             break
-    return text
+    cut_count = sum(len(_format_cell(cell)) > max_cell_chars for row in rows for cell in row)
+    return f"{text}\n({format_count(cut_count, 'cell')} cut short)" if cut_count else text
 
 
 def _format_rows(rows: Iterable[Sequence[object]], max_cell_chars: int) -> str:

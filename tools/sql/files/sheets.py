@@ -22,21 +22,21 @@ _EMPTY_CELLS = frozenset({"", "NULL"})
 _SAMPLE_LINES = 20
 
 
-def find_separator(text: str) -> str:
+def find_separator(text: str, *, skips_titles: bool = False) -> str:
     """Return the sign that gives the first rows the same, largest number of cells, or '' if none does."""
     if declaration := _SEPARATOR_LINE_PATTERN.match(text):
         return declaration[1]
     widths = {}
     for separator in "\t;,|":
+        reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator)
         try:
-            rows = zip(
-                range(_SAMPLE_LINES),
-                filter(None, csv.reader(io.StringIO(text, newline=""), delimiter=separator)),
-                strict=False,
-            )
-            lengths = {len(row) for _, row in rows}
+            rows = list(islice(filter(None, reader), _SAMPLE_LINES))
         except csv.Error:
             continue
+        # Without an empty line or a number, it can be one column of texts that contain the sign.
+        if skips_titles and ("\n\n" in text or any(map(_NO_NAME_PATTERN.fullmatch, chain(*rows)))):
+            rows = rows[_count_title_rows(rows[:-1]) :]
+        lengths = set(map(len, rows))
         if len(lengths) == 1 and lengths != {1}:
             widths[separator] = lengths.pop()
     return max(widths, key=widths.__getitem__, default="")
@@ -44,9 +44,8 @@ def find_separator(text: str) -> str:
 
 def read_csv(stream: TextIO, sample: str, redactor: Redactor) -> PackedTable:
     first_line = sample.lstrip().partition("\n")[0]
-    separator = find_separator(sample) or max(";,\t", key=first_line.count)
-    if separator not in first_line:  # one column, or titles that an empty line ends
-        separator = find_separator(sample.partition("\n\n")[2]) or separator
+    separator = find_separator(sample) or find_separator(sample, skips_titles=True)
+    separator = separator or max(";,\t", key=first_line.count)
     if _SEPARATOR_LINE_PATTERN.match(sample):
         stream.readline()
     try:
@@ -71,7 +70,9 @@ def pack_sheet(rows: Iterable[list[str]], redactor: Redactor, batch_bytes: int =
     if any(map(_NO_NAME_PATTERN.fullmatch, header)):
         table.notes.append("The first row was taken as the header, but has a number or an empty cell.")
     body = _iter_even_rows(chain(first_rows[title_count + 1 :], numbered_rows), len(header))
-    for redacted_header, batch in _iter_redacted_batches(header, body, redactor, batch_bytes):
+    # A title can name a secret. The redactor takes its first row as the header.
+    heading_rows = [header, *(row for _, row in first_rows[:title_count])]
+    for redacted_header, batch in _iter_redacted_batches(heading_rows, body, redactor, batch_bytes):
         names = [*table.columns] or number_repeated_names(map(str.strip, redacted_header))
         columns = [
             [None if cell in _EMPTY_CELLS else cell for cell in map(str.strip, cells)]
@@ -79,7 +80,7 @@ def pack_sheet(rows: Iterable[list[str]], redactor: Redactor, batch_bytes: int =
         ]
         table.add_columns(dict(zip(names, columns, strict=True)), len(batch))
     if not table.columns:
-        names = number_repeated_names(map(str.strip, redactor.clean_rows([header])[0]))
+        names = number_repeated_names(map(str.strip, redactor.clean_rows(heading_rows)[0]))
         table.add_columns(dict.fromkeys(names, ()), 0)
     return table
 
@@ -101,12 +102,12 @@ def _iter_even_rows(numbered_rows: Iterable[tuple[int, list[str]]], width: int) 
 
 
 def _iter_redacted_batches(
-    header: list[str], rows: Iterable[list[str]], redactor: Redactor, batch_bytes: int
+    heading_rows: Rows, rows: Iterable[list[str]], redactor: Redactor, batch_bytes: int
 ) -> Iterator[tuple[list[str], Rows]]:
     """Any cell can name a secret for the rest of its column, so each batch starts with the latest such names."""
-    latest_names = [""] * len(header)
+    latest_names = [""] * len(heading_rows[0])
     for earlier_rows, batch, later_rows in iter_overlapping_batches(rows, batch_bytes):
-        leading_rows = [header, latest_names, *earlier_rows] if earlier_rows else [header]
+        leading_rows = [*heading_rows, latest_names, *earlier_rows] if earlier_rows else heading_rows
         redacted_rows = redactor.clean_rows([*leading_rows, *batch, *later_rows])
         yield redacted_rows[0], redacted_rows[len(leading_rows) :][: len(batch)]
         if later_rows and (names := map_secret_names(chain.from_iterable(batch))):

@@ -15,7 +15,7 @@ import sys
 import zipfile
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import Any, BinaryIO
 
 from interlock.core.errors import BadInput
 from interlock.core.extensions.extras import format_install_command, is_extra_installed
@@ -28,12 +28,26 @@ from interlock.core.process.confined_python import (
 )
 from interlock.tools.sql.files.packing import require_table_size
 from interlock.tools.sql.files.row_batches import iter_lines
-from interlock.tools.sql.inputs import MAX_FILE_BYTES, TOO_LARGE_REASON
+from interlock.tools.sql.inputs import MAX_FILE_BYTES
 
 _MAX_PROCESS_BYTES = 200_000_000
 _MAX_SECONDS = 300
 _MAX_SHEETS = 50
 _PADDED_FORMAT_PATTERN = re.compile("00+")
+_TOO_LARGE_REASON = (
+    f"it unpacks to more than {MAX_FILE_BYTES >> 20} MB; save it as CSV, which is much smaller"
+)
+_AMBIGUOUS_NUMBER_PATTERN = re.compile(r"\W{0,3}[1-9]\d{0,2}[.,]\d{3}\W{0,3}")
+_AMBIGUOUS_NUMBER_NOTE = (
+    "Some numbers are saved as text in the form 1.200 or 1,200, so they can be wrong by a factor of 1000."
+)
+_NOTES_BY_XML_REGEX = {
+    rb"f>\s*<(/(\w+:)?c>|(\w+:)?v\s*(/>|></))": "Some formulas have no saved value, so their cells are empty. Save it in Excel to compute them.",
+    rb"mergeCell\s": "It has merged cells. Only the first of each group has the value, and the others are empty.",
+    rb'row\s[^<>]{0,300}hidden="(1|true)"': "Its hidden or filtered rows were read too.",
+}
+_XML_BLOCK_BYTES = 1_000_000
+_XML_OVERLAP_BYTES = 400
 
 
 @dataclass(frozen=True)
@@ -43,6 +57,7 @@ class Worksheet:
     title: str
     width: int = 0
     content: bytes = b""
+    notes: tuple[str, ...] = ()
 
     def iter_rows(self) -> Iterator[list[str]]:
         require_table_size(self.width, 0)
@@ -71,7 +86,7 @@ def parse_workbook(content: bytes) -> list[Worksheet]:
     try:
         with zipfile.ZipFile(io.BytesIO(content)) as archive:
             if sum(member.file_size for member in archive.infolist()) > MAX_FILE_BYTES:
-                raise BadInput(TOO_LARGE_REASON)
+                raise BadInput(_TOO_LARGE_REASON)
         return list(_iter_worksheets(content))
     except (BadInput, MemoryError):
         raise
@@ -91,21 +106,34 @@ def _iter_worksheets(content: bytes) -> Iterator[Worksheet]:
             yield Worksheet(sheet.title)
             continue
         sheet.reset_dimensions()  # some writers declare too few rows
+        with sheet._get_source() as xml_stream:
+            notes = set(_iter_xml_notes(xml_stream))
         width = 0
         output = io.BytesIO()
         with gzip.open(output, "wt", compresslevel=1) as stream:
             for number, row in enumerate(sheet.iter_rows()):
                 cells = list(map(_format_cell, row))
+                texts = (cell.value for cell in row if isinstance(cell.value, str))
+                if any(map(_AMBIGUOUS_NUMBER_PATTERN.fullmatch, texts)):
+                    notes.add(_AMBIGUOUS_NUMBER_NOTE)
                 while cells and not cells[-1]:
                     cells.pop()
                 width = max(width, len(cells))
                 require_table_size(width or 1, number)
                 byte_count += sum(map(len, cells))
                 if byte_count > MAX_FILE_BYTES:  # many cells can share one long text
-                    raise BadInput(TOO_LARGE_REASON)
+                    raise BadInput(_TOO_LARGE_REASON)
                 stream.write(f"{json.dumps(cells)}\n")
         if width:
-            yield Worksheet(sheet.title, width, output.getvalue())
+            yield Worksheet(sheet.title, width, output.getvalue(), tuple(sorted(notes)))
+
+
+def _iter_xml_notes(stream: BinaryIO) -> Iterator[str]:
+    """The streaming reader of openpyxl reports none of these."""
+    xml = b""
+    while block := stream.read(_XML_BLOCK_BYTES):
+        xml = xml[-_XML_OVERLAP_BYTES:] + block
+        yield from (note for regex, note in _NOTES_BY_XML_REGEX.items() if re.search(regex, xml))
 
 
 def _format_cell(cell: Any) -> str:  # noqa: ANN401 - openpyxl has no types

@@ -16,6 +16,7 @@ from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.sql.batches import RowWriter
 from interlock.tools.sql.files.decoding import LINE_COLUMN, read_text_tables
 from interlock.tools.sql.files.packing import DecodedFile, PackedTable
+from interlock.tools.sql.files.preview import describe_edge_rows
 from interlock.tools.sql.inputs import Attachment, QueryInputs
 from interlock.tools.sql.messages import JSON, TEXT, Scan, TableSchema
 from interlock.tools.sql.tables.log_columns import LOG_TYPES, iter_log_rows
@@ -76,14 +77,16 @@ def _open_attachment(
         # The asker wrote this text, so its secrets get no numbers that could be compared with those of a source.
         redactor = context.redaction.hidden_values.redactor
         text = file.text.removeprefix("\ufeff")
-        document = parse_json_or_none(text)
+        document = parse_json_or_none(file.json_text or text)
         if isinstance(document, dict | list):
-            return open_document(title, redactor.clean_value(document)[0], key, text_columns)
+            return open_document(title, redactor.clean_value(document)[0], key, text_columns, is_file=True)
         tables = read_text_tables(title, io.StringIO(text, newline=None), redactor)
-    return _open_packed_table(title, tables[_choose_key(title, [*tables], key)], text_columns)
+    return _open_packed_table(title, tables[_choose_key(title, [*tables], key)], text_columns, is_file=True)
 
 
-def _open_packed_table(title: str, table: PackedTable, text_columns: Collection[str]) -> Table:
+def _open_packed_table(
+    title: str, table: PackedTable, text_columns: Collection[str], *, is_file: bool
+) -> Table:
     """JSON Lines can be a log too, so they get the columns of a log whose names are free."""
     own_names = [] if table.kind == "log" else [*table.columns]
     log_names = _FILE_LOG_COLUMNS if table.kind in ("log", "json_lines") else ()
@@ -101,7 +104,7 @@ def _open_packed_table(title: str, table: PackedTable, text_columns: Collection[
             writer.add_rows(table.iter_rows(scan.columns))
         else:
             writer.add_rows(_iter_rows_with_log_cells(table, scan.columns))
-        return Coverage(notes=notes)
+        return Coverage(describe_edge_rows(table) if is_file else "", notes)
 
     return Table(title, TableSchema(types, untyped_cells=replace(table, columns=untyped_columns)), read_rows)
 
@@ -115,7 +118,9 @@ def _iter_rows_with_log_cells(table: PackedTable, columns: Sequence[str]) -> Ite
         yield list(map(record.get, columns, log_cells))
 
 
-def open_document(title: str, document: JsonValue, key: str, text_columns: Collection[str] = ()) -> Table:
+def open_document(
+    title: str, document: JsonValue, key: str, text_columns: Collection[str] = (), *, is_file: bool = False
+) -> Table:
     """Return the list of records in a redacted document. `key` chooses among several."""
     if isinstance(document, dict) and "resource_changes" in document and not key:
         changes = parse_resource_changes(JsonView(document))
@@ -126,7 +131,7 @@ def open_document(title: str, document: JsonValue, key: str, text_columns: Colle
     keys = [name for name in parts if view.get_children(name)]
     table = PackedTable("records")
     table.add_records([record.raw for record in view.get_children(_choose_key(title, keys, key))])
-    return _open_packed_table(title, table, text_columns)
+    return _open_packed_table(title, table, text_columns, is_file=is_file)
 
 
 def _choose_key(title: str, keys: Sequence[str], key: str) -> str:
