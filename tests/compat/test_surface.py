@@ -37,7 +37,7 @@ def broken(release: str, kind: str, today: dict[str, Any]) -> Iterator[str]:
             for each in today[name]["needs"]
             if each not in (*released["needs"], *UNLISTED_NEEDS.get(name, ()))
             and (
-                kind not in ("settings", "actions")
+                kind not in ("settings", "actions", "routes")
                 or each.rpartition(".")[0].removesuffix("[]").removesuffix(".NAME") in ("", *released["has"])
             )
         ]
