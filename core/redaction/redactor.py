@@ -21,7 +21,7 @@ import re
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from copy import copy
 from functools import cache
@@ -148,6 +148,34 @@ class Redactor:
     def copy_with_seen_secrets(self) -> Redactor:
         """Return a redactor that also hides the copies of the secrets which this call has found so far."""
         return self.copy_with_known_secrets(map(bytes.decode, tuple(self._seen_spellings or ())))
+
+    def learn_secrets(self, text: str) -> set[str]:
+        """Note the secrets of a text that is not shown, and return the spellings that their copies can have."""
+        scanner = copy(self)
+        scanner._skipped_rule_ids |= set(_PERSONAL_DATA_KINDS)  # these have no copies, and cost the most
+        raw = strip_control_characters(text).text.encode()
+        matches, copy_values = scanner._apply_rules(raw, _MAX_DECODING_DEPTH)
+        spellings = _list_secret_spellings(raw, copy_values, matches)
+        if spellings:
+            marker_spans, _ = markers.find_markers_and_imitations(raw, [self._own_secrets_pattern])
+            self._remember_spellings(spellings, raw, marker_spans)
+        return {spelling.decode() for spelling in spellings}
+
+    @contextmanager
+    def hide_copies_found_in(self, contents: Iterable[bytes]) -> Iterator[bool]:
+        """Find the secrets of this call in JSON, and hide them in all texts of the block. Yield whether any is there."""
+        spellings = {encode_compact_json(text.decode())[1:-1]: text for text in self._seen_spellings or ()}
+        copies = {
+            spellings[content[match.start : match.end]]
+            for content in (contents if spellings else ())
+            for match in _find_secret_copies(content, spellings)
+        }
+        earlier_spellings = self._earlier_spellings
+        self._earlier_spellings = (*earlier_spellings, *copies)
+        try:
+            yield bool(copies)
+        finally:
+            self._earlier_spellings = earlier_spellings
 
     def take_copy_hider(self) -> Callable[[bytes], bytes] | None:
         """Return a function that hides, in JSON, the copies of the secrets that this call has found. Forget them.

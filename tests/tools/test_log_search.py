@@ -309,7 +309,9 @@ def test_a_search_for_the_newest_lines_reads_the_end_of_a_large_file_alone(folde
         assert whole is not None and len(whole.starts) > 4
         met = [
             number
-            for number, _ in iter_candidate_lines(file, whole, LogQuery(needs_total=False), lambda: True)
+            for number, _ in iter_candidate_lines(
+                file, whole, LogQuery(needs_total=False), lambda: True, lambda *_: None
+            )
         ]
     assert min(met) == whole.starts[-1][1] + 1
     page = logs.search(LogQuery(service="api", limit=3, needs_total=False))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from itertools import starmap
@@ -145,6 +145,10 @@ class LineFilter(Protocol):
     prefilter_regex: str
     """A pattern that the raw bytes of every matching line have in some letter case, or ''."""
     mask_markers: Callable[[str], str]
+    learn_secrets: Callable[[str], set[str]]
+    """See `Redactor.learn_secrets`."""
+    learns_without_hit: bool
+    """Whether the call learns the secrets of all skipped lines, and not only of those near a hit."""
 
     def hide_seen_secrets(self) -> None:
         """From now on, also hide the copies of the secrets that the call has found so far."""
@@ -153,11 +157,15 @@ class LineFilter(Protocol):
         """Return False if the line cannot match, without redacting it."""
 
     def select_lines(
-        self, raw_lines: Sequence[LogLine], indexes: Sequence[int], gap: int = ...
+        self,
+        raw_lines: Sequence[LogLine],
+        indexes: Sequence[int],
+        gap: int = ...,
+        secrets: Collection[str] = ...,
     ) -> dict[int, LogLine]:
         """Return the redacted lines at those `indexes` that match. `raw_lines` are in the order of their source.
 
-        `gap` is explained in `neighbours`.
+        `gap` is explained in `neighbours`. The copies of `secrets` are hidden too.
         """
 
 

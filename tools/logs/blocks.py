@@ -12,7 +12,7 @@ NUL byte or an overlong last line.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from io import BufferedReader
@@ -71,13 +71,17 @@ def build_block_index(file: BufferedReader, parse_line_time: LineTimeParser) -> 
 
 
 def iter_candidate_lines(
-    file: BufferedReader, block_index: LogBlocks, query: LogQuery, has_enough: Callable[[], bool] | None
+    file: BufferedReader,
+    block_index: LogBlocks,
+    query: LogQuery,
+    has_enough: Callable[[], bool] | None,
+    start_block: Callable[[Sequence[bytes], int], None],
 ) -> Iterator[tuple[int, bytes]]:
     """Yield the lines that may match the query, with their line numbers.
 
     If `has_enough` is given, only the newest lines matter. If the blocks are also in time order, they are
     read from the end, blocks outside the window are skipped, and reading stops after a block once
-    `has_enough` returns true.
+    `has_enough` returns true. `start_block` is that of `LineCollector`.
     """
     prefilter = _compile_json_record_prefilter(query)
     blocks = [
@@ -96,12 +100,14 @@ def iter_candidate_lines(
             or (query.start is not None and end_time is not None and end_time < query.start)
         ):
             continue
-        file.seek(offset)
+        previous_size = min(offset, BLOCK_BYTES)
+        file.seek(offset - previous_size)
+        contents = [file.read(size) for size in (previous_size, end_offset - offset, BLOCK_BYTES)]
+        if prefilter:
+            start_block(contents, lines_before)
         yield from (
             (line_number, line)
-            for line_number, _, line in iter_matching_block_lines(
-                file.read(end_offset - offset), lines_before, prefilter
-            )
+            for line_number, _, line in iter_matching_block_lines(contents[1], lines_before, prefilter)
         )
         if newest_first and has_enough is not None and has_enough():
             return

@@ -14,7 +14,7 @@ import heapq
 import io
 import os
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from copy import copy
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -37,6 +37,7 @@ from interlock.tools.logs.line_queue import LineQueue
 from interlock.tools.logs.lines import parse_json_log_line, parse_log_line
 from interlock.tools.logs.match import MatchOutcome, MaySee, can_show_line, match_line_against_query
 from interlock.tools.logs.redacted_search import search_local_lines
+from interlock.tools.logs.skipped_secrets import SkippedSecrets
 from interlock.tools.logs.traces import StackTrace
 from interlock.tools.read_redaction import ReadRedaction
 
@@ -162,7 +163,11 @@ class JsonLinesLogs:
             return collector.total - total_before >= limit
 
         for line_number, raw_line in iter_candidate_lines(
-            file, block_index, collector.query, None if collector.query.needs_total else has_enough_lines
+            file,
+            block_index,
+            collector.query,
+            None if collector.query.needs_total else has_enough_lines,
+            collector.start_block,
         ):
             if not raw_line.strip():
                 continue
@@ -207,6 +212,8 @@ class LineCollector:
     previous_time: datetime | None = None
     private_key_frame: PrivateKeyTracker = field(default_factory=PrivateKeyTracker)
     _queue: LineQueue[_Candidate] | None = field(init=False)
+    _skipped_secrets: SkippedSecrets | None = None
+    _lines_before_block: int = 0
 
     def __post_init__(self) -> None:
         self._queue = LineQueue(self.query.line_filter) if self.query.line_filter else None
@@ -216,6 +223,14 @@ class LineCollector:
         self._flush_pending_trace()
         self.settle_queued_lines(is_end=True)
         self.previous_time, self.private_key_frame = None, PrivateKeyTracker()
+        self._skipped_secrets = None
+
+    def start_block(self, contents: Sequence[bytes], lines_before: int) -> None:
+        """Announce a block whose lines a prefilter chooses. `SkippedSecrets` explains `contents`."""
+        line_filter = self.query.line_filter
+        if line_filter and line_filter.has_criteria:
+            self._skipped_secrets = SkippedSecrets(line_filter, contents)
+            self._lines_before_block = lines_before
 
     def add_line(self, line: LogLine | None) -> None:
         """Count a line, and store it if it matches the query.
@@ -226,6 +241,9 @@ class LineCollector:
         if line is None:
             self.unparsed_count += 1
             return
+        if self._skipped_secrets and self._queue:
+            row_index = line.line_no - self._lines_before_block - 1
+            self._queue.add_secrets(self._skipped_secrets.list_copies(row_index, line))
         timestamp = self.previous_time = line.at or self.previous_time
         if self.private_key_frame.is_key_body_line(line.message) or (
             self.trace and self.trace.try_append_row(line)

@@ -2,13 +2,13 @@
 
 Threat: a line is found, counted or left out because of a part of a secret.
 Mechanism: a line is redacted before it is matched, and its markers match nothing. Only lines that pass a
-prefilter are redacted at all.
+prefilter are redacted at all. The readers pass on the secrets that the skipped lines name.
 Guarantee: the matches are the same as from redacting every line.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from itertools import chain
 
@@ -46,6 +46,8 @@ class RedactedLineFilter:
         )
         self.store_gets_criteria = store_gets_criteria
         text_regex = build_word_prefilter(query)
+        self.learn_secrets = redaction.redactor.learn_secrets
+        self.learns_without_hit = query.redacts_every_line or bool(query.regex and not text_regex)
         if (
             query.regex
             and not text_regex
@@ -81,11 +83,15 @@ class RedactedLineFilter:
         return self._prefilter.search(visible_text.casefold()) is not None
 
     def select_lines(
-        self, raw_lines: Sequence[LogLine], indexes: Sequence[int], gap: int = NARROW_GAP
+        self,
+        raw_lines: Sequence[LogLine],
+        indexes: Sequence[int],
+        gap: int = NARROW_GAP,
+        secrets: Collection[str] = (),
     ) -> dict[int, LogLine]:
         index_runs = list(iter_index_runs(raw_lines, indexes, gap))
         line_runs = [[self._mask_key_line(raw_lines[index]) for index in run] for run in index_runs]
-        redacted_runs = redact_line_runs(line_runs, self._redactor)
+        redacted_runs = redact_line_runs(line_runs, self._redactor.copy_with_known_secrets(secrets))
         redacted_lines = dict(
             zip(chain.from_iterable(index_runs), chain.from_iterable(redacted_runs), strict=True)
         )

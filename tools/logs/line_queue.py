@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Generic, TypeVar
 
 from interlock.tools.logs.backend import LineFilter, LogLine
-from interlock.tools.logs.neighbours import NARROW_GAP, WIDE_GAP, can_be_row, count_neighbours
+from interlock.tools.logs.neighbours import (
+    NARROW_GAP,
+    WIDE_GAP,
+    can_be_row,
+    count_neighbours,
+    needs_neighbours,
+)
 
-_BATCH_LINES = 250
+BATCH_LINES = 250
 """The redactor hides the copies of at most 500 secrets in one call."""
 NoteT = TypeVar("NoteT")
 
@@ -20,22 +27,31 @@ class LineQueue(Generic[NoteT]):
     ) -> None:
         self._gap = gap
         self._added_count = 0
+        self._has_skipped_line = False
         self._line_filter = line_filter
         self._is_newest_first = is_newest_first
         self._lines: list[LogLine] = []
         self._notes: dict[int, NoteT] = {}
+        self._secrets: set[str] = set()
+        self._previous_secrets: set[str] = set()
 
     @property
     def is_due(self) -> bool:
         """Whether enough lines are new. In a long document, that keeps the work linear."""
-        return self._added_count >= max(_BATCH_LINES, len(self._lines) // 2)
+        return self._added_count >= max(BATCH_LINES, len(self._lines) // 2)
 
     def add_line(self, line: LogLine, note: NoteT | None) -> None:
         """Add the next line. Without a note, it is only a neighbour."""
         if note is not None:
             self._notes[len(self._lines)] = note
+        else:
+            self._has_skipped_line = True
         self._lines.append(line)
         self._added_count += 1
+
+    def add_secrets(self, spellings: Iterable[str]) -> None:
+        """Hide these in the waiting lines and in the next batch."""
+        self._secrets.update(spellings)
 
     def take_matches(self, *, is_end: bool = False) -> list[tuple[LogLine, NoteT]]:
         """Return the candidates that match, in order. One that waits for its neighbours stays, with all later ones."""
@@ -43,7 +59,10 @@ class LineQueue(Generic[NoteT]):
         self._added_count = 0
         stop = line_count if is_end else self._find_first_waiting_index()
         indexes = [index for index in self._notes if index < stop]
+        self._learn_skipped_secrets()
         lines_by_index = self._select_lines(indexes)
+        if indexes or not self._notes:
+            self._previous_secrets, self._secrets = self._secrets, set()
         matches = [
             (lines_by_index[index], self._notes[index]) for index in indexes if index in lines_by_index
         ]
@@ -53,6 +72,18 @@ class LineQueue(Generic[NoteT]):
         del self._lines[:dropped_count]
         self._notes = {index - dropped_count: note for index, note in self._notes.items() if index >= stop}
         return matches
+
+    def _learn_skipped_secrets(self) -> None:
+        line_filter = self._line_filter
+        has_skipped_lines = line_filter.has_criteria and self._has_skipped_line
+        if not (has_skipped_lines and (self._notes or line_filter.learns_without_hit)):
+            return
+        lines = reversed(self._lines) if self._is_newest_first else self._lines
+        # One container's rows stay together, so that its documents are whole.
+        ordered_lines = sorted(lines, key=lambda line: line.host if line.native_id else "")
+        texts = [line.text for line in ordered_lines]
+        texts += [line.message for line in ordered_lines if line.fields and needs_neighbours(line)]
+        self.add_secrets(line_filter.learn_secrets("\n".join(texts)))
 
     def _find_first_waiting_index(self) -> int:
         """Find the first candidate whose document may go on after the last line."""
@@ -72,9 +103,12 @@ class LineQueue(Generic[NoteT]):
             indexes = [index for index in indexes if index not in unchecked_lines]
         if not indexes:
             return unchecked_lines
+        secrets = self._secrets | self._previous_secrets
         if not self._is_newest_first:
-            return unchecked_lines | self._line_filter.select_lines(self._lines, indexes, self._gap)
+            return unchecked_lines | self._line_filter.select_lines(self._lines, indexes, self._gap, secrets)
         last_index = len(self._lines) - 1
         reversed_indexes = [last_index - index for index in reversed(indexes)]
-        selected_lines = self._line_filter.select_lines(self._lines[::-1], reversed_indexes, self._gap)
+        selected_lines = self._line_filter.select_lines(
+            self._lines[::-1], reversed_indexes, self._gap, secrets
+        )
         return unchecked_lines | {last_index - index: line for index, line in selected_lines.items()}

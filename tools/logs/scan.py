@@ -13,7 +13,7 @@ from __future__ import annotations
 import re
 from collections import deque
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from io import BufferedReader
 from itertools import chain, islice, tee
@@ -53,6 +53,7 @@ class _Block:
     content: bytes
     lines_before: int
     line_count: int
+    next_content: bytes = b""
 
 
 class FileScan:
@@ -79,7 +80,7 @@ class FileScan:
         pending_blocks: deque[_Block] = deque()
         pending_line_count = 0
         self._last_parsed_number = lines_before
-        for block in _iter_file_blocks(file, lines_before):
+        for block in _link_blocks(_iter_file_blocks(file, lines_before)):
             if block.lines_before == lines_before:
                 self._sample_first_block(block)
                 self._report_unsplit_lines(block)
@@ -118,6 +119,9 @@ class FileScan:
             self._collector.notes.append(report_partial_read("logs", problem))
 
     def _count_or_parse_block(self, block: _Block, *, may_be_shown: bool) -> None:
+        if self._prefilter:
+            contents = (self._previous_block, block.content, block.next_content)
+            self._collector.start_block(contents, block.lines_before)
         # A private key that was logged line by line can be recognised only from the surrounding lines.
         if self._collector.private_key_frame.is_in_key or b"PRIVATE KEY" in block.content:
             self._collect_block_lines(block, None)
@@ -228,6 +232,19 @@ def _may_have_overlong_line(block: _Block) -> bool:
     step = MAX_LINE_BYTES // 2
     offsets = range(0, len(block.content) - step + 1, step)
     return any(block.content.find(b"\n", offset, offset + step) < 0 for offset in offsets)
+
+
+def _link_blocks(blocks: Iterator[_Block]) -> Iterator[_Block]:
+    """Give each block the content of the next. The last good block of a damaged file is still yielded."""
+    block = next(blocks, None)
+    while block:
+        try:
+            next_block = next(blocks, None)
+        except (OSError, EOFError):
+            yield block
+            raise
+        yield replace(block, next_content=next_block.content) if next_block else block
+        block = next_block
 
 
 def _iter_file_blocks(file: BufferedReader, lines_before: int) -> Iterator[_Block]:

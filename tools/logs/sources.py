@@ -131,7 +131,8 @@ class LogSources(NamedSources[LogSourceSettings]):
         store, may_see = self._open_store_for_query(name, request.query)
         if not isinstance(store, CountingStore):
             raise BadInput(
-                f"{name} cannot count on its side", hint="count the table logs, in shorter windows"
+                f"{name} cannot count on its side",
+                hint="count the table logs, with a level or a LIKE in WHERE, or in shorter windows",
             )
         if not (self._redaction and self._redaction.can_search_unredacted(LOG_SOURCE_PREFIX + name)):
             require_safe_request(request, self.configured[name])

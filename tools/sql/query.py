@@ -29,7 +29,7 @@ nodes: name, labels, doc, ready, unschedulable, cpu_allocatable_cores, memory_al
 their unfinished pods cpu_request_cores, memory_request_gib, gpus_requested, pod_count
 events: namespace, type, reason, object_kind, object_name, message, occurrences, first_at, last_at
 logs, logs('STORE' or 'pods'): ts, namespace, workload, pod, container, level, status (HTTP), duration_ms, message (the \
-line), fields (JSON or logfmt: fields->>'user.id'; an access log has method, path). Limit namespace, workload, container and ts in WHERE
+line), full_text (with a store's fields), fields (JSON or logfmt: fields->>'user.id'; an access log has method, path). Limit namespace, workload, container and ts in WHERE
 log_counts('STORE', by := 'namespace,LABEL', minutes := 60, step_seconds := 60, text := ''): ts, each label, lines; if logs has too many
 metrics('PromQL, or a question of metrics_measure', minutes := N (required; 0: now), and that tool's other arguments, such as namespace := 'x'): ts, labels, value
 plan('workspace or attached file'): address, module, type, action (no-op, read, create, update, replace, delete); a \

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import inspect
 import re
+import zlib
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import replace
@@ -21,7 +22,7 @@ from interlock.tools.sql.messages import Scan, TableCall, TableSchema
 from interlock.tools.sql.process import QueryLimit, run_engine
 from interlock.tools.sql.result import Cell, ResultColumn, SqlResult, TableRead
 from interlock.tools.sql.tables import cluster, evidence, files, log_counts, logs
-from interlock.tools.sql.tables.table import Table
+from interlock.tools.sql.tables.table import Coverage, Table
 from interlock.tools.tool import Context
 
 TABLES: dict[str, Callable[..., Table]] = {
@@ -117,11 +118,11 @@ class QuerySession:
     def read_tables(self, scans: dict[str, Scan]) -> dict[str, list[bytes]]:
         self._held_places.enter_context(self._readers.hold_place())
         budget = ReadBudget()
-        writers = {name: RowWriter(budget) for name in self._tables if name in scans}
-        for name, writer in writers.items():
+        writers: dict[str, RowWriter] = {}
+        for name in filter(scans.__contains__, self._tables):
             table = self._tables[name]
-            coverage = table.read_rows(self._check_scan(scans[name], table), writer)
-            writer.pack_rows()
+            writer, coverage = self._read_table(table, self._check_scan(scans[name], table), budget)
+            writers[name] = writer
             self._reads.append(TableRead(table=table.title, rows=writer.row_count, scope=coverage.scope))
             self._notes += coverage.notes
         if hide_copies := self._context.redaction.redactor.take_copy_hider():
@@ -129,6 +130,20 @@ class QuerySession:
                 if self._tables[name].is_source:
                     writer.rewrite_batches(hide_copies)
         return {name: writer.batches for name, writer in writers.items()}
+
+    def _read_table(self, table: Table, scan: Scan, budget: ReadBudget) -> tuple[RowWriter, Coverage]:
+        """Read again if a text may have matched the copy of a secret, because the row count would confirm a guess."""
+
+        def read_rows() -> tuple[RowWriter, Coverage]:
+            writer = RowWriter(budget)
+            coverage = table.read_rows(scan, writer)
+            writer.pack_rows()
+            return writer, coverage
+
+        writer, coverage = read_rows()
+        contents = map(zlib.decompress, coverage.matched_batches)
+        with self._context.redaction.redactor.hide_copies_found_in(contents) as has_copies:
+            return read_rows() if has_copies else (writer, coverage)
 
     def _check_scan(self, scan: Scan, table: Table) -> Scan:
         """A source gets only plain names. The engine may have put one together that the call's checks never saw."""

@@ -28,14 +28,24 @@ ROWS = [
 ]
 
 
+SECRET = WORLDS[1][0]
+COPY_ROWS = [f"INFO login password={SECRET}", f"WARN reconnecting with {SECRET} again"]
+FILLER_ROWS = ["INFO all is well"] * 4_000
+
+
+@pytest.fixture
+def rows():
+    return ROWS
+
+
 @pytest.fixture(params=["files", "loki", "pods"])
-def source(request, tmp_path, serve, product):
-    """Return a client whose only log holds `ROWS`, the arguments that search it, and the time of its first line."""
-    times = [minutes_ago(30) + timedelta(milliseconds=index) for index in range(len(ROWS))]
+def source(request, rows, tmp_path, serve, product):
+    """Return a client whose only log holds `rows`, the arguments that search it, and the time of its first line."""
+    times = [minutes_ago(30) + timedelta(milliseconds=index) for index in range(len(rows))]
     if request.param == "pods":
         tree = request.getfixturevalue("tree")
         tree.objects("shop", "pods", request.getfixturevalue("make_pod")("web", "shop"))
-        log = "".join(map(format_container_row, times, ROWS)).replace(" stdout F", "")
+        log = "".join(map(format_container_row, times, rows)).replace(" stdout F", "")
         tree.log("shop", "web", "api.log", log.encode())
         with create_replay_server(tree.replay(minutes_ago(0))) as server:
             yield (
@@ -45,11 +55,11 @@ def source(request, tmp_path, serve, product):
             )
         return
     if request.param == "files":
-        (tmp_path / "app.log").write_text("".join(map(format_container_row, times, ROWS)))
+        (tmp_path / "app.log").write_text("".join(map(format_container_row, times, rows)))
         settings = {"kind": "files", "paths": [str(tmp_path / "app.log")]}
     else:
         shelf = STAND_INS["loki"](serve)
-        shelf.write(list(map(Written, times, ROWS)))
+        shelf.write(list(map(Written, times, rows)))
         settings = dict(shelf.settings)
     yield product({"prod": settings}, redaction=NO_RIGHT), {}, times[0]
 
@@ -72,7 +82,7 @@ def test_sql_and_search_count_alike_and_state_the_oldest_line(source):
         "1111",
         "ord_77",
     ]
-    counts = count_in_all_lines(runtime, [f"contains(lower(message), '{text.lower()}')" for text in texts])
+    counts = count_in_all_lines(runtime, [f"contains(lower(full_text), '{text.lower()}')" for text in texts])
     searches = [runtime.call_tool("log_search", {"text": text, **scope}) for text in texts]
     assert counts.data["rows"] == [[search.data["total"] for search in searches]], texts
     assert f"{first_time:%H:%M:%S}" in counts.text
@@ -80,29 +90,67 @@ def test_sql_and_search_count_alike_and_state_the_oldest_line(source):
 
 
 @pytest.mark.parametrize("source", ["files", "loki"], indirect=True)
-def test_a_condition_that_the_reader_gets_keeps_its_meaning(source):
+def test_a_condition_that_the_reader_gets_keeps_its_meaning(source, request):
     runtime, _, _ = source
-    conditions = ["level = 'error'", "message LIKE '%ord_77%'", "message ILIKE '%LATE order%'"]
+    conditions = [
+        "level = 'error'",
+        "full_text LIKE '%ord_77%'",
+        "message LIKE '%ord_77%'",
+        "message ILIKE '%LATE order%'",
+    ]
     conditions += ["contains(message, 'ann.lee@example.com')", "message LIKE '%absent%'"]
     (counts,) = count_in_all_lines(runtime, conditions).data["rows"]
     for condition, count in zip(conditions, counts, strict=True):
         query = f"SELECT count(*) FROM logs WHERE {WINDOW} AND {condition}"
         result = runtime.call_tool("sql_query", {"query": query}).data
         assert (result["rows"], result["missing"]) == ([[count]], []), condition
-        assert not count or result["reads"][0]["rows"] < len(ROWS) / 2, condition
+        if count and request.node.callspec.id == "files":
+            assert result["reads"][0]["rows"] < len(ROWS) / 2, condition
 
 
-def test_like_finds_a_part_of_a_word_in_the_fields_of_a_store_that_indexes_words(product, serve):
+@pytest.mark.parametrize("rows", [COPY_ROWS])
+def test_no_search_shows_or_finds_a_copy(source):
+    runtime, scope, _ = source
+    for criteria in ({"text": "reconnecting"}, {"regex": r"[g]\s[w]"}):
+        assert "with <secret:" in runtime.call_tool("log_search", criteria | scope).text
+    assert runtime.call_tool("log_search", {"text": f"with {SECRET[:4]}", **scope}).data["total"] == 0
+
+
+@pytest.mark.parametrize(
+    ("source", "rows"),
+    [
+        ("files", [COPY_ROWS[1], *FILLER_ROWS, COPY_ROWS[0]]),
+        ("loki", [COPY_ROWS[1], *FILLER_ROWS[:600], COPY_ROWS[0]]),
+        ("pods", [*FILLER_ROWS, COPY_ROWS[1], *FILLER_ROWS, COPY_ROWS[0]]),
+    ],
+    indirect=["source"],
+)
+def test_no_condition_shows_a_distant_copy_or_confirms_a_guess(source):
+    runtime, _, _ = source
+    query = f"SELECT message FROM logs WHERE {WINDOW} AND "
+    assert "with <secret:" in runtime.call_tool("sql_query", {"query": query + "level = 'warn'"}).text
+    queries = [f"{query} message LIKE '%{guess}%'" for guess in (SECRET[:4], "Rb8x")]
+    results = [runtime.call_tool("sql_query", {"query": query}).data for query in queries]
+    assert results[0]["rows"] == results[1]["rows"] == []
+    assert results[0]["reads"][0]["rows"] == results[1]["reads"][0]["rows"]
+
+
+def test_only_full_text_has_the_fields_of_a_store_and_a_note_counts_them(product, serve):
     elastic = Elastic()
     elastic.add("logs-1", minutes_ago(5).isoformat(), "charge failed", order_id="order77")
     elastic.add("logs-1", minutes_ago(5).isoformat(), "refund of order77")
     runtime = product({"prod": {"kind": "elasticsearch", "url": serve(elastic), "index": "logs-*"}})
-    query = f"SELECT count(*) FROM logs WHERE {WINDOW} AND message LIKE '%der7%'"
-    assert runtime.call_tool("sql_query", {"query": query}).data["rows"] == [[2]]
+    query = f"SELECT message FROM logs WHERE {WINDOW} AND {{}} LIKE '%der7%' ORDER BY 1"
+    evidence = runtime.call_tool("sql_query", {"query": query.format("full_text")})
+    assert evidence.data["rows"] == [["charge failed"], ["refund of order77"]]
+    evidence = runtime.call_tool("sql_query", {"query": query.format("message")})
+    assert evidence.data["rows"] == [["refund of order77"]]
+    assert "1 further line" in evidence.text and "full_text" in evidence.text
 
 
 def test_a_like_beyond_the_scan_is_partial_and_a_level_is_not(product, serve):
-    rows = ["ERROR declined ord_55501234", *["INFO all is well"] * 300, "INFO paid ord-555012345"]
+    rows = ["ERROR declined id=ord_55501234", COPY_ROWS[1], *FILLER_ROWS[:300]]
+    rows += ["INFO paid ord-555012345", COPY_ROWS[0]]
     shelf = STAND_INS["loki"](serve)
     shelf.write([Written(minutes_ago(30 - index / 20), row) for index, row in enumerate(rows)])
     runtime = product({"prod": {**shelf.settings, "scan_lines": 100}}, redaction=INITIAL_REDACTION_SETTINGS)
@@ -112,6 +160,12 @@ def test_a_like_beyond_the_scan_is_partial_and_a_level_is_not(product, serve):
     assert evidence.text.startswith("Partial") and "whole word" in evidence.text
     evidence = runtime.call_tool("sql_query", {"query": query + "level = 'error'"})
     assert (evidence.data["rows"], evidence.data["missing"]) == ([[1]], [])
+    evidence = runtime.call_tool("sql_query", {"query": query + "(fields->>'id') = 'ord_55501234'"})
+    assert evidence.data["rows"] == [[1]]
+    evidence = runtime.call_tool("sql_query", {"query": query + "level = 'warn' AND message LIKE '%Rb8w%'"})
+    assert (evidence.data["rows"], evidence.data["missing"]) == ([[0]], [])
+    evidence = runtime.call_tool("sql_query", {"query": query + "message LIKE '%well%'"})
+    assert "`ts`" in evidence.text and "`end`" not in evidence.text
 
 
 def test_a_secret_that_the_engine_puts_together_goes_to_no_reader():

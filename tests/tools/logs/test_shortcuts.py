@@ -10,6 +10,7 @@ import pytest
 
 from interlock.core.clusters.log_redaction import redact_log
 from interlock.core.redaction.rules import load_all_redaction_rules
+from interlock.core.text.untrusted import Untrusted
 from interlock.tools.logs.backend import LogQuery
 from interlock.tools.logs.line_filter import RedactedLineFilter
 from interlock.tools.logs.line_redaction import replace_line_text
@@ -84,6 +85,45 @@ def test_a_scan_of_raw_bytes_finds_what_full_redaction_finds(tmp_path, seed):
             line_filter = RedactedLineFilter(LogQuery(regex=regex), REDACTION)
             skipped_count += not line_filter.may_match(parse_log_line("INFO tick").to_log_line("", 0))
     assert skipped_count > 3 * number
+
+
+WRAPPERS = {
+    "dated": "2026-12-01 10:00:00,123 INFO {}".format,
+    "container": "2026-12-01T10:00:00.1Z stdout F {}".format,
+    "json": lambda row: json.dumps({"time": "2026-12-01T10:00:00Z", "msg": row}),
+    "docker": lambda row: json.dumps({"log": f"{row}\n", "stream": "stdout", "time": "2026-12-01T10:00:00Z"}),
+}
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("wrapper", WRAPPERS)
+def test_a_hit_hides_the_secrets_that_skipped_lines_name(tmp_path, wrapper):
+    generator = random.Random(wrapper)
+    hidden_count = 0
+    differences = []
+    for number, example in enumerate([*list_examples(1), 'login password="correct horse 9 staple"']):
+        values = [example[span.start : span.end] for span in REDACTOR.clean(Untrusted(example)).spans]
+        copies = [f"WARN retrying 77 {value} again" for value in values if "\n" not in value]
+        parts = [example.split("\n"), ["INFO all is well"] * 6, copies][:: generator.choice([1, -1])]
+        rows = [WRAPPERS[wrapper](row) for part in parts for row in part]
+        store = open_file_store(tmp_path / str(number), rows)
+        regex = generator.choice(["retrying", r"[g]\s[7][7]\s"])
+        _, full_lines = search_file(store, LogQuery(regex=f"{regex}|.^"))
+        _, lines = search_file(store, LogQuery(regex=regex))
+        hidden_count += "<secret:copy" in str(full_lines)
+        # The raw line can name a secret that its parsed form does not.
+        for (_, text), (_, full_text) in zip(lines, full_lines, strict=True):
+            differences += [example for value in values if value in text and value not in full_text]
+    assert differences == []
+    assert hidden_count > 20
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("step", [1, -1])
+def test_a_hit_learns_from_the_next_and_the_previous_block(tmp_path, step):
+    rows = [f"INFO login password={SECRET}", *["INFO " + "well " * 1_200] * 200, f"WARN retrying {SECRET}"]
+    store = open_file_store(tmp_path / "logs", rows[::step])
+    assert search_file(store, LogQuery(text=f"retrying {SECRET[:4]}"))[1] == []
 
 
 def build_block(generator, example):

@@ -24,7 +24,7 @@ LOG_TYPES = {
     "message": TEXT,
     "fields": JSON,
 }
-FREE_TEXT_COLUMNS = frozenset({"message", "fields"})
+FREE_TEXT_COLUMNS = frozenset({"message", "full_text", "fields"})
 """A query that uses one of these needs redacted lines. The other cells are times, names, levels and small numbers."""
 _DURATION_NAME_PATTERN = re.compile(
     r"(?i)(?:duration|latency|elapsed|took|(?:response|request)_?time)_?(ms|s|seconds|)"
@@ -54,6 +54,7 @@ def iter_log_rows(
     for at, text in lines:
         cells[TIME_COLUMN] = at
         cells["message"] = known_cells.get("message", text)
+        cells["full_text"] = known_cells.get("full_text", text)
         if needs_level:
             cells["level"] = parse_log_line(text).level or None
         if needs_fields:

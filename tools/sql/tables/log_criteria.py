@@ -29,6 +29,8 @@ def choose_texts(scan: Scan, column: str, redactor: Redactor) -> tuple[str, str]
     The engine can put a text together that the call's checks never saw. A secret in it goes to no reader.
     """
     patterns = scan.patterns.get(column, ())
+    if column == "full_text":  # it starts with the message
+        patterns += scan.patterns.get("message", ())
     for pattern in patterns:
         if pattern in dict(redactor.iter_personal_values(pattern)).values():
             return pattern, pattern

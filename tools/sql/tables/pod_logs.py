@@ -44,9 +44,12 @@ def read_pod_logs(context: Context, scan: Scan, writer: RowWriter) -> Coverage:
     pod_count = len({id(container.pod) for container in all_containers})
     origin = f"what the cluster still keeps of {format_count(pod_count, 'pod')}"
     reach = f"oldest line read: {format_time(min(at for _, at in first_times))}" if first_times else ""
-    caution = HIDDEN_TEXT_NOTE if scan.patterns.get("message") else ""
+    has_text = scan.patterns.get("message") or scan.patterns.get("full_text")
+    caution = HIDDEN_TEXT_NOTE if has_text else ""
     notes = [*_describe_limits(all_containers, scan), *_describe_late_starts(first_times, scan)]
-    return Coverage("; ".join(filter(None, (origin, place, reach, caution))), notes)
+    scope = "; ".join(filter(None, (origin, place, reach, caution)))
+    writer.pack_rows()
+    return Coverage(scope, notes, writer.batches if has_text else ())
 
 
 def _describe_late_starts(first_times: Sequence[tuple[_Run, datetime]], scan: Scan) -> Iterator[str]:
@@ -127,7 +130,7 @@ def _read_runs(scope: ClusterScope, runs: Sequence[_Run], writer: RowWriter) -> 
     scan = scope.scan
     first_times = []
     redaction = scope.context.redaction
-    text, _ = choose_texts(scan, "message", redaction.hidden_values.redactor)
+    text, _ = choose_texts(scan, "full_text", redaction.hidden_values.redactor)
     is_personal_value = redaction.hidden_values.mark_personal_values(text) != text
     row_builder = PodRowBuilder(scan, redaction.redactor, "" if is_personal_value else text)
     failures: dict[str, InterlockError] = {}

@@ -23,7 +23,7 @@ from interlock.tools.sql.tables.log_columns import FREE_TEXT_COLUMNS, iter_log_r
 _BLOCK_LINES, _NEIGHBOUR_LINES = 4_000, 200
 _ESCAPE_BEFORE_ADDRESS_PATTERN = re.compile(r"\\[\w.+%'&=-]*?(?:@|%40)")
 """The address can take the escape's letter with it, and the line is then no longer JSON."""
-_PARSED_COLUMNS = frozenset({"ts", "level", "status", "duration_ms", "message"})
+_PARSED_COLUMNS = frozenset({"ts", "level", "status", "duration_ms", "message", "full_text"})
 _Rows = Iterable[Sequence[object]]
 
 
@@ -79,7 +79,7 @@ class PodRowBuilder:
     def _build_rows_without_secrets(
         self, lines: list[str], texts: list[str], cells: Mapping[str, object]
     ) -> _Rows:
-        if self._scan.json_keys and "message" not in self._scan.columns:
+        if self._scan.json_keys and {"message", "full_text"}.isdisjoint(self._scan.columns):
             fields = pick_fields(texts, self._scan.json_keys)
             if not _may_have_address(encode_compact_json(fields).decode()):
                 return self._join_columns(lines, fields, cells)

@@ -20,6 +20,8 @@ class Coverage:
 
     scope: str = ""
     notes: list[str] = field(default_factory=list)
+    matched_batches: Sequence[bytes] = ()
+    """The packed lines that the reader has chosen or counted by a text of the query."""
 
 
 @dataclass(frozen=True)
