@@ -119,7 +119,7 @@ class FileScan:
             self._collector.notes.append(report_partial_read("logs", problem))
 
     def _count_or_parse_block(self, block: _Block, *, may_be_shown: bool) -> None:
-        if self._prefilter:
+        if self._prefilter or self._collector.query.criteria.regex:  # all patterns see the same text
             contents = (self._previous_block, block.content, block.next_content)
             self._collector.start_block(contents, block.lines_before)
         # A private key that was logged line by line can be recognised only from the surrounding lines.
