@@ -153,6 +153,9 @@ class LineFilter(Protocol):
     def hide_seen_secrets(self) -> None:
         """From now on, also hide the copies of the secrets that the call has found so far."""
 
+    def is_decided_by_plain_words(self, raw_line: LogLine) -> bool:
+        """Return whether the message matches even without its long words of mixed characters."""
+
     def may_match(self, raw_line: LogLine) -> bool:
         """Return False if the line cannot match, without redacting it."""
 

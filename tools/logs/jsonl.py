@@ -37,7 +37,7 @@ from interlock.tools.logs.line_queue import LineQueue
 from interlock.tools.logs.lines import parse_json_log_line, parse_log_line
 from interlock.tools.logs.match import MatchOutcome, MaySee, can_show_line, match_line_against_query
 from interlock.tools.logs.redacted_search import search_local_lines
-from interlock.tools.logs.skipped_secrets import SkippedSecrets
+from interlock.tools.logs.skipped_secrets import CopyLister, SkippedSecrets
 from interlock.tools.logs.traces import StackTrace
 from interlock.tools.read_redaction import ReadRedaction
 
@@ -49,8 +49,8 @@ Smaller files are parsed completely, which takes less than a second.
 """
 LOG_FILE_SUFFIXES = frozenset({".jsonl", ".ndjson", ".log"})
 _MAX_FIELD_LENGTH, _MAX_FIELDS = 100, 20
-_HeapEntry = tuple[float, tuple[str, int], LogLine]
-_Candidate = tuple[datetime | None, MatchOutcome, bool]
+_HeapEntry = tuple[float, tuple[str, int], LogLine, CopyLister | None]
+_Candidate = tuple[datetime | None, MatchOutcome, bool, CopyLister | None]
 """A line's time, whether it states its namespace, and whether the asker may see that."""
 
 
@@ -213,24 +213,24 @@ class LineCollector:
     private_key_frame: PrivateKeyTracker = field(default_factory=PrivateKeyTracker)
     _queue: LineQueue[_Candidate] | None = field(init=False)
     _skipped_secrets: SkippedSecrets | None = None
-    _lines_before_block: int = 0
 
     def __post_init__(self) -> None:
         self._queue = LineQueue(self.query.line_filter) if self.query.line_filter else None
+        if self.query.line_filter and self.query.line_filter.has_criteria:
+            self._skipped_secrets = SkippedSecrets(self.query.line_filter, self.query)
 
     def start_new_file(self) -> None:
         """Reset the state for a new file, so that its first line does not continue the previous file."""
         self._flush_pending_trace()
         self.settle_queued_lines(is_end=True)
         self.previous_time, self.private_key_frame = None, PrivateKeyTracker()
-        self._skipped_secrets = None
+        if self._skipped_secrets:
+            self._skipped_secrets.end_file()
 
     def start_block(self, contents: Sequence[bytes], lines_before: int) -> None:
-        """Announce a block whose lines a prefilter chooses. `SkippedSecrets` explains `contents`."""
-        line_filter = self.query.line_filter
-        if line_filter and line_filter.has_criteria:
-            self._skipped_secrets = SkippedSecrets(line_filter, contents)
-            self._lines_before_block = lines_before
+        """Announce a block whose lines a prefilter chooses. `contents` are the bytes before, of and after it."""
+        if self._skipped_secrets:
+            self._skipped_secrets.start_block(contents, lines_before)
 
     def add_line(self, line: LogLine | None) -> None:
         """Count a line, and store it if it matches the query.
@@ -241,9 +241,10 @@ class LineCollector:
         if line is None:
             self.unparsed_count += 1
             return
+        list_copies = None
         if self._skipped_secrets and self._queue:
-            row_index = line.line_no - self._lines_before_block - 1
-            self._queue.add_secrets(self._skipped_secrets.list_copies(row_index, line))
+            copies, list_copies = self._skipped_secrets.examine_line(line)
+            self._queue.add_secrets(copies)
         timestamp = self.previous_time = line.at or self.previous_time
         if self.private_key_frame.is_key_body_line(line.message) or (
             self.trace and self.trace.try_append_row(line)
@@ -253,7 +254,7 @@ class LineCollector:
         if self.query.merges_traces and is_level_at_least(line.level, self.query.level):
             self.trace, self._trace_at = StackTrace(line), timestamp
         else:
-            self._collect_line_if_matching(line, timestamp)
+            self._collect_line_if_matching(line, timestamp, list_copies)
 
     def note_first_time(self, timestamp: datetime | None) -> None:
         """Note where the read of a file starts. A later line must not decide this, because a prefilter chose it."""
@@ -275,7 +276,9 @@ class LineCollector:
             trace, self.trace = self.trace, None
             self._collect_line_if_matching(trace.merged_line, self._trace_at)
 
-    def _collect_line_if_matching(self, line: LogLine, timestamp: datetime | None) -> None:
+    def _collect_line_if_matching(
+        self, line: LogLine, timestamp: datetime | None, list_copies: CopyLister | None = None
+    ) -> None:
         match_outcome = match_line_against_query(line, self.query)
         line_filter = self.query.line_filter
         if self._queue is None or line_filter is None:
@@ -283,13 +286,22 @@ class LineCollector:
                 self._count_match(line, timestamp, match_outcome, can_show_line(line, self.may_see))
             return
         is_candidate = match_outcome != "no" and line_filter.may_match(line)
-        candidate = (timestamp, match_outcome, can_show_line(line, self.may_see)) if is_candidate else None
+        candidate = (
+            (timestamp, match_outcome, can_show_line(line, self.may_see), list_copies)
+            if is_candidate
+            else None
+        )
         self._queue.add_line(line, candidate)
         if self._queue.is_due:
             self.settle_queued_lines()
 
     def _count_match(
-        self, line: LogLine, timestamp: datetime | None, match_outcome: MatchOutcome, can_show: bool
+        self,
+        line: LogLine,
+        timestamp: datetime | None,
+        match_outcome: MatchOutcome,
+        can_show: bool,
+        list_copies: CopyLister | None = None,
     ) -> None:
         if not can_show:
             self.withheld_count += 1
@@ -307,14 +319,14 @@ class LineCollector:
             if self.query.take_line:
                 self.query.take_line(line if line.at else replace(line, at=timestamp))
             else:
-                self._retain_line_if_among_newest(timestamp, line)
+                self._retain_line_if_among_newest(timestamp, line, list_copies)
 
     def build_page(self) -> LogPage:
         """Build the result page from the collected lines and counts."""
         self._flush_pending_trace()
         self.settle_queued_lines(is_end=True)
         return LogPage(
-            lines=tuple(line for _, _, line in sorted(self.newest_lines)),
+            lines=tuple(self._iter_shown_lines()),
             total=self.total,
             scanned=self.scanned,
             complete=not self.notes,
@@ -331,13 +343,22 @@ class LineCollector:
             logs_without_levels=tuple(self.logs_without_levels),
         )
 
+    def _iter_shown_lines(self) -> Iterator[LogLine]:
+        for _, _, line, list_copies in sorted(self.newest_lines):
+            if self.query.line_filter and list_copies and (copies := list_copies()):
+                yield from self.query.line_filter.select_lines([line], [0], secrets=copies).values()
+            else:
+                yield line
+
     def _is_in_time_window(self, timestamp: datetime | None) -> bool:
         if timestamp is None:
             return True
         start, end = self.query.start, self.query.end
         return (start is None or timestamp >= start) and (end is None or timestamp <= end)
 
-    def _retain_line_if_among_newest(self, timestamp: datetime | None, line: LogLine) -> None:
+    def _retain_line_if_among_newest(
+        self, timestamp: datetime | None, line: LogLine, list_copies: CopyLister | None
+    ) -> None:
         if self.query.max_message_length and (
             line.fields or len(line.message) > self.query.max_message_length
         ):
@@ -358,7 +379,12 @@ class LineCollector:
             )
         # The path and line number keep lines with the same time in order, and prevent comparing the LogLine
         # objects.
-        heap_entry = (timestamp.timestamp() if timestamp else float("-inf"), (line.path, line.line_no), line)
+        heap_entry = (
+            timestamp.timestamp() if timestamp else float("-inf"),
+            (line.path, line.line_no),
+            line,
+            list_copies,
+        )
         push = heapq.heappush if len(self.newest_lines) < self.query.limit else heapq.heappushpop
         push(self.newest_lines, heap_entry)
 

@@ -8,6 +8,7 @@ Guarantee: the matches are the same as from redacting every line.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from itertools import chain
@@ -15,7 +16,7 @@ from itertools import chain
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.guards import is_random_looking
 from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
-from interlock.core.text.linear_regex import compile_linear
+from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
 from interlock.tools.logs.backend import LogLine, LogQuery
 from interlock.tools.logs.line_redaction import redact_line_runs, replace_line_text
 from interlock.tools.logs.lines import parse_log_line
@@ -26,6 +27,7 @@ from interlock.tools.read_redaction import ReadRedaction
 
 KEY_LINE_WIDTHS = (64, 70)
 """The widths of PEM and of OpenSSH."""
+_MIXED_WORD_PATTERN = re.compile(r"(?<!\S)(?![A-Z]?[a-z]++[:,.]?(?!\S))\S{8,}+")
 LineCondition = Callable[[LogLine], bool]
 
 
@@ -71,6 +73,16 @@ class RedactedLineFilter:
 
     def hide_seen_secrets(self) -> None:
         self._redactor = self._redactor.copy_with_seen_secrets()
+
+    def is_decided_by_plain_words(self, raw_line: LogLine) -> bool:
+        if self._label_queries or self._conditions:
+            return False
+        visible_text = strip_control_characters(raw_line.message).text
+        plain_text = _MIXED_WORD_PATTERN.sub("\0", visible_text)
+        if "\0" in self.criteria.text or self.criteria.text.casefold() not in plain_text.casefold():
+            return False
+        match = compile_user_pattern(self.criteria.regex).search(plain_text)
+        return match is not None and "\0" not in match[0]
 
     def may_match(self, raw_line: LogLine) -> bool:
         if self._prefilter is None:

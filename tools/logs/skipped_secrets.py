@@ -3,15 +3,16 @@
 Threat: one line names a secret, and another has only its bare copy. A prefilter passes the second line alone.
 Mechanism: the lines around each hit are scanned in bulk. They are parsed first, unless their layout is simple.
 Guarantee: a hit hides the copies of the secrets that are named within `BATCH_LINES` lines of it.
+Limit: in a run of many hits, one that is only counted and that matches by plain or short words gets no scan.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from functools import cached_property
+from collections.abc import Callable, Sequence
+from functools import cached_property, partial
 
 from interlock.core.redaction.engine import compile_re2_pattern
-from interlock.tools.logs.backend import LineFilter, LogLine
+from interlock.tools.logs.backend import LineFilter, LogLine, LogQuery
 from interlock.tools.logs.line_queue import BATCH_LINES
 from interlock.tools.logs.lines import MESSAGE_KEYS, parse_log_line
 from interlock.tools.logs.neighbours import WIDE_GAP
@@ -23,16 +24,60 @@ _ROW_START = r"""[\s#'<|}\]-]|[\w.*-]+(?:[:,;|]| +[=|])"""
 _WRAPPED_ROW_REGEX = rf'"(?:{"|".join(MESSAGE_KEYS)})": ?"(?:{_ROW_START})'
 
 
+_MAX_HELD_BLOCKS = 16
+CopyLister = Callable[[], list[str]]
+
+
 class SkippedSecrets:
+    """Serves one search. It puts off the scan around a hit, if many hits follow and no secret decides the match."""
+
+    def __init__(self, line_filter: LineFilter, query: LogQuery) -> None:
+        self._line_filter = line_filter
+        self._query = query
+        self._shows_plain_lines = not (query.take_line or query.max_message_length or query.merges_traces)
+        self._block: _BlockSecrets | None = None
+        self._lines_before = 0
+        self._is_first_block = True
+        self._hit_count = self._recent_hit_count = 0
+        self._has_dense_hits = False
+
+    def start_block(self, contents: Sequence[bytes], lines_before: int) -> None:
+        self._block = _BlockSecrets(self._line_filter, contents)
+        self._lines_before = lines_before
+        # A hit that waits for its scan keeps its block in memory, until newer hits replace it.
+        self._has_dense_hits = self._recent_hit_count * _MAX_HELD_BLOCKS >= self._query.limit
+        self._recent_hit_count //= 2
+        if self._line_filter.learns_without_hit and (self._is_first_block or self._query.redacts_every_line):
+            self._block.learn_all_chunks()
+        self._is_first_block = False
+
+    def end_file(self) -> None:
+        self._block = None
+
+    def examine_line(self, line: LogLine) -> tuple[list[str], CopyLister | None]:
+        """Return the copies to hide now, or else the function that lists them if the line is shown."""
+        if self._block is None:
+            return [], None
+        self._hit_count += 1
+        self._recent_hit_count += 1
+        list_copies = partial(self._block.list_copies, line.line_no - self._lines_before - 1, line)
+        has_many_hits = self._has_dense_hits and self._hit_count > self._query.limit
+        if has_many_hits and self._shows_plain_lines and self._line_filter.is_decided_by_plain_words(line):
+            return [], list_copies
+        return list_copies(), None
+
+
+class _BlockSecrets:
     """Serves one block of whole lines. `contents` are the bytes before it, its own and those after it."""
 
     def __init__(self, line_filter: LineFilter, contents: Sequence[bytes]) -> None:
         self._line_filter = line_filter
         self._contents = contents
         self._spellings_by_chunk: dict[int, set[str]] = {}
-        if line_filter.learns_without_hit:
-            for chunk_number in range(len(self._rows) // _CHUNK_LINES + 1):
-                self._learn_chunk(chunk_number)
+
+    def learn_all_chunks(self) -> None:
+        for chunk_number in range(len(self._rows) // _CHUNK_LINES + 1):
+            self._learn_chunk(chunk_number)
 
     def list_copies(self, row_index: int, line: LogLine) -> list[str]:
         """List the spellings of nearby secrets that the line at this index of the block has."""

@@ -169,3 +169,18 @@ def test_the_rows_of_a_pod_are_those_of_full_redaction(column, keys, text):
             row[1] = {key: row[1].get(key) for key in keys}
         builder = PodRowBuilder(Scan(("ts", column), json_keys=keys), REDACTOR, text, sample_lines=0)
         assert list(map(list, builder.iter_rows(iter(lines), {}))) == expected_rows, lines
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("secret", ["Rb8wTn4JcD65", "correct horse 9 staple"])
+def test_among_many_hits_a_copy_is_neither_shown_nor_counted(tmp_path, secret):
+    rows = ["WARN retrying 77 with nothing", *["INFO all is well" + " and so on" * 30] * 20] * 300
+    rows += [f'INFO login password="{secret}"', *["INFO all is well"] * 9, f"WARN retrying 77 with {secret}"]
+    store = open_file_store(tmp_path / "log", [*rows, "WARN retrying 77 with nothing"])
+    for regex, limit in (("retrying", 2), (r"\s7[7]\s", 2), (r"with (nothing|Rb8w|\x00$)", 1)):
+        result = search_file(store, LogQuery(regex=regex, limit=limit))
+        assert result == search_file(
+            store, LogQuery(regex=f"{regex}|.^", limit=limit, redacts_every_line=True)
+        )
+        assert secret not in str(result)
+    assert result[0].total == 301
