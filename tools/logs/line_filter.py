@@ -48,7 +48,7 @@ class RedactedLineFilter:
         )
         self.store_gets_criteria = store_gets_criteria
         text_regex = build_word_prefilter(query)
-        self.learn_secrets = redaction.redactor.learn_secrets
+        self.learn_secrets: Callable[[str], set[str]] = redaction.redactor.learn_secrets
         self.learns_without_hit = query.redacts_every_line or bool(query.regex and not text_regex)
         if (
             query.regex
