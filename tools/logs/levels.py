@@ -274,6 +274,24 @@ def build_level_prefilter_regex(min_level: str) -> str:
     return "|".join(alternatives)
 
 
+def list_level_fragments(min_level: str) -> list[str]:
+    """List case-sensitive literals, one of which stands in every line that the prefilter is meant to pass.
+
+    A level's word may be in small letters, in capitals, or capitalised.
+    """
+    levels = _list_levels_at_or_above(min_level)
+    words = [*list_level_words(min_level), "exception", "traceback"]
+    stems = [word for word in words if not any(other in word for other in words if other != word)]
+    letters = _join_keys_for_levels(_LEVEL_BY_LETTER, levels)
+    statuses = _join_keys_for_levels(_LEVEL_BY_STATUS_CLASS, levels) or "5"
+    return [
+        *(spelling for stem in stems for spelling in (stem, stem.title(), stem.upper())),
+        *(f"{letter}{follower}" for letter in letters for follower in "012!] \t"),
+        *(f"{space}{status}" for status in statuses for space in " \t"),
+        *('":', "<", "#"),
+    ]
+
+
 def list_level_search_terms(min_level: str) -> tuple[list[str], list[str]]:
     """Return whole words and word prefixes to search for in a store that indexes words.
 

@@ -26,6 +26,8 @@ GO_FRAME_PATTERN = re.compile(r"[\w./*()\[\]-]+\(.*\)$")
 TRACE_CONNECTOR_REGEX = r"\.\.\. \d|Suppressed: |created by |exit status \d|goroutine \d+ \[|\[signal |The above exception was |During handling of the above "
 TRACE_ROW_FILTER_REGEX = r'(?:^|"log":\s?")(?:\s|\\t|Caused\sby|goroutine\s|Stack\strace|#\d)'
 """A regex that lets stack trace rows pass a store's level filter."""
+TRACE_ROW_FRAGMENTS = ('"log":', "\\t", "Caused", "goroutine", "Stack", "#")
+"""A row that matches this regex begins with white space, or has one of these."""
 _TRACE_ROW_PATTERN = re.compile(
     rf"{TRACE_CONNECTOR_REGEX}|Caused by: |Traceback \(most recent call last\)|Stack trace:|#\d+ |\}}$|\s*$"
 )

@@ -26,6 +26,7 @@ from interlock.tools.logs.fields import REASON_FIELDS, flatten_record_to_strings
 from interlock.tools.logs.levels import (
     LEVEL_FIELDS,
     build_level_prefilter_regex,
+    list_level_fragments,
     list_level_numbers,
     list_level_words,
 )
@@ -53,10 +54,11 @@ from interlock.tools.logs.store import (
     collect_newest_matches,
     convert_record_to_log_line,
 )
-from interlock.tools.logs.traces import TRACE_ROW_FILTER_REGEX
+from interlock.tools.logs.traces import TRACE_ROW_FILTER_REGEX, TRACE_ROW_FRAGMENTS
 from interlock.tools.logs.windows import resolve_query_window
 
 _PAGE_SIZE = 1_000
+_MAX_REGEX_LITERALS = 50
 _MAX_SEARCHED_FIELDS = 30
 _MAX_WORD_FIELDS = 80
 """With the longest literal, so many fit the 16 KB that a query may have by default."""
@@ -205,12 +207,14 @@ class VictoriaStore:
             f"{quote_go_string(name)}:~{quote_go_string(f'(?i)^({pattern})$')}"
             for name, pattern in patterns_by_field.items()
         ]
-        return _join_filters_with_or(
-            [
-                *(f"{quote_go_string(name)}:~{marker_pattern}" for name in self._list_message_fields()),
-                *field_filters,
-            ]
-        )
+        # The server compares a short list of literals without its regex engine, which is many times slower.
+        fragments = [*map(re.escape, [*list_level_fragments(level), *TRACE_ROW_FRAGMENTS])]
+        starts = range(0, len(fragments), _MAX_REGEX_LITERALS)
+        gates = [r"^\s", *("|".join(fragments[start : start + _MAX_REGEX_LITERALS]) for start in starts)]
+        for name in map(quote_go_string, self._list_message_fields()):
+            gate_filter = _join_filters_with_or([f"{name}:~{quote_go_string(gate)}" for gate in gates])
+            field_filters.append(f"({gate_filter} {name}:~{marker_pattern})")
+        return _join_filters_with_or(field_filters)
 
     def _build_first_field_filter(self, concept: str, condition: str) -> str:
         """Build a filter that tests the first field that an entry has for a concept such as "namespace"."""
