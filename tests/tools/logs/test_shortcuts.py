@@ -84,7 +84,7 @@ def test_a_scan_of_raw_bytes_finds_what_full_redaction_finds(tmp_path, seed):
             assert search_file(store, LogQuery(regex=regex)) == full_result, (regex, example)
             line_filter = RedactedLineFilter(LogQuery(regex=regex), REDACTION)
             skipped_count += not line_filter.may_match(parse_log_line("INFO tick").to_log_line("", 0))
-    assert skipped_count > 2 * number  # most of the four patterns have a prefilter
+    assert skipped_count > 0.7 * 4 * number  # of four patterns for each example
 
 
 WRAPPERS = {
