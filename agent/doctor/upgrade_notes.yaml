@@ -189,3 +189,6 @@
     - settings: [approvals.split]
       change: An older approvals service ignores holds, and a "stop" between steps.
       action: Upgrade it too. The chart does so.
+    - settings: [logs.sources]
+      change: A log store can now find whole words beyond the scan, also for people who may not search it unredacted.
+      action: If searches are cut, set redaction.word_search to people.
