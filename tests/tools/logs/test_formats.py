@@ -77,7 +77,8 @@ def test_a_file_is_searched_by_level_in_every_format(least: str, search: Search)
     assert names == {name for name, level, _ in ROWS if level in WORSE[least]}
 
 
-def test_a_store_is_searched_by_level_in_every_format(shelf: Shelf, product: Open) -> None:
+@pytest.mark.parametrize("minutes", [60, 180])  # VictoriaLogs gets another filter for a long window
+def test_a_store_is_searched_by_level_in_every_format(shelf: Shelf, product: Open, minutes: int) -> None:
     """Not a priority of syslog or a severity of OTLP: shippers make fields of those."""
     rows = [
         row
@@ -87,7 +88,7 @@ def test_a_store_is_searched_by_level_in_every_format(shelf: Shelf, product: Ope
     shelf.write([Written(minutes_ago(5), text, pod=name) for name, _, text in rows])
     runtime = product({"prod": dict(shelf.settings)})
     for least, levels in WORSE.items():
-        found: Any = runtime.call_tool("log_search", {"level": least})
+        found: Any = runtime.call_tool("log_search", {"level": least, "since_minutes": minutes})
         assert {head["host"] for head in found.data["lines"]} == {
             name for name, level, _ in rows if level in levels
         }
@@ -203,11 +204,16 @@ def test_a_trace_stays_with_its_error_and_counts_once(asked: dict[str, Any], sea
     assert "patterns" in asked or "30 more rows" in found.text
 
 
-def test_a_trace_that_a_store_holds_row_by_row_stays_with_its_error(shelf: Shelf, product: Open) -> None:
+@pytest.mark.parametrize("minutes", [60, 180])
+def test_a_trace_that_a_store_holds_row_by_row_stays_with_its_error(
+    shelf: Shelf, product: Open, minutes: int
+) -> None:
     at = minutes_ago(5).replace(microsecond=0)
     rows = [Written(at.replace(microsecond=1000 * n + 1000), text) for n, text in enumerate(SPRING[:-2])]
     shelf.write([*rows, Written(at.replace(microsecond=2500), "ERROR of another pod", pod="api-2")])
-    found: Any = product({"prod": dict(shelf.settings)}).call_tool("log_search", {"level": "error"})
+    found: Any = product({"prod": dict(shelf.settings)}).call_tool(
+        "log_search", {"level": "error", "since_minutes": minutes}
+    )
     own, other = found.data["text"].split("\n")
     assert "Charge failed" in own and "Connection refused" in own and other == "ERROR of another pod"
 

@@ -34,3 +34,14 @@ def test_a_day_of_errors_is_read_whole():
         with closing(VictoriaStore("prod", settings, {})) as store:
             page = store.search(query)
     assert [line.message for line in page.lines] == messages[::-1]
+
+
+def test_a_short_window_finds_a_level_in_any_letter_case():
+    server = Victoria()
+    end = datetime.now(UTC)
+    server.push(end - timedelta(minutes=1), "[ErRoR] no route")
+    with served(server) as url:
+        settings = LogSourceSettings(kind="victorialogs", url=url)
+        with closing(VictoriaStore("prod", settings, {})) as store:
+            page = store.search(LogQuery(level="error", start=end - timedelta(hours=2), end=end))
+    assert page.total == 1

@@ -66,7 +66,7 @@ _MISSING_MESSAGE_PREFIX = "missing _msg field"
 """The start of the placeholder message that VictoriaLogs gives to an entry that arrived without a message."""
 _MAX_WINDOW = timedelta(days=3650)
 _FIRST_SLICE_NANOSECONDS = 300 * 10**9
-_MAX_UNSLICED_NANOSECONDS = 2 * 3600 * 10**9
+_MAX_UNSLICED_NANOSECONDS = 121 * 60 * 10**9  # two hours, and a margin for a window that ends now
 _MAX_TIMEOUTS_PER_PAGE = 10
 """All slices of a page may take this many times the source's `seconds`."""
 
@@ -159,7 +159,9 @@ class VictoriaStore:
                 word_filters.append(f"({name}:~{escape_regex} {name}:~{word_regex})")
             parts.append(_join_filters_with_or(word_filters))
         if query.level and build_level_prefilter_regex(query.level):
-            parts.append(self._build_level_filter(query.level))
+            start, end = map(to_epoch_nanoseconds, resolve_query_window(query, _MAX_WINDOW))
+            is_sliced = end - start > _MAX_UNSLICED_NANOSECONDS
+            parts.append(self._build_level_filter(query.level, is_sliced=is_sliced))
         return " ".join(parts) or "*"
 
     def _list_message_fields(self) -> list[str]:
@@ -190,7 +192,7 @@ class VictoriaStore:
             )
         ]
 
-    def _build_level_filter(self, level: str) -> str:
+    def _build_level_filter(self, level: str, *, is_sliced: bool) -> str:
         """Build a filter that matches a log level by a marker in the message or by a level field."""
         configured_name = self._settings.names.get("level")
         level_fields = (
@@ -213,7 +215,8 @@ class VictoriaStore:
         gates = [r"^\s", *("|".join(fragments[start : start + _MAX_REGEX_LITERALS]) for start in starts)]
         for name in map(quote_go_string, self._list_message_fields()):
             gate_filter = _join_filters_with_or([f"{name}:~{quote_go_string(gate)}" for gate in gates])
-            field_filters.append(f"({gate_filter} {name}:~{marker_pattern})")
+            marker_filter = f"{name}:~{marker_pattern}"
+            field_filters.append(f"({gate_filter} {marker_filter})" if is_sliced else marker_filter)
         return _join_filters_with_or(field_filters)
 
     def _build_first_field_filter(self, concept: str, condition: str) -> str:
