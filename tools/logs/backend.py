@@ -62,6 +62,8 @@ class LogQuery:
     """Whether a fixed check took `text` from the name of an existing object, so that it is nobody's guess."""
     take_line: Callable[[LogLine], None] | None = field(default=None, compare=False)
     """A store of files hands every matching line to this, in place of returning the newest."""
+    is_only_counted: bool = False
+    """Whether the lines become counts and are not shown."""
     redacts_every_line: bool = False
     """Whether lines are redacted as for a search by text. Otherwise `take_line` gets real values."""
     whole_words: str = ""
@@ -141,6 +143,7 @@ class LineFilter(Protocol):
 
     criteria: LogQuery
     has_criteria: bool
+    learns_from_skipped_lines: bool
     store_gets_criteria: bool
     prefilter_regex: str
     """A pattern that the raw bytes of every matching line have in some letter case, or ''."""

@@ -208,6 +208,7 @@ class LineCollector:
     trace: StackTrace | None = None
     """In a search by level, the latest line with its stack trace, while more rows of the trace may follow."""
     _trace_at: datetime | None = None
+    _list_trace_copies: CopyLister | None = None
     # A line without a time gets the time of the previous line, as the rows of a stack trace do.
     previous_time: datetime | None = None
     private_key_frame: PrivateKeyTracker = field(default_factory=PrivateKeyTracker)
@@ -216,7 +217,7 @@ class LineCollector:
 
     def __post_init__(self) -> None:
         self._queue = LineQueue(self.query.line_filter) if self.query.line_filter else None
-        if self.query.line_filter and self.query.line_filter.has_criteria:
+        if self.query.line_filter and self.query.line_filter.learns_from_skipped_lines:
             self._skipped_secrets = SkippedSecrets(self.query.line_filter, self.query)
 
     def start_new_file(self) -> None:
@@ -253,6 +254,7 @@ class LineCollector:
         self._flush_pending_trace()
         if self.query.merges_traces and is_level_at_least(line.level, self.query.level):
             self.trace, self._trace_at = StackTrace(line), timestamp
+            self._list_trace_copies = list_copies
         else:
             self._collect_line_if_matching(line, timestamp, list_copies)
 
@@ -274,7 +276,7 @@ class LineCollector:
     def _flush_pending_trace(self) -> None:
         if self.trace:
             trace, self.trace = self.trace, None
-            self._collect_line_if_matching(trace.merged_line, self._trace_at)
+            self._collect_line_if_matching(trace.merged_line, self._trace_at, self._list_trace_copies)
 
     def _collect_line_if_matching(
         self, line: LogLine, timestamp: datetime | None, list_copies: CopyLister | None = None
@@ -345,7 +347,7 @@ class LineCollector:
 
     def _iter_shown_lines(self) -> Iterator[LogLine]:
         for _, _, line, list_copies in sorted(self.newest_lines):
-            if self.query.line_filter and list_copies and (copies := list_copies()):
+            if self.query.line_filter and list_copies and (copies := list_copies(line)):
                 yield from self.query.line_filter.select_lines([line], [0], secrets=copies).values()
             else:
                 yield line

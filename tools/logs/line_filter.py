@@ -46,6 +46,7 @@ class RedactedLineFilter:
         self.has_criteria = bool(
             query.text or query.regex or query.labels or conditions or query.redacts_every_line
         )
+        self.learns_from_skipped_lines = self.has_criteria or not (query.take_line or query.is_only_counted)
         self.store_gets_criteria = store_gets_criteria
         text_regex = build_word_prefilter(query)
         self.learn_secrets: Callable[[str], set[str]] = redaction.redactor.learn_secrets

@@ -19,6 +19,13 @@ BATCH_LINES = 250
 NoteT = TypeVar("NoteT")
 
 
+def list_secret_copies(line: LogLine, spellings: set[str]) -> list[str]:
+    if not spellings:
+        return []
+    text = " ".join([line.text, line.service, line.host, *line.tags])
+    return [spelling for spelling in spellings if spelling in text]
+
+
 class LineQueue(Generic[NoteT]):
     """The recent lines of one search, in the order of their source. Each candidate carries the caller's note."""
 
@@ -75,7 +82,7 @@ class LineQueue(Generic[NoteT]):
 
     def _learn_skipped_secrets(self) -> None:
         line_filter = self._line_filter
-        has_skipped_lines = line_filter.has_criteria and self._has_skipped_line
+        has_skipped_lines = line_filter.learns_from_skipped_lines and self._has_skipped_line
         if not (has_skipped_lines and (self._notes or line_filter.learns_without_hit)):
             return
         lines = reversed(self._lines) if self._is_newest_first else self._lines
@@ -95,15 +102,17 @@ class LineQueue(Generic[NoteT]):
         return next(waiting_indexes, len(self._lines))
 
     def _select_lines(self, indexes: list[int]) -> dict[int, LogLine]:
+        secrets = self._secrets | self._previous_secrets
         unchecked_lines: dict[int, LogLine] = {}
         if not self._line_filter.has_criteria:  # these are redacted later, if they are among the newest
             unchecked_lines = {
-                index: self._lines[index] for index in indexes if not can_be_row(self._lines[index])
+                index: self._lines[index]
+                for index in indexes
+                if not (can_be_row(self._lines[index]) or list_secret_copies(self._lines[index], secrets))
             }
             indexes = [index for index in indexes if index not in unchecked_lines]
         if not indexes:
             return unchecked_lines
-        secrets = self._secrets | self._previous_secrets
         if not self._is_newest_first:
             return unchecked_lines | self._line_filter.select_lines(self._lines, indexes, self._gap, secrets)
         last_index = len(self._lines) - 1

@@ -184,7 +184,9 @@ class LogSearch(Tool[LogSearchArgs]):
 
 def _count_log_lines(store: LogBackend, query: LogQuery, args: LogSearchArgs, context: Context) -> Result:
     """Count the newest `MAX_ANALYSED_LINES` matches. A count that may lack lines says "at least"."""
-    query = replace(query, limit=MAX_ANALYSED_LINES, max_message_length=MAX_MESSAGE_LENGTH)
+    query = replace(
+        query, limit=MAX_ANALYSED_LINES, max_message_length=MAX_MESSAGE_LENGTH, is_only_counted=True
+    )
     page = (
         search_logs_excluding_pattern(store, query, args.exclude, context)
         if args.group_by

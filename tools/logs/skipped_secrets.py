@@ -9,11 +9,11 @@ Limit: in a run of many hits, one that is only counted and that matches by plain
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from functools import cached_property, partial
+from functools import cache, cached_property
 
 from interlock.core.redaction.engine import compile_re2_pattern
 from interlock.tools.logs.backend import LineFilter, LogLine, LogQuery
-from interlock.tools.logs.line_queue import BATCH_LINES
+from interlock.tools.logs.line_queue import BATCH_LINES, list_secret_copies
 from interlock.tools.logs.lines import MESSAGE_KEYS, parse_log_line
 from interlock.tools.logs.neighbours import WIDE_GAP
 
@@ -25,7 +25,7 @@ _WRAPPED_ROW_REGEX = rf'"(?:{"|".join(MESSAGE_KEYS)})": ?"(?:{_ROW_START})'
 
 
 _MAX_HELD_BLOCKS = 16
-CopyLister = Callable[[], list[str]]
+CopyLister = Callable[[LogLine], list[str]]
 
 
 class SkippedSecrets:
@@ -44,7 +44,7 @@ class SkippedSecrets:
     def start_block(self, contents: Sequence[bytes], lines_before: int) -> None:
         self._block = _BlockSecrets(self._line_filter, contents)
         self._lines_before = lines_before
-        # A hit that waits for its scan keeps its block in memory, until newer hits replace it.
+        # A hit that waits for its scan keeps its chunks in memory, until newer hits replace it.
         self._has_dense_hits = self._recent_hit_count * _MAX_HELD_BLOCKS >= self._query.limit
         self._recent_hit_count //= 2
         if self._line_filter.learns_without_hit and (self._is_first_block or self._query.redacts_every_line):
@@ -60,11 +60,13 @@ class SkippedSecrets:
             return [], None
         self._hit_count += 1
         self._recent_hit_count += 1
-        list_copies = partial(self._block.list_copies, line.line_no - self._lines_before - 1, line)
+        list_copies = self._block.build_copy_lister(line.line_no - self._lines_before - 1)
+        if not (self._line_filter.has_criteria or self._query.max_message_length):
+            return [], list_copies
         has_many_hits = self._has_dense_hits and self._hit_count > self._query.limit
         if has_many_hits and self._shows_plain_lines and self._line_filter.is_decided_by_plain_words(line):
             return [], list_copies
-        return list_copies(), None
+        return list_copies(line), None
 
 
 class _BlockSecrets:
@@ -73,20 +75,18 @@ class _BlockSecrets:
     def __init__(self, line_filter: LineFilter, contents: Sequence[bytes]) -> None:
         self._line_filter = line_filter
         self._contents = contents
-        self._spellings_by_chunk: dict[int, set[str]] = {}
+        self._scans_by_chunk: dict[int, Callable[[], set[str]]] = {}
 
     def learn_all_chunks(self) -> None:
         for chunk_number in range(len(self._rows) // _CHUNK_LINES + 1):
-            self._learn_chunk(chunk_number)
+            self._prepare_scan(chunk_number)()
 
-    def list_copies(self, row_index: int, line: LogLine) -> list[str]:
-        """List the spellings of nearby secrets that the line at this index of the block has."""
+    def build_copy_lister(self, row_index: int) -> CopyLister:
+        """The function holds only the two chunks around this row, and scans them at its first call."""
         chunk_number = row_index // _CHUNK_LINES
-        spellings = self._learn_chunk(chunk_number) | self._learn_chunk(chunk_number + 1)
-        if not spellings:
-            return []
-        text = " ".join([line.text, line.service, line.host, *line.tags])
-        return [spelling for spelling in spellings if spelling in text]
+        scan_chunk = self._prepare_scan(chunk_number)
+        scan_next_chunk = self._prepare_scan(chunk_number + 1)
+        return lambda line: list_secret_copies(line, scan_chunk() | scan_next_chunk())
 
     @cached_property
     def _rows(self) -> list[bytes]:
@@ -97,13 +97,14 @@ class _BlockSecrets:
         next_rows = next_content.split(b"\n", BATCH_LINES)
         return [*previous_rows[-BATCH_LINES:], *own_rows, *next_rows[:BATCH_LINES]]
 
-    def _learn_chunk(self, chunk_number: int) -> set[str]:
+    def _prepare_scan(self, chunk_number: int) -> Callable[[], set[str]]:
         """The chunks overlap, so that a name and its value are together in one of them."""
-        if chunk_number not in self._spellings_by_chunk:
+        if chunk_number not in self._scans_by_chunk:
             start = chunk_number * _CHUNK_LINES
             content = b"\n".join(self._rows[max(start - WIDE_GAP, 0) : start + _CHUNK_LINES])
-            self._spellings_by_chunk[chunk_number] = self._line_filter.learn_secrets(_unwrap_rows(content))
-        return self._spellings_by_chunk[chunk_number]
+            learn_secrets = self._line_filter.learn_secrets
+            self._scans_by_chunk[chunk_number] = cache(lambda: learn_secrets(_unwrap_rows(content)))
+        return self._scans_by_chunk[chunk_number]
 
 
 def _unwrap_rows(content: bytes) -> str:

@@ -20,6 +20,7 @@ from tests.fakes.replays import NOW, Tree
 from tests.support.database.migrated import migrated
 
 SECRETS = ("Zk3vTq9xWm2r", "Hq8wLx2vNp5t", "plum@Orbit9", "Vb7nRc4kYs1d")
+LOGGED_SECRET = "Rb8wTn4JcD65"
 CONTAINER = {
     "name": "app",
     "args": ["--api-token", SECRETS[1], f"--password={SECRETS[3]}"],
@@ -49,6 +50,12 @@ def folder(tmp_path_factory):
     tree.objects("", "namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}})
     tree.objects("shop", "pods", pod)
     log = "".join(f"{time} ERROR postgres on orders-db rejected app/{secret}\n" for secret in SECRETS)
+    rows = [
+        f"INFO login password={LOGGED_SECRET}",
+        *["INFO idle"] * 25,
+        f"WARN redialing {LOGGED_SECRET} now",
+    ]
+    log += "".join(f"{time} {row}\n" for row in rows)
     tree.log("shop", "api", "app.log", log.encode()).replay()
     return folder
 
@@ -87,6 +94,12 @@ def test_a_tool_shows_the_line_without_the_secret(runtime, tool, arguments):
 @pytest.mark.parametrize("secret", SECRETS)
 def test_a_right_guess_finds_nothing(runtime, secret):
     assert runtime.call_tool("log_search", {"namespace": "shop", "text": secret[:4]}).data["total"] == 0
+
+
+def test_a_search_by_level_hides_the_secrets_of_other_levels(runtime):
+    evidence = runtime.call_tool("log_search", {"namespace": "shop", "level": "warn"})
+    assert "redialing <secret:" in evidence.text
+    assert LOGGED_SECRET not in str(evidence.data)
 
 
 def test_a_recording_has_the_log_without_the_secrets(folder, tmp_path):

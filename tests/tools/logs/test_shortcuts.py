@@ -184,3 +184,14 @@ def test_among_many_hits_a_copy_is_neither_shown_nor_counted(tmp_path, secret):
         )
         assert secret not in str(result)
     assert result[0].total == 301
+
+
+@pytest.mark.parametrize("max_message_length", [0, 300])
+@pytest.mark.parametrize("level", ["info", "warn"])
+@pytest.mark.parametrize("hit", ["WARN retrying {} now", "WARN retrying\nCaused by: LoginError: bad {} here"])
+def test_a_search_by_level_hides_the_secrets_of_other_levels(tmp_path, hit, level, max_message_length):
+    rows = [f"DEBUG login password={SECRET}", *["DEBUG all is well"] * 25, *hit.format(SECRET).split("\n")]
+    store = open_file_store(tmp_path / "log", rows)
+    page, lines = search_file(store, LogQuery(level=level, max_message_length=max_message_length))
+    assert page.total == 1
+    assert SECRET not in str(lines)
