@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 import io
 import random
+from types import SimpleNamespace
 
 import duckdb
 import pytest
@@ -12,6 +13,9 @@ import pytest
 from interlock.core.redaction import Redactor
 from interlock.tools.sql.engine.column_types import CELL, choose_conversions, iter_column_notes
 from interlock.tools.sql.files.decoding import decode_file
+from interlock.tools.sql.files.preview import describe_edge_rows
+from interlock.tools.sql.inputs import Attachment, QueryInputs
+from interlock.tools.sql.tables.files import list_attachments
 
 
 def read_sheet(text, name="a.csv"):
@@ -134,3 +138,36 @@ def test_the_header_of_a_single_column_is_no_title(text):
 def test_another_column_never_decides_the_decimal_sign_without_a_note(other_cell):
     _, _, notes = read_sheet(f"other;cost\n{other_cell};1.200")
     assert [note.split()[0] for note in notes] == ["cost"]
+
+
+@pytest.mark.parametrize("amount", ["€2.500", "2.500 €", "$2.500"])
+def test_an_amount_with_three_digits_after_its_point_stays_text(amount):
+    types, _, notes = read_sheet(f"team,cost\na,{amount}\nb,{amount.replace('2.500', '950')}")
+    assert types["cost"] == "VARCHAR"
+    assert "no certain number" in notes[0]
+
+
+@pytest.mark.parametrize(("amount", "value"), [('"$2,500"', 2500), ("$2.50", 2.5), ("2.500", 2.5)])
+def test_other_numbers_between_commas_have_a_decimal_point(amount, value):
+    _, rows, _ = read_sheet(f"team,cost\na,{amount}")
+    assert float(rows[0][1]) == value
+
+
+@pytest.mark.parametrize("footer", [[], ["Exported today,", "Page 1,"]])
+@pytest.mark.parametrize(("left_count", "right_count"), [(0, 0), (30, 0), (0, 30)])
+def test_the_edge_rows_show_a_total_with_its_label(footer, left_count, right_count):
+    header = [*map("l{}".format, range(left_count)), "team,cost", *map("r{}".format, range(right_count))]
+    rows = ["a,1", "b,5", "c,8", "Total,14", "VAT,2", "Gross,16", *footer]
+    lines = ["some value," * left_count + row + ",some value" * right_count for row in rows]
+    text = "\n".join([",".join(header), *lines])
+    table = decode_file("a.csv", text.encode(), Redactor()).tables[""]
+    assert "Total | 14" in describe_edge_rows(table, ["cost"])
+
+
+def test_an_exact_name_wins_over_numbered_files():
+    files = [Attachment(f"file {name}", "") for name in ("1/b.csv", "2/b.csv", "b.csv")]
+    context = SimpleNamespace(get_backend=lambda _: QueryInputs(files))
+    assert list_attachments(context, "b.csv") == files[2:]
+    assert list_attachments(context, "1/b.csv") == files[:1]
+    files.reverse()
+    assert len(list_attachments(context, "b.csv")) == 3, "an outdated file must not win"

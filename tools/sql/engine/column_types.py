@@ -53,7 +53,7 @@ def choose_conversions(connection: duckdb.DuckDBPyConnection, table: PackedTable
     conversions = {}
     for name, by_sign in choices.items():
         conversions[name] = by_sign.get(usual_sign) or next(iter(by_sign.values()))
-        if len(by_sign) > 1 and usual_sign != table.decimal_sign:
+        if len(by_sign) > 1 and usual_sign != table.decimal_sign and conversions[name].type != TEXT:
             doubt = f"was read with the decimal sign {usual_sign!r} only because another column has it. Its cells can be wrong by a factor of 1000."
             conversions[name] = replace(conversions[name], doubt=doubt)
     return conversions
@@ -142,6 +142,8 @@ class _ColumnProbe:
         if _VERSION_NAME_PATTERN.search(name):
             return {"": Conversion(doubt="is text, because it holds versions. Its order can be wrong.")}
         choices = {sign: self._convert_numbers(sign) for sign in signs}
+        if len(signs) > 1 and not is_bare and self._holds_for_all(f"{CELL} NOT LIKE '%,%'"):
+            choices["."] = self._keep_text(sample)  # money seldom has three decimals
         return choices if len(signs) == 1 else {**choices, "": self._keep_text(sample)}
 
     def _convert_numbers(self, sign: str) -> Conversion:
@@ -189,7 +191,7 @@ class _ColumnProbe:
             return Conversion()
         number_regex = "|".join(_NUMBER_REGEXES.values())
         example = self._compute_value(
-            rf"arg_min({CELL}, (regexp_full_match({CELL}, '{number_regex}'), regexp_full_match({CELL}, '\d+')))"
+            rf"arg_min({CELL}, (regexp_full_match({CELL}, '{number_regex}'), regexp_full_match({_AMOUNT}, '\d+')))"
         )
         return Conversion(
             doubt=f"is text, because {example[:30]!r} is no certain number or date. Its order and a cast can be wrong."

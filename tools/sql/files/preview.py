@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 import io
 import json
+import re
 from collections import deque
 from collections.abc import Iterable, Sequence
 from itertools import islice
@@ -15,7 +16,9 @@ from interlock.tools.sql.files.packing import PackedTable
 MAX_WHOLE_CHARS = 8_000
 _EDGE_ROWS = 3
 _EDGE_CHARS = 3_000
-_ROW_SUMMARY_CHARS = 80
+_SUMMARY_CELLS = 6
+_MAX_FOOTER_ROWS = 20
+_NUMBER_PATTERN = re.compile(r"\W*+\d[\d\W]*+")
 _CELL_CHAR_LIMITS = (1_000, 200, 60, 20)
 
 
@@ -39,22 +42,36 @@ def format_preview(table: PackedTable, key: str) -> str:
     )
 
 
-def describe_edge_rows(table: PackedTable) -> str:
+def describe_edge_rows(table: PackedTable, used_names: Sequence[str]) -> str:
     """Show the rows where a total usually stands. No arithmetic finds every total, so the reader judges."""
     row_count = sum(table.batch_sizes)
     if row_count < 2:
         return ""
     names = [*table.columns]
-    first_row = _summarize_row(next(table.iter_rows(names)))
-    last_rows = deque(table.iter_rows(names, slice(-2, None)), maxlen=min(2, row_count - 1))
-    ending = " ".join(map(_summarize_row, last_rows))
-    return f"including any row of totals: it starts with {first_row} and ends with {ending}"
+    used_indexes = [index for index, name in enumerate(names) if name in used_names]
+    first_row = next(table.iter_rows(names))
+    last_rows = deque(table.iter_rows(names, slice(-2, None)), maxlen=min(_MAX_FOOTER_ROWS, row_count - 1))
+    number_rows = [row for row in last_rows if _has_number([row[index] for index in used_indexes] or row)]
+    shown_rows = (number_rows or [*last_rows])[-_EDGE_ROWS:]
+    if shown_rows[-1] is not last_rows[-1]:
+        shown_rows.append(last_rows[-1])
+    start = _summarize_row(first_row, shown_rows[0], used_indexes)
+    ending = " ".join(_summarize_row(row, first_row, used_indexes) for row in shown_rows)
+    return f"including any row of totals: it starts with {start} and ends with {ending}"
 
 
-def _summarize_row(row: Sequence[object]) -> str:
-    text = " | ".join(filter(None, map(_format_cell, row)))
-    line = " ".join(text.split())
-    return f"[{truncate_with_ellipsis(line, _ROW_SUMMARY_CHARS)}]"
+def _has_number(cells: Sequence[object]) -> bool:
+    return any(_NUMBER_PATTERN.fullmatch(_format_cell(cell)) for cell in cells)
+
+
+def _summarize_row(row: Sequence[object], other_row: Sequence[object], used_indexes: Sequence[int]) -> str:
+    """A wide row keeps the query's cells, then those that can be a label: texts that the other row lacks."""
+    texts = [" ".join(_format_cell(cell).split()) for cell in row]
+    indexes = [index for index, text in enumerate(texts) if text]
+    indexes.sort(key=lambda index: (row[index] == other_row[index], _has_number([row[index]])))
+    indexes.sort(key=lambda index: index not in used_indexes[: _SUMMARY_CELLS - 2])
+    cells = [truncate_with_ellipsis(texts[index], 24) for index in sorted(indexes[:_SUMMARY_CELLS])]
+    return f"[{' | '.join(cells)}{' …' if len(cells) < len(indexes) else ''}]"
 
 
 def _format_edge(rows: Sequence[Sequence[object]]) -> str:

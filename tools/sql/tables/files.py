@@ -33,7 +33,9 @@ def list_attachments(context: Context, name: str = "") -> list[Attachment]:
     endings = (f" {name}".casefold(), f"/{name}".casefold())
     # A corrected file replaces the earlier one. Two replies or pasted texts only share a label.
     latest = {file.name if "file " in file.name else file: file for file in attachments}
-    return [file for file in latest.values() if not name or f" {file.name}".casefold().endswith(endings)]
+    matches = [file for file in latest.values() if not name or f" {file.name}".casefold().endswith(endings)]
+    newest = [file for file in attachments if file in matches][-1:]
+    return [file for file in newest if file.name.casefold() == f"file {name}".casefold()] or matches
 
 
 def list_attached_plans(context: Context, name: str) -> list[Attachment]:
@@ -104,7 +106,7 @@ def _open_packed_table(
             writer.add_rows(table.iter_rows(scan.columns))
         else:
             writer.add_rows(_iter_rows_with_log_cells(table, scan.columns))
-        return Coverage(describe_edge_rows(table) if is_file else "", notes)
+        return Coverage(describe_edge_rows(table, scan.columns) if is_file else "", notes)
 
     return Table(title, TableSchema(types, untyped_cells=replace(table, columns=untyped_columns)), read_rows)
 
