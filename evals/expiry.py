@@ -39,7 +39,6 @@ NEED_BY_POSTPONED_ENTRY = {
     "azure": "a folder of Microsoft's examples and recordings",
     "bench-hidden-values": "public clones, and a model to label them",
     "bench-indexing": "a public clone and an earlier installation",
-    "bench-outage-crowd": "an idle machine",
     "lab-history": "the lab",
     "prove-grep": "public clones",
     "prove-mcp-presets": "the MCP servers of Grafana and PagerDuty",
