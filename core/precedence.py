@@ -19,7 +19,7 @@ MAX_WAIT_SECONDS = 10.0
 _POLL_SECONDS = 0.1
 _HAS_PRECEDENCE: ContextVar[bool] = ContextVar("has_precedence", default=False)
 _RUNNING_BLOCKS: set[object] = set()
-_TURN_LOCK = threading.RLock()
+_TURN_LOCK_BY_PRECEDENCE = {False: threading.RLock(), True: threading.RLock()}
 _MAX_TURN_WAIT_SECONDS = 5.0
 
 
@@ -28,14 +28,14 @@ def take_processor_turn() -> Iterator[None]:
     """Run a short computation, which waits for nothing, while other such computations sleep.
 
     Together they would be no faster, and each database call of the process would wait for all of them.
-    An alert takes no turns, because its many threads are what gets it most of the processor.
     """
-    has_turn = not _HAS_PRECEDENCE.get() and _TURN_LOCK.acquire(timeout=_MAX_TURN_WAIT_SECONDS)
+    lock = _TURN_LOCK_BY_PRECEDENCE[_HAS_PRECEDENCE.get()]
+    has_turn = lock.acquire(timeout=_MAX_TURN_WAIT_SECONDS)
     try:
         yield
     finally:
         if has_turn:
-            _TURN_LOCK.release()
+            lock.release()
 
 
 @contextmanager
