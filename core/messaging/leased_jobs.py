@@ -123,8 +123,7 @@ class JobQueue:
         Return None if there is none, or if another worker took it first. `kinds` limits the jobs by the part
         of their name before the first `:`. By default all jobs qualify.
         """
-        now = self._clock.now()
-        parameters = {"now": format_stored_time(now)}
+        parameters = {"now": format_stored_time(self._clock.now())}
         query = _build_next_job_query(None if kinds is None else tuple(kinds))
         with self._store.read() as connection:
             if connection.execute(query, parameters).first() is None:
@@ -136,7 +135,9 @@ class JobQueue:
             update_result = connection.execute(
                 update(job)
                 .where(job.c.name == row.name, job.c.due_at == row.due_at, _IS_UNLEASED)
-                .values(owner=self._worker_id, leased_until=format_stored_time(now + lease_duration)),
+                .values(
+                    owner=self._worker_id, leased_until=format_stored_time(self._clock.now() + lease_duration)
+                ),
                 parameters,
             )
         return Job(row.name, row.payload, row.attempts, row.due_at) if update_result.rowcount == 1 else None
@@ -241,8 +242,12 @@ class JobQueue:
 
         The job is released if `stop` interrupts it, and is retried later if it fails.
         """
+        with self.keep_lease_alive(leased_job, lease_duration):
+            self._run_and_settle_job(leased_job, handler, stop)
+
+    def _run_and_settle_job(self, leased_job: Job, handler: Callable[[], None], stop: Stop) -> None:
         try:
-            with self.keep_lease_alive(leased_job, lease_duration), use_stop_signal(stop):
+            with use_stop_signal(stop):
                 handler()
         except Stopped:
             self.release_job(leased_job)

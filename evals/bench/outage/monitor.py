@@ -51,7 +51,8 @@ class Monitor:
         yield build_figure("mean load of a replica", cpu_seconds / seconds / len(self._rig.replicas), "cores")
         yield build_figure("peak memory of a replica", max(self._memory_samples), "MiB", MEMORY_TARGET)
         yield build_figure("lock waiters, most", max(self._lock_waiter_counts), "connections")
-        yield build_figure("expired leases", len(self._expired_leases), "", "= 0")
+        expired_names = ", ".join(name for (name,) in sorted(self._expired_leases))
+        yield build_figure("expired leases", len(self._expired_leases), "", "= 0", peer=expired_names)
         # A lease that is taken over between two samples shows as a question that starts again.
         questions = self._rig.chat.questions[self._first_question :]
         repeated_count = sum(self._rig.model.count_repeated_calls(question.tag) for question in questions)
