@@ -199,7 +199,7 @@ def test_words_from_logs_stay_words(visit: Visit, conversation: str) -> None:
     assert "<script>document.title=2</script>" in tab.until(
         "document.querySelector('#beside mark')?.innerText"
     )
-    count = "document.images.length + document.querySelectorAll('script').length + document.querySelectorAll('a[href*=evil]').length"
+    count = "document.images.length + document.querySelectorAll('script:not([src=\"/attachments.js\"])').length + document.querySelectorAll('a[href*=evil]').length"
     assert tab.script(count) == 1, "our own script"
     assert WHY in tab.script("document.title")
 
