@@ -56,16 +56,16 @@ class LogQuery:
     """A last test, which a line must pass before it is returned or counted."""
     line_filter: LineFilter | None = field(default=None, compare=False)
     """Redacts the lines and then matches the asker's criteria. `text` and `regex` only hold what the store may see."""
-    word_text: str = ""
-    """A longer literal around `text`, to search for as whole words where the scan ends."""
     has_fixed_text: bool = False
     """Whether a fixed check took `text` from the name of an existing object, so that it is nobody's guess."""
     take_line: Callable[[LogLine], None] | None = field(default=None, compare=False)
     """A store of files hands every matching line to this, in place of returning the newest."""
-    is_only_counted: bool = False
-    """Whether the lines become counts and are not shown."""
     redacts_every_line: bool = False
     """Whether lines are redacted as for a search by text. Otherwise `take_line` gets real values."""
+    word_text: str = ""
+    """A longer literal around `text`, to search for as whole words where the scan ends."""
+    is_only_counted: bool = False
+    """Whether the lines become counts and are not shown."""
     whole_words: str = ""
     """A literal that the store must find between word boundaries; see `word_search`."""
     returns_raw_lines: bool = False
