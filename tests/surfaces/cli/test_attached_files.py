@@ -66,7 +66,7 @@ def test_a_result_shows_the_rows_where_a_total_can_stand(tmp_path, interlock):
     for name in ("a.csv", "a.json"):
         (tmp_path / name).write_bytes(write_table(records, name[2:]))
         result = interlock("sql", "SELECT sum(cost::INT) FROM file()", "--input", name)
-        assert [team for team in teams if team in result.err] == ["Budget", "Summe", "Mittel"]
+        assert [team for team in teams if team in result.err] == ["Budget", "search", "Summe", "Mittel"]
 
 
 def test_a_failed_sum_says_why_its_column_is_text(tmp_path, interlock):
