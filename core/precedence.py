@@ -16,6 +16,8 @@ from interlock.core.cancellation import sleep_unless_stopped
 from interlock.core.context_variables import set_for_block
 
 MAX_WAIT_SECONDS = 10.0
+MAX_FIRST_WAIT_SECONDS = 40.0
+"""Work that is under way gets longer: overtaken near its end, it would run out of time and be repeated."""
 _POLL_SECONDS = 0.1
 _HAS_PRECEDENCE: ContextVar[bool] = ContextVar("has_precedence", default=False)
 _RUNNING_BLOCKS: set[object] = set()
@@ -53,8 +55,24 @@ def must_give_way() -> bool:
     return bool(_RUNNING_BLOCKS) and not _HAS_PRECEDENCE.get()
 
 
-def give_way(max_seconds: float = MAX_WAIT_SECONDS) -> None:
-    """Wait while other work has precedence. Raises Stopped if the waiting work is cancelled."""
-    deadline = time.monotonic() + max_seconds
-    while must_give_way() and time.monotonic() < deadline:
-        sleep_unless_stopped(_POLL_SECONDS)
+class WaitingPeriod:
+    """The time for which one question gives way, counted from now."""
+
+    def __init__(
+        self, max_seconds: float = MAX_WAIT_SECONDS, max_first_seconds: float = MAX_FIRST_WAIT_SECONDS
+    ) -> None:
+        self._max_seconds = max_seconds
+        self._max_first_seconds = max_first_seconds
+        self._started_at = time.monotonic()
+        self._first_blocks = _RUNNING_BLOCKS.copy()
+        self.waited_seconds = 0.0
+
+    def give_way(self) -> None:
+        """Wait while other work has precedence. Raises Stopped if the waiting work is cancelled."""
+        while must_give_way() and not self._has_ended():
+            sleep_unless_stopped(_POLL_SECONDS)
+            self.waited_seconds = time.monotonic() - self._started_at
+
+    def _has_ended(self) -> bool:
+        max_seconds = self._max_first_seconds if self._first_blocks & _RUNNING_BLOCKS else self._max_seconds
+        return time.monotonic() - self._started_at >= max_seconds

@@ -27,10 +27,13 @@ class Freshness:
         now: datetime,
         signed_changes: Sequence[SignedChange],
         watchers: Mapping[str, ResourceWatcher],
-        asked_again_at: datetime | None,
+        asked_at: datetime,
+        *,
+        is_repeated: bool,
     ) -> None:
         self.now = now
-        self._asked_again_at = asked_again_at
+        self._asked_at = asked_at
+        self._is_repeated = is_repeated
         self._signed_changes = signed_changes
         self._change_times = [
             watchers[resource].copy_change_times() for resource in _SETTLED_RESOURCES if resource in watchers
@@ -40,10 +43,12 @@ class Freshness:
         """Return whether a read of these namespaces may be used. The namespace '' stands for all."""
         if read_at < self.now - MAX_SHARED_AGE:
             return False
-        if self._asked_again_at and read_at <= self._asked_again_at:
+        precedes_question = read_at <= self._asked_at
+        if self._is_repeated and precedes_question:
             return False
         for change in self._signed_changes:
             # A change takes effect gradually, so even a later read of its namespace is soon outdated.
-            if read_at <= change.began or not change.namespace or namespaces & {"", change.namespace}:
+            is_affected = not change.namespace or namespaces & {"", change.namespace}
+            if read_at <= change.began or (is_affected and precedes_question):
                 return False
         return not any(times.has_changed_since(read_at, namespaces) for times in self._change_times)

@@ -22,7 +22,7 @@ from interlock.core.clock import format_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.events import Event
 from interlock.core.policy.egress import Origins
-from interlock.core.precedence import give_way, take_precedence
+from interlock.core.precedence import WaitingPeriod, take_precedence
 from interlock.core.slots import release_slots_while_waiting
 from interlock.tools.tool import Args
 
@@ -82,7 +82,7 @@ def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callab
     redact = turn.runtime.redactor.clean_text
     subject = redact(args.subject)
     with release_slots_while_waiting():
-        give_way()
+        WaitingPeriod().give_way()
     with turn.limit_unasked_reads():
         turn.route = locate_subject(turn, subject, args.cluster)
         blocks = turn.format_evidence_blocks(filter(None, [turn.route.lookup]))

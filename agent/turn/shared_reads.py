@@ -3,8 +3,8 @@
 Threat: a shared result shows somebody more than they may read, or calls a broken thing healthy.
 
 Mechanism: results are kept by the rights of their reader, and each new reader is checked like a channel's
-audience. A diagnosis without a problem is never shared. Alerts always read anew. A follow-up, and whoever has
-just got an answer, takes only a read that began after the question arrived.
+audience. A diagnosis without a problem is never shared. Alerts always read anew. A follow-up, whoever has just
+got an answer, and everybody after a change, takes only a read that began after the question arrived.
 """
 
 from __future__ import annotations
@@ -39,22 +39,21 @@ def open_shared_reads(turn: ActiveTurn, cluster: str) -> SharedReads | None:
     if not turn.question.can_request_changes or turn.is_about_alert:
         return None
     now = turn.tool_runner.clock.now()
+    is_second_look = cluster in turn.investigated_clusters
+    asked_at = now if is_second_look else WorkQueue.read_arrival_time() or turn.prompt_time
     try:
-        asked_again_at = now if cluster in turn.investigated_clusters else _find_repetition_time(turn)
+        is_repeated = is_second_look or _may_be_asking_again(turn)
         changes = list(iter_executed_changes(turn.runtime, cluster, now - MAX_SHARED_AGE))
     except StoreFailed:
         return None
     histories = turn.runtime.clusters.histories
     watchers = histories.cache_watchers.get(cluster, {}) if histories else {}
-    return SharedReads(turn, cluster, Freshness(now, changes, watchers, asked_again_at))
+    return SharedReads(turn, cluster, Freshness(now, changes, watchers, asked_at, is_repeated=is_repeated))
 
 
-def _find_repetition_time(turn: ActiveTurn) -> datetime | None:
-    """Return when the person asked, if they may be asking again."""
+def _may_be_asking_again(turn: ActiveTurn) -> bool:
     conversations = turn.runtime.conversations
-    if turn.previous_turns or conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE):
-        return WorkQueue.read_arrival_time() or turn.prompt_time
-    return None
+    return bool(turn.previous_turns) or conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE)
 
 
 class SharedReads:

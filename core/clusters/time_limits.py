@@ -18,7 +18,7 @@ from interlock.core.cancellation import call_with_timeout
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, NoResponse, Reply, Transport
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError, Unreachable
-from interlock.core.precedence import MAX_WAIT_SECONDS, give_way, must_give_way
+from interlock.core.precedence import WaitingPeriod, must_give_way
 from interlock.core.stall_clock import STALL_CLOCK
 
 
@@ -70,7 +70,9 @@ class ReadTimeLimits:
         self._interrupted_clusters: set[str] = set()
         self._responding_clusters: set[str] = set()
         self._failures: dict[str, NoResponse] = {}
-        self._gives_way_until: float | None = None
+        self._waiting_period: WaitingPeriod | None = None
+        self._granted_seconds = 0.0
+        self._lock = threading.Lock()
         self.exceeded_reason = ""
         """Why a read was cut short by the question's deadline, or '' if none was."""
 
@@ -126,11 +128,13 @@ class ReadTimeLimits:
 
     def _give_way_once(self) -> None:
         """Let all reads of the question share one period of waiting, for which they get more time."""
-        now = time.monotonic()
-        if self._gives_way_until is None:
-            self._gives_way_until = now + MAX_WAIT_SECONDS
-            self._deadline += MAX_WAIT_SECONDS
-        give_way(self._gives_way_until - now)
+        with self._lock:
+            self._waiting_period = self._waiting_period or WaitingPeriod()
+        self._waiting_period.give_way()
+        with self._lock:
+            waited_seconds = self._waiting_period.waited_seconds
+            self._deadline += waited_seconds - self._granted_seconds
+            self._granted_seconds = waited_seconds
 
 
 _CURRENT_LIMITS: ContextVar[ReadTimeLimits | None] = ContextVar("read_time_limits", default=None)

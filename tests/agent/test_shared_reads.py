@@ -6,13 +6,16 @@ import re
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
+from itertools import permutations
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import Question
+from interlock.agent.sharing.freshness import Freshness
 from interlock.agent.sharing.rights import describe_read_rights
 from interlock.core.clusters.reader import Listing
 from interlock.core.errors import Forbidden
@@ -233,6 +236,15 @@ def test_reads_after_an_approved_change_are_fresh(tmp_path):
         execute_change(team, team.list_changes()[0])
         assert service.list_shared_tools(Principal("person:dee"), "web") == set()
         assert "recent_changes" not in service.list_shared_tools(Principal("person:eli"), "web")
+
+
+@pytest.mark.parametrize("order", list(permutations(["change", "question", "read"])))
+def test_after_a_change_only_a_read_that_follows_it_and_the_question_is_shared(order):
+    now = datetime(2026, 3, 1, tzinfo=UTC)
+    times = {event: now - timedelta(seconds=10 - index) for index, event in enumerate(order)}
+    change = SimpleNamespace(began=times["change"], namespace="shop")
+    freshness = Freshness(now, [change], {}, times["question"], is_repeated=False)
+    assert freshness.accepts_read(times["read"], {"shop"}) == (order[-1] == "read")
 
 
 def test_an_answered_question_frees_its_reads_without_the_collector(tmp_path):
