@@ -22,9 +22,9 @@ def create_follow_up_worker(runtime: Runtime) -> FollowUpWorker | None:
     from interlock.agent.follow_up.worker import FollowUpWorker
 
     change_client = runtime.approvals.change_client
-    return FollowUpWorker(
-        runtime, change_client, SystemClock(), _open_slack_approvers(runtime, change_client)
-    )
+    approvers = _open_slack_approvers(runtime, change_client)
+    update_approvers = approvers.add_advice if approvers else None
+    return FollowUpWorker(runtime, change_client, SystemClock(), approvers, update_approvers)
 
 
 def create_advice_worker(runtime: Runtime) -> AdviceWorker | None:

@@ -11,9 +11,10 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Protocol
 
+from interlock.agent.follow_up.alert_series import measure_alert
 from interlock.agent.follow_up.credit import CreditCheck
 from interlock.agent.follow_up.helm_release import list_rolled_back_workloads
-from interlock.agent.follow_up.incident_link import describe_firing_alert
+from interlock.agent.follow_up.incident_link import describe_firing_alert, list_fix_alerts
 from interlock.agent.follow_up.lesson import propose_note_about_fix
 from interlock.agent.follow_up.outcome import (
     NO_DOUBT,
@@ -27,6 +28,7 @@ from interlock.agent.follow_up.presence import (
     compute_check_interval,
     record_presence_after_change,
 )
+from interlock.agent.follow_up.present_state import build_measured_state, record_present_state
 from interlock.agent.follow_up.pull_request import poll_pull_request_progress
 from interlock.agent.follow_up.recovery import (
     add_sample,
@@ -36,6 +38,7 @@ from interlock.agent.follow_up.reminder import compute_reminder_time
 from interlock.agent.follow_up.replaced_pods import list_symptom_objects
 from interlock.agent.follow_up.report import REPORTED_STAGES, RecoveryReport, store_recovery_report
 from interlock.agent.follow_up.side_effects import check_touched_workloads
+from interlock.agent.follow_up.stopped_workloads import find_stop_doubt
 from interlock.agent.follow_up.symptom import (
     SymptomObservation,
     check_symptom,
@@ -51,7 +54,7 @@ from interlock.agent.follow_up.thread_fix import (
 )
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
+from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress, SymptomToEnd
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.identity import Principal, PrincipalKind
 from interlock.core.identity.last_signins import LastSignIns
@@ -174,9 +177,7 @@ class ChangeFollower:
             release_workloads = []
         began_at = self._clock.now()
         symptom = diagnose_current_symptom(tool_runner, *targets, *release_workloads)
-        if symptom is None or not symptom.is_checkable:
-            return symptom
-        return symptom.model_copy(update={"seen_at": began_at})
+        return symptom.model_copy(update={"seen_at": began_at}) if symptom else None
 
     def advance_follow_up(self, change: Change, progress: Progress, symptom: SymptomToEnd) -> StepResult:
         """Check the event that the change is waiting for.
@@ -191,11 +192,36 @@ class ChangeFollower:
                 ),
                 None,
             )
+        if change.is_open or (is_known_as_made(change) and not progress.judged_since):
+            progress = self._add_alert_series(change, progress, symptom)
+        if progress.alert_series and not symptom.is_checkable:
+            symptom = SymptomToEnd(measured=progress.alert_series)
         awaits_merge = progress.find_stage_time("opened") and not progress.find_stage_time("merged", "synced")
         if symptom.is_checkable and (change.is_open or awaits_merge):
             progress = self._check_before_change(change, progress, symptom, now)
         request_step = self._follow_declared_request(change, progress, now)
         return request_step or self._follow_execution(change, progress, symptom, now)
+
+    def _add_alert_series(self, change: Change, progress: Progress, symptom: SymptomToEnd) -> Progress:
+        """Read the rule of the alert that the change answers. An undo has no `seen_at`, and answers none."""
+        if progress.has_read_alert_rule or symptom.measured or symptom.seen_at is None:
+            return progress
+        fix_objects = [*list_symptom_objects(symptom), *filter(None, list_step_targets(change))]
+        alerts = [
+            alert
+            for alert in list_fix_alerts(self._incidents, change, fix_objects, is_fix=symptom.is_checkable)
+            if alert.namespace in ("", change.namespace)
+            if alert.status == "firing" or (alert.ends_at and alert.ends_at > symptom.seen_at)
+        ]
+        if not alerts:
+            return progress
+        try:
+            alert_series = measure_alert(self._build_requester_tool_runner(change), alerts, change.cluster)
+        except StoreFailed:
+            raise
+        except InterlockError:
+            alert_series = None
+        return progress.model_copy(update={"alert_series": alert_series, "has_read_alert_rule": True})
 
     def _follow_execution(
         self, change: Change, progress: Progress, symptom: SymptomToEnd, now: datetime
@@ -256,15 +282,31 @@ class ChangeFollower:
             progress = _record_execution_result(change, progress, now)
         requester = self.resolve_requester_principal(change)
         thread = self._load_thread_changes(change, requester)
-        progress = join_later_changes(progress, thread, now)
+        evidence: list[Evidence] = []
+        cluster = symptom.measured.cluster if symptom.measured else change.cluster
+        tool_runner = self._runtime.calls(requester, change.conversation, evidence.append, cluster=cluster)
+        window = timedelta(seconds=symptom.measured.window_seconds if symptom.measured else 0)
+        timeouts = replace(self._timeouts, grace_period=self._timeouts.grace_period + window)
+        check = CreditCheck(
+            self._client,
+            requester,
+            tool_runner,
+            thread,
+            progress=progress,
+            symptom=symptom,
+            timeouts=timeouts,
+            now=now,
+        )
+        if progress.known_change_ids is None:
+            progress = progress.model_copy(
+                update={"known_change_ids": self._list_earlier_ids(thread, progress)}
+            )
+        progress = join_later_changes(progress, thread, check.was_there_at, now)
         if _has_follow_up_ended(progress, now):
             return StepResult(progress, None)
         if thread.find_running_change() and not progress.gone_at:
             # That change may be ending the symptom now, and it joins the fix only when it has finished.
             return StepResult(progress, _DECISION_POLL_INTERVAL)
-        evidence: list[Evidence] = []
-        cluster = symptom.measured.cluster if symptom.measured else change.cluster
-        tool_runner = self._runtime.calls(requester, change.conversation, evidence.append, cluster=cluster)
         last_read_at = progress.samples[-1].at if progress.samples else progress.sampled_at
         progress = restart_watch_after_gap(progress, last_read_at, self._timeouts, now)
         if symptom.measured:
@@ -274,14 +316,14 @@ class ChangeFollower:
             observation = check_symptom(tool_runner, symptom, change.namespace, progress.judged_since or now)
             progress = record_presence_after_change(progress, symptom, observation, now)
         sample_evidence = evidence[-1] if progress.samples and progress.samples[-1].at == now else None
-        progress = self._evaluate_observation(thread, progress, symptom, observation, tool_runner, now)
+        check = replace(check, progress=progress)
+        progress = self._evaluate_observation(check, check.confirm_by_series(observation))
         partners = thread.list_partners(progress)
         has_news = progress.stage != previous_stage and not self._has_later_reporter(
             change, symptom, partners
         )
-        if has_news and symptom.measured and sample_evidence and progress.stage in REPORTED_STAGES:
-            report = RecoveryReport(change, progress, symptom.measured, sample_evidence)
-            store_recovery_report(self._runtime, requester, report)
+        if has_news and progress.stage in REPORTED_STAGES:
+            self._report_values(check, progress, sample_evidence)
         if progress.stage == "held":
             recovery_text = _describe_recovery(change, symptom, observation)
             propose_note_about_fix(
@@ -293,6 +335,30 @@ class ChangeFollower:
             needs_second_look=has_news and progress.stage == "not_helped",
         )
 
+    def _list_earlier_ids(self, thread: ThreadChanges, progress: Progress) -> tuple[str, ...]:
+        """Return the changes that ran before this one. A later one may have finished before the first check."""
+
+        def find_order(change: Change) -> tuple[datetime, datetime]:
+            follow_up = progress if change is thread.change else change.follow_up
+            synced_at = follow_up.find_stage_time("synced") if follow_up else None
+            written_at = synced_at or self._follow_ups.find_write_time(change.id)
+            return written_at or change.requested_at, change.requested_at
+
+        own_order = find_order(thread.change)
+        return tuple(other.id for other in thread.list_effective_changes() if find_order(other) < own_order)
+
+    def _report_values(
+        self, check: CreditCheck, progress: Progress, sample_evidence: Evidence | None
+    ) -> None:
+        measured = check.symptom.measured or progress.alert_series
+        series = check.series if check.series and check.series.before else None
+        if series and not check.symptom.measured and not series.find_sample(check.now):
+            return  # the alert's series ended with the alert
+        evidence = series.evidence if series else sample_evidence
+        if measured and evidence:
+            report = RecoveryReport(check.thread.change, progress, measured, evidence, series)
+            store_recovery_report(self._runtime, check.requester, report)
+
     def _load_thread_changes(self, change: Change, requester: Principal) -> ThreadChanges:
         if not change.conversation:
             return ThreadChanges(change)
@@ -300,15 +366,10 @@ class ChangeFollower:
         others = [other for other in changes if other.id != change.id and other.cluster == change.cluster]
         return ThreadChanges(change, others[::-1])
 
-    def _evaluate_observation(
-        self,
-        thread: ThreadChanges,
-        progress: Progress,
-        symptom: SymptomToEnd,
-        observation: SymptomObservation,
-        tool_runner: ToolRunner,
-        now: datetime,
-    ) -> Progress:
+    def _evaluate_observation(self, check: CreditCheck, observation: SymptomObservation) -> Progress:
+        thread = check.thread
+        progress = check.progress
+        symptom = check.symptom
         fix_objects = [*list_symptom_objects(symptom), *thread.list_fix_targets(progress)]
         firing_alert = describe_firing_alert(self._incidents, thread.change, fix_objects)
         other_problem = ""
@@ -327,22 +388,19 @@ class ChangeFollower:
                 older_failure = side_effect.description
         progress = progress.model_copy(update={"has_failing_workload": has_failing_workload})
         if progress.has_bad_verdict:
-            return record_check_after_verdict(progress, observation, other_problem, now)
+            return record_check_after_verdict(progress, observation, other_problem, check.now)
         doubt = NO_DOUBT
         if observation.state == "gone" and (progress.clean_since or progress.gone_at):
-            requester = self.resolve_requester_principal(thread.change)
-            credit_check = CreditCheck(self._client, requester, tool_runner, thread, progress, symptom)
-            doubt = credit_check.find_doubt(self._timeouts.grace_period, now)
+            doubt = check.find_doubt()
             doubt = replace(doubt, caveat=f"{older_failure} {doubt.caveat}".strip())
-        window = timedelta(seconds=symptom.measured.window_seconds if symptom.measured else 0)
         open_change = thread.find_open_change()
         return evaluate_change_outcome(
             progress,
             observation,
             other_problem,
             _describe_recovery(thread.change, symptom, observation),
-            replace(self._timeouts, grace_period=self._timeouts.grace_period + window),
-            now,
+            check.timeouts,
+            check.now,
             doubt=doubt,
             awaited_change_id=open_change.id if open_change else "",
         )
@@ -366,15 +424,33 @@ class ChangeFollower:
         self, change: Change, progress: Progress, symptom: SymptomToEnd, now: datetime
     ) -> Progress:
         """Check while the change waits, to notice if the symptom ends alone. Samples also draw that time."""
-        checked_at = progress.sampled_at if symptom.measured else progress.sampled_at or symptom.seen_at
+        measured = symptom.measured or progress.alert_series
+        checked_at = progress.sampled_at if measured else progress.sampled_at or symptom.seen_at
         if checked_at and now - checked_at < compute_check_interval(change, now):
             return progress
+        state = None
+        if measured:
+            evidence: list[Evidence] = []
+            requester = self.resolve_requester_principal(change)
+            sampler = self._runtime.calls(
+                requester, change.conversation, evidence.append, cluster=measured.cluster
+            )
+            progress = add_sample(progress, measured, sampler, now)
+            state = build_measured_state(self._runtime, measured.probe, progress, evidence, now)
+        has_ended = state is not None and state.has_ended
+        tool_runner = self._build_requester_tool_runner(change)
         if symptom.measured is None:
-            tool_runner = self._build_requester_tool_runner(change)
-            return check_before_change(progress, symptom, change.namespace, tool_runner, self._clock)
-        requester = self.resolve_requester_principal(change)
-        tool_runner = self._runtime.calls(requester, change.conversation, cluster=symptom.measured.cluster)
-        return add_sample(progress, symptom.measured, tool_runner, now)
+            progress, has_ended = check_before_change(
+                progress, symptom, change.namespace, tool_runner, self._clock
+            )
+            if has_ended and not (state and state.has_ended):
+                state = PresentState(at=now, reading=describe_symptom_recovery(symptom, change.namespace))
+        targets = list(filter(None, list_step_targets(change)))
+        if has_ended and find_stop_doubt(tool_runner, symptom, targets, change.namespace).reason:
+            has_ended = False
+        if state:
+            state = state.model_copy(update={"has_ended": has_ended})
+        return record_present_state(progress, state)
 
     def _is_change_expiring_soon(self, change: Change) -> bool:
         return compute_reminder_time(change) <= self._clock.now() < change.expires_at

@@ -21,7 +21,7 @@ from interlock.agent.incidents.fix import (
     is_change_part_of_incident,
     list_incident_changes,
 )
-from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.incident import Incident, IncidentAlert
 from interlock.agent.incidents.intake import format_incident_title
 from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
 from interlock.agent.incidents.settings import AlertsSettings
@@ -66,20 +66,26 @@ def list_incident_fixes(
     return incident_fixes
 
 
-def describe_firing_alert(incidents: IncidentStore, change: Change, fix_objects: Sequence[ObjectRef]) -> str:
-    """Name a firing alert of the change's thread that concerns the fix, or return ''.
+def list_fix_alerts(
+    incidents: IncidentStore, change: Change, fix_objects: Sequence[ObjectRef], *, is_fix: bool = True
+) -> list[IncidentAlert]:
+    """Return the alerts of the change's thread that are about one of `fix_objects`.
 
-    An alert concerns the fix if it is about one of `fix_objects`. If no alert is, the incident's first one does.
+    If none is, and the change is meant as a fix, the incident's first alert counts.
     """
     incident_id = incidents.find_id_by_conversation(change.conversation) if change.conversation else None
     if incident_id is None:
-        return ""
+        return []
     incident = incidents.get(incident_id)
     fix_alerts = [alert for alert in incident.alerts if is_alert_about_objects(alert, fix_objects)]
-    if not fix_alerts:
-        fix_alerts = [
-            alert for alert in incident.alerts if format_incident_title(alert.to_alert()) == incident.title
-        ]
+    if fix_alerts or not is_fix:
+        return fix_alerts
+    return [alert for alert in incident.alerts if format_incident_title(alert.to_alert()) == incident.title]
+
+
+def describe_firing_alert(incidents: IncidentStore, change: Change, fix_objects: Sequence[ObjectRef]) -> str:
+    """Name a firing alert of the change's thread that concerns the fix, or return ''."""
+    fix_alerts = list_fix_alerts(incidents, change, fix_objects)
     alert = next((alert for alert in fix_alerts if alert.status == "firing"), None)
     if alert is None:
         return ""
@@ -104,6 +110,10 @@ def record_change_outcome_on_incident(
     is_proven = stage == "held" and bool(new_fix) and stored_fix.get("source") != "person"
     if stage == "not_helped":
         note = f"did not help: {describe_fix_change(change)}"
+        incidents.add_timeline_event(connection, incident.id, "note", note, ", ".join(change.requesters))
+    if change.follow_up and change.follow_up.ran_after_recovery:
+        is_correction = stored_fix.get("source") in ("change", "cluster")
+        note = f"not the fix, because it ran after the recovery: {describe_fix_change(change)}"
         incidents.add_timeline_event(connection, incident.id, "note", note, ", ".join(change.requesters))
     if new_fix != stored_fix and (is_correction or is_proven):
         incidents.update_fields(connection, incident.id, fix=new_fix or None)

@@ -81,9 +81,14 @@ def format_probe_value(probe: SymptomProbe, value: float) -> str:
 
 def describe_value(probe: SymptomProbe, value: float) -> str:
     """Describe a value with its bound: `failed payments: 94 % (healthy is at most 5 %)`."""
+    return f"{probe.title}: {format_probe_value(probe, value)} ({describe_bound(probe)})"
+
+
+def describe_bound(probe: SymptomProbe) -> str:
     side = "at least" if probe.at_most is None else "at most"
-    bound = format_probe_value(probe, probe.bound)
-    return f"{probe.title}: {format_probe_value(probe, value)} (healthy is {side} {bound})"
+    if probe.excludes_bound:
+        side = "above" if probe.at_most is None else "below"
+    return f"healthy is {side} {format_probe_value(probe, probe.bound)}"
 
 
 def _read_metric(probe: SymptomProbe, cluster: str, call_tool: ToolCaller) -> Reading:

@@ -19,6 +19,8 @@ from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
+from interlock.core.formats.json_view import view_json
+from interlock.core.text.wording import format_name_list, format_time_of_day
 from interlock.tools.changes.model import Change, FieldChange, parse_changes_from_tool_data
 from interlock.tools.registry import ToolRunner
 
@@ -37,9 +39,9 @@ _RELOADER_VARIABLE_PREFIX = "STAKATER_"
 
 @dataclass(frozen=True)
 class OtherChangeSearch:
-    """The result of looking for another change. No `change` means that there is none only if all was read."""
+    """The result of looking for other changes. No `changes` means that there are none only if all was read."""
 
-    change: Change | None
+    changes: Sequence[Change]
     coverage: Literal["whole", "partial", "unread"]
     all_changes: Sequence[Change] = ()
 
@@ -97,7 +99,7 @@ def load_execution(
     return Execution(began_at, ended_at, targets=None if None in step_targets else targets, users=users)
 
 
-def find_other_change(
+def find_other_changes(
     tool_runner: ToolRunner,
     namespace: str,
     executions: Sequence[Execution],
@@ -105,7 +107,7 @@ def find_other_change(
     start: datetime,
     end: datetime,
 ) -> OtherChangeSearch:
-    """Look for a deliberate change between `start` and `end` that no execution explains."""
+    """Look for deliberate changes between `start` and `end` that no execution explains."""
     # The read begins earlier, because the first scaling of a rollback tells when that rollback began.
     elapsed_time = max(tool_runner.clock.now() - start, timedelta())  # another replica's clock can be ahead
     minutes = ceil(elapsed_time / timedelta(minutes=1)) + 1
@@ -114,38 +116,58 @@ def find_other_change(
     except StoreFailed:
         raise
     except InterlockError:
-        return OtherChangeSearch(None, "unread")
+        return OtherChangeSearch((), "unread")
     is_whole = isinstance(conclude_good_news("none found", evidence.gaps), GoodNews)
     coverage: Literal["whole", "partial"] = "whole" if is_whole else "partial"
     changes = parse_changes_from_tool_data(evidence.data)
+    other_changes = []
     for change in changes:
         if change.automatic or change.subject.kind in ("Pod", "ReplicaSet", "Job"):
             continue
         if change.at is None or not start < change.at <= end or had_rollback_begun(change, changes, start):
             continue
         if not any(execution.explains_change(change, changes) for execution in executions):
-            return OtherChangeSearch(change, coverage)
-    return OtherChangeSearch(None, coverage, changes)
+            other_changes.append(change)
+    return OtherChangeSearch(other_changes, coverage, changes)
 
 
-def find_change_before_fix(
-    tool_runner: ToolRunner,
-    namespace: str,
-    executions: Sequence[Execution],
-    *,
-    seen_at: datetime,
-    began_at: datetime,
-) -> OtherChangeSearch:
-    """Look for a change between the last sight of a symptom and the beginning of its fix."""
-    end = began_at - CLOCK_TOLERANCE
-    if seen_at >= end:
-        return OtherChangeSearch(None, "whole")
-    return find_other_change(tool_runner, namespace, executions, start=seen_at, end=end)
+def is_unused_creation(tool_runner: ToolRunner, change: Change) -> bool:
+    """Return whether a change only added a ConfigMap that provably no workload uses."""
+    subject = change.subject
+    if (change.kind, subject.kind) != ("creation", "ConfigMap"):
+        return False
+    subject_args = {"kind": "configmap", "namespace": subject.namespace, "name": subject.name}
+    try:
+        evidence = tool_runner.call_tool("kubernetes_uses", subject_args)
+    except StoreFailed:
+        raise
+    except InterlockError:
+        return False
+    is_whole = isinstance(conclude_good_news("none found", evidence.gaps), GoodNews)
+    return is_whole and not view_json(evidence.data).get_string_list("users")
+
+
+def describe_changes(changes: Sequence[Change], namespace: str, now: datetime) -> str:
+    """Name changes for the readers of a namespace, who may not be allowed to list its Secrets."""
+    descriptions = []
+    for change in changes:
+        subject = change.subject
+        name = "a Secret" if subject.kind == "Secret" else f"{subject.kind} {subject.name}"
+        if subject.namespace != namespace:
+            name = "an object outside this namespace"
+        descriptions.append(f"the {change.kind} of {name} at {format_time_of_day(change.at or now, now)}")
+    return format_name_list(list(dict.fromkeys(descriptions)))
 
 
 def _is_reload(change: Change) -> bool:
     """Return whether a rollout only makes pods read their settings again, and no person's restart caused it."""
     return change.kind == "rollout" and bool(change.fields) and all(map(_is_reload_marker, change.fields))
+
+
+def is_only_restart(change: Change) -> bool:
+    """Return whether a rollout changed nothing but a marker, whoever set it."""
+    fields = [field for field in change.fields if RESTARTED_AT_ANNOTATION not in field.path]
+    return change.kind == "rollout" and all(map(_is_reload_marker, fields))
 
 
 def _is_reload_marker(field: FieldChange) -> bool:

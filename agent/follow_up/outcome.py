@@ -17,8 +17,10 @@ from interlock.core.text.wording import (
     format_time_of_day,
 )
 
+_FIRST_CHECK_TEXT = "The first check finds no problem; I check again within two minutes."
 _MIN_CHECK_GAP = timedelta(seconds=45)
 _MAX_CHECK_GAP = timedelta(minutes=4)
+_MAX_CONFIRMATION_TIME = timedelta(minutes=2)
 
 
 @dataclass(frozen=True)
@@ -48,6 +50,7 @@ class Doubt:
 
 
 NO_DOUBT = Doubt()
+ENDED_BEFORE_CHANGE = Doubt("it had ended before the change")
 
 
 def evaluate_change_outcome(
@@ -81,9 +84,10 @@ def evaluate_change_outcome(
                 f"The symptom is gone, but {doubt.reason}. I try until {format_time_of_day(deadline, now)}."
             )
         if doubt.reason:
-            text = f"I cannot tell whether it helped: the symptom is gone, but {doubt.reason}."
-            return _record_symptom_end(progress, "unknown", text, now)
+            return _record_end_without_credit(progress, doubt, now)
         return _record_healthy_check(progress, recovery_text, timeouts.watch_period, now, caveat=doubt.caveat)
+    if observation.is_early and not gone_at and now < deadline + _MAX_CONFIRMATION_TIME:
+        return progress.copy_with_waiting_text(_FIRST_CHECK_TEXT)
     if observation.state in ("unread", "better") and gone_at:
         if now < gone_at + timeouts.watch_period + timeouts.grace_period:
             return progress.copy_with_waiting_text(
@@ -107,6 +111,14 @@ def evaluate_change_outcome(
             f"Not over yet: {status_text}. I wait for {awaited_change_id}."
         )
     return _record_bad_verdict(progress, status_text, other_problem, now)
+
+
+def _record_end_without_credit(progress: Progress, doubt: Doubt, now: datetime) -> Progress:
+    text = f"I cannot tell whether it helped: the symptom is gone, but {doubt.reason}."
+    if doubt.reason == ENDED_BEFORE_CHANGE.reason:
+        text = f"The symptom is gone, but {doubt.reason}. So this change was not the fix."
+        progress = progress.model_copy(update={"ran_after_recovery": True})
+    return _record_symptom_end(progress, "unknown", text, now)
 
 
 def _record_bad_verdict(progress: Progress, status_text: str, other_problem: str, now: datetime) -> Progress:
@@ -173,9 +185,7 @@ def _record_healthy_check(
     """
     gone_at = progress.gone_at
     if gone_at is None and progress.clean_since is None:
-        first_check_progress = progress.copy_with_waiting_text(
-            "The first check finds no problem; I check again within two minutes."
-        )
+        first_check_progress = progress.copy_with_waiting_text(_FIRST_CHECK_TEXT)
         return first_check_progress.model_copy(update={"clean_since": now})
     if gone_at is None:
         text = f"The symptom is gone: {recovery_text}."

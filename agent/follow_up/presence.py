@@ -1,12 +1,13 @@
 """Keeps the evidence that a symptom was still there when its change ran.
 
-Without that evidence, the change gets no credit for the end of the symptom.
+A series shows that by itself. Without a series or that evidence, the change gets no credit for the end of the symptom.
 """
 
 from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+from interlock.agent.follow_up.outcome import ENDED_BEFORE_CHANGE, NO_DOUBT, Doubt
 from interlock.agent.follow_up.recovery import had_ended_before_change
 from interlock.agent.follow_up.symptom import SymptomObservation, check_symptom
 from interlock.approvals.state.changes import Change
@@ -36,17 +37,17 @@ def compute_check_interval(change: Change, moment: datetime) -> timedelta:
 
 def check_before_change(
     progress: Progress, symptom: SymptomToEnd, namespace: str, tool_runner: ToolRunner, clock: Clock
-) -> Progress:
-    """Return the progress after one more diagnosis while the change waits."""
+) -> tuple[Progress, bool]:
+    """Diagnose once more while the change waits. Also return whether this confirms that the symptom is gone."""
     began_at = clock.now()
     observation = check_symptom(tool_runner, symptom, namespace, began_at - _LOG_ERROR_LOOKBACK)
     progress = progress.model_copy(update={"sampled_at": began_at})
     if observation.state == "there":
-        return _record_presence(progress, began_at)
+        return _record_presence(progress, began_at), False
     if observation.state == "gone" and progress.absent_since is None:
         # The end of the check counts, because the change may have begun during it.
-        return progress.model_copy(update={"absent_since": clock.now()})
-    return progress
+        return progress.model_copy(update={"absent_since": clock.now()}), False
+    return progress, observation.state == "gone"
 
 
 def record_presence_after_change(
@@ -70,18 +71,24 @@ def get_last_seen_time(progress: Progress, symptom: SymptomToEnd) -> datetime | 
     return max(unhealthy_times, default=symptom.measured.baseline.at)
 
 
-def describe_missing_presence(
+def was_seen_gone(progress: Progress, symptom: SymptomToEnd, began_at: datetime) -> bool:
+    """Return whether the last checks before a change that began at `began_at` found no symptom."""
+    if symptom.measured:
+        return had_ended_before_change(progress, symptom.measured)
+    return progress.absent_since is not None and progress.absent_since < began_at
+
+
+def find_presence_doubt(
     change: Change, progress: Progress, symptom: SymptomToEnd, began_at: datetime
-) -> str:
-    """Say why the symptom may have been over when the change began at `began_at`, or return ''."""
-    was_absent = progress.absent_since is not None and progress.absent_since < began_at
-    if was_absent or (symptom.measured and had_ended_before_change(progress, symptom.measured)):
-        return "it had ended before the change"
+) -> Doubt:
+    """Say why the symptom may have been over when the change began at `began_at`."""
+    if was_seen_gone(progress, symptom, began_at):
+        return ENDED_BEFORE_CHANGE
     seen_at = get_last_seen_time(progress, symptom)
     max_age = compute_check_interval(change, began_at) + _MAX_CHECK_DELAY
     if seen_at is None or began_at - seen_at > max_age or _is_seen_only_in_offer(progress, symptom, began_at):
-        return "no check shows that it was still there when the change ran"
-    return ""
+        return Doubt("no check shows that it was still there when the change ran")
+    return NO_DOUBT
 
 
 def _is_seen_only_in_offer(progress: Progress, symptom: SymptomToEnd, began_at: datetime) -> bool:

@@ -53,7 +53,7 @@ def observe_samples(progress: Progress, symptom: MeasuredSymptom, now: datetime)
     if excess:
         return SymptomObservation("better", f"“{probe.title}” is better than before, but not healthy")
     if now - (progress.judged_since or now) < timedelta(seconds=symptom.window_seconds):
-        return SymptomObservation("unread", "it is too early to judge")
+        return SymptomObservation("unread", f"“{probe.title}” has only just become healthy", is_early=True)
     return SymptomObservation("gone", method="measurement")
 
 

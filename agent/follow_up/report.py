@@ -28,6 +28,7 @@ from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import capitalize_sentence
 
 if TYPE_CHECKING:
+    from interlock.agent.follow_up.series import SymptomSeries
     from interlock.approvals.state.changes import Change
     from interlock.approvals.state.follow_ups import Progress
     from interlock.approvals.state.symptoms import MeasuredSymptom
@@ -47,12 +48,13 @@ class ReportServices(VisibilityServices, HasApprovals, HasConversations, Protoco
 
 @dataclass(frozen=True)
 class RecoveryReport:
-    """A follow-up at one of `REPORTED_STAGES`. `evidence` is that of the newest sample."""
+    """A follow-up at one of `REPORTED_STAGES`. `evidence` is that of the series, or else of the newest sample."""
 
     change: Change
     progress: Progress
     symptom: MeasuredSymptom
     evidence: Evidence
+    series: SymptomSeries | None = None
 
 
 def build_turn_key(change_id: str, occasion: str) -> str:
@@ -72,10 +74,7 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     key = build_turn_key(change.id, report.progress.stage or "")
     if not change.conversation or runtime.conversations.find_turn_by_delivery_key(key):
         return
-    probe = report.symptom.probe
-    value_now = capitalize_sentence(describe_value(probe, report.progress.samples[-1].value))
-    value_before = format_probe_value(probe, report.symptom.baseline.value)
-    comparison = f"{value_now}; when the fix was offered, it was {value_before}."
+    comparison = capitalize_sentence(_compare_values(report))
     full_text = f"{report.progress.milestones[-1].text} {comparison}"
     # Good news is shown inside the change's message, which has the verdict already.
     brief = comparison if report.progress.is_symptom_gone else full_text
@@ -95,7 +94,7 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     details = {
         "claims": [ClaimOut(text=comparison, evidence=[_EVIDENCE_ID], verified=True)],
         "evidence": [build_shown_evidence(_EVIDENCE_ID, report.evidence)],
-        "charts": [build_recovery_chart(report.progress, report.symptom, change.id)],
+        "charts": [_build_recovery_chart(report)],
         "limits": list(report.evidence.limits),
     }
     answer_json = answer.model_copy(update=details).model_dump(mode="json")
@@ -108,11 +107,27 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
         runtime.conversations.add_turn(turn, requester, shared=True)
 
 
-def build_recovery_chart(progress: Progress, symptom: MeasuredSymptom, change_id: str) -> Chart:
+def _compare_values(report: RecoveryReport) -> str:
+    if report.series:
+        is_merge = report.progress.find_stage_time("synced") is not None
+        course = report.series.describe_course(
+            is_gone=report.progress.is_last_check_clean, is_write_estimated=is_merge
+        )
+        return f"{course}."
+    probe = report.symptom.probe
+    value_now = describe_value(probe, report.progress.samples[-1].value)
+    value_before = format_probe_value(probe, report.symptom.baseline.value)
+    return f"{value_now}; when the fix was offered, it was {value_before}."
+
+
+def _build_recovery_chart(report: RecoveryReport) -> Chart:
     """Draw the samples, with a mark at the change. Each time step shows its worst value."""
-    samples = list(progress.samples)
-    changed_at: datetime = progress.changed_at or samples[0].at
-    if samples[0].at >= changed_at:
+    symptom = report.symptom
+    samples = list((report.series or report.progress).samples)
+    changed_at: datetime = report.progress.changed_at or samples[0].at
+    if report.series and not report.progress.find_stage_time("synced"):
+        changed_at = report.series.written_at
+    elif samples[0].at >= changed_at:
         samples.insert(0, symptom.baseline)
     start = min(sample.at for sample in samples)
     gaps = sorted((later.at - earlier.at).total_seconds() for earlier, later in pairwise(samples))
@@ -130,7 +145,7 @@ def build_recovery_chart(progress: Progress, symptom: MeasuredSymptom, change_id
         start=start,
         step_seconds=step_seconds,
         series=(ChartSeries(name=symptom.probe.title, values=tuple(values)),),
-        marks=(ChartMark(kind="change", at=changed_at, label=f"{change_id} in effect"),),
+        marks=(ChartMark(kind="change", at=changed_at, label=f"{report.change.id} in effect"),),
         limit=symptom.probe.bound,
         evidence=(_EVIDENCE_ID,),
     )

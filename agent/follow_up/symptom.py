@@ -60,6 +60,8 @@ class SymptomObservation:
     method: Literal["diagnosis", "measurement"] = "diagnosis"
     kind: str = ""
     """The kind of problem that a diagnosis found."""
+    is_early: bool = False
+    """Whether the value is healthy, and only needs to stay so for longer."""
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,7 @@ same verdict if they have the same symptom. A change that was replaced takes no 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
@@ -50,21 +50,30 @@ class ThreadChanges:
         for other in self.others:
             has_joined = other.follow_up is not None and self.change.id in other.follow_up.together_with
             is_replaced = other.follow_up is not None and bool(other.follow_up.replaced_by)
-            if (has_joined or other.id in progress.together_with) and not is_replaced:
+            is_late = other.follow_up is not None and other.follow_up.ran_after_recovery
+            if (has_joined or other.id in progress.together_with) and not (is_replaced or is_late):
                 partners.append(other)
         return partners
 
 
-def join_later_changes(progress: Progress, thread: ThreadChanges, now: datetime) -> Progress:
-    """Return the progress after the changes that have taken effect since the last check."""
+def join_later_changes(
+    progress: Progress, thread: ThreadChanges, was_there_at: Callable[[Change], bool], now: datetime
+) -> Progress:
+    """Return the progress after the changes that are in effect and not yet in `known_change_ids`."""
     effective_changes = thread.list_effective_changes()
-    known_ids = progress.known_change_ids
-    if known_ids is not None and progress.clean_since and not progress.gone_at:
+    known_ids = progress.known_change_ids or ()
+    if progress.clean_since and not progress.gone_at:
         return progress  # the next check decides whether this change was enough alone
     for other in effective_changes:
-        if known_ids is not None and other.id not in known_ids and not progress.replaced_by:
-            progress = _join_change(progress, thread.change, other, now)
-    all_ids = dict.fromkeys([*(known_ids or ()), *(other.id for other in effective_changes)])
+        if other.id in known_ids or progress.replaced_by:
+            continue
+        if overwrites_change(other, thread.change):
+            progress = _record_replacement(progress, other, "changed the same field again", now)
+        elif progress.stage != "gone" and _is_restart(thread.change) and was_there_at(other):
+            progress = _record_replacement(progress, other, "followed while the symptom was still there", now)
+        elif progress.stage != "gone":
+            progress = _join_change(progress, other, now)
+    all_ids = dict.fromkeys([*known_ids, *(other.id for other in effective_changes)])
     partner_ids = tuple(partner.id for partner in thread.list_partners(progress))
     return progress.model_copy(update={"known_change_ids": tuple(all_ids), "together_with": partner_ids})
 
@@ -82,13 +91,7 @@ def is_known_as_made(change: Change) -> bool:
     return bool(change.outcome and change.outcome.changed) and not is_failed_task
 
 
-def _join_change(progress: Progress, change: Change, later_change: Change, now: datetime) -> Progress:
-    if overwrites_change(later_change, change):
-        return _record_replacement(progress, later_change, "changed the same field again", now)
-    if progress.stage == "gone":
-        return progress
-    if _is_restart(change) and progress.last_state == "there":
-        return _record_replacement(progress, later_change, "followed while the symptom was still there", now)
+def _join_change(progress: Progress, later_change: Change, now: datetime) -> Progress:
     if progress.has_bad_verdict and progress.last_state == "unread":
         return progress  # the symptom may have ended long before the later change
     text = f"{later_change.id} was made too. From now on, I judge the changes together."

@@ -6,6 +6,7 @@ process dies, another process continues from the stored step within half a minut
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from datetime import timedelta
@@ -50,7 +51,9 @@ class FollowUpWorker:
         client: ChangeClient,
         clock: Clock,
         approvers: ApproverNotifier | None = None,
+        update_approvers: Callable[[Change], None] | None = None,
     ) -> None:
+        self._update_approvers = update_approvers
         self._runtime, self._client, self._clock = runtime, client, clock
         self._follower = ChangeFollower(runtime, client, clock, approvers)
         self._follow_ups = FollowUpStore(runtime.store, clock)
@@ -131,13 +134,17 @@ class FollowUpWorker:
             progress = self._follower.notify_approvers(change, progress)
         if symptom is None and change.is_open:
             symptom = self._diagnose_and_store_symptom(change)
-        step = self._follower.advance_follow_up(change, progress, symptom or SymptomToEnd())
+        symptom = symptom or SymptomToEnd(seen_at=change.requested_at)
+        step = self._follower.advance_follow_up(change, progress, symptom)
         if step.pause is None and self._follower.owes_night_announcement(change, progress):
             step = replace(step, pause=_ANNOUNCEMENT_RETRY_INTERVAL)
         self._store_step_result(job, jobs, change, previous_progress, step)
+        if self._update_approvers and _has_new_state(change, previous_progress, step.progress):
+            with suppress(Unreachable):  # the next new state edits the messages again
+                self._update_approvers(change)
 
     def _diagnose_and_store_symptom(self, change: Change) -> SymptomToEnd:
-        symptom = self._follower.diagnose_target_symptom(change) or SymptomToEnd()
+        symptom = self._follower.diagnose_target_symptom(change) or SymptomToEnd(seen_at=change.requested_at)
         with self._runtime.store.write() as connection:
             self._follow_ups.save_symptom(connection, change.id, symptom, replace=False)
         return symptom
@@ -164,12 +171,13 @@ class FollowUpWorker:
             requester = self._follower.resolve_requester_principal(change)
             incident_fixes = list_incident_fixes(self._runtime, self._incidents, change, requester)
         outdated_incident_id = self._find_outdated_incident(change, previous_progress, step)
+        has_new_state = _has_new_state(change, previous_progress, progress)
         with self._runtime.store.write() as connection:
             if not jobs.has_lease(connection, job):
                 return
             if progress != previous_progress or ended:
                 self._follow_ups.save(connection, change.id, progress, ended=ended)
-            if progress.to_follow_up() != previous_progress.to_follow_up():
+            if has_new_state or progress.to_follow_up() != previous_progress.to_follow_up():
                 self._publish_change(connection, change)
                 if step.needs_second_look and self._runtime.has_language_model:
                     jobs.schedule_job(connection, f"{SECOND_LOOK_JOB_KIND}:{change.id}", self._clock.now())
@@ -181,3 +189,7 @@ class FollowUpWorker:
                 jobs.schedule_job(connection, job.name, self._clock.now() + step.pause)
         for milestone in new_milestones:
             self._runtime.audit.note("change.followed", {"change": change.id, "stage": milestone.stage})
+
+
+def _has_new_state(change: Change, previous_progress: Progress, progress: Progress) -> bool:
+    return change.is_open and progress.present_state != previous_progress.present_state

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 
 TOOL = "recent_changes"
 MAX_LOOKBACK_MINUTES = 43_200
+_CLOCK_TOLERANCE = timedelta(seconds=2)
 _CONTROLLER_EVENT_REASON = "ScalingReplicaSet"
 """The reason of events from the Deployment controller. These events only repeat the line of the rollout."""
 
@@ -106,7 +107,7 @@ def build_executed_fix(
     subject_names = _collect_subject_names(incident, answer)
     thread_changes = []
     other_changes = []
-    for change in _select_possible_fixes(incident, changes):
+    for change in _select_possible_fixes(runtime, incident, changes):
         if change.conversation == incident.thread_conversation:
             thread_changes.append(change)
         elif not subject_names or not subject_names.isdisjoint(_collect_change_names(runtime, change)):
@@ -128,9 +129,9 @@ def infer_incident_fix(
     changes = list_incident_changes(runtime, incident, principal)
     if executed_fix := build_executed_fix(runtime, incident, changes, answer):
         return executed_fix
-    if cluster_fix := _find_cluster_fix(runtime, incident, principal, answer):
+    if cluster_fix := _find_cluster_fix(runtime, incident, principal, answer, changes):
         return cluster_fix
-    return _build_fix_from_changes(_select_possible_fixes(incident, changes), "cluster")
+    return _build_fix_from_changes(_select_possible_fixes(runtime, incident, changes), "cluster")
 
 
 def _build_fix_from_changes(changes: Sequence[Change], source: Literal["change", "cluster"]) -> Fix | None:
@@ -140,12 +141,33 @@ def _build_fix_from_changes(changes: Sequence[Change], source: Literal["change",
     return Fix("; ".join(map(describe_fix_change, changes)), source, ", ".join(requesters))
 
 
-def _select_possible_fixes(incident: Incident, changes: Sequence[Change]) -> list[Change]:
-    resolved_at = incident.resolved_at
-    if resolved_at is None:
+def _select_possible_fixes(
+    runtime: IncidentServices, incident: Incident, changes: Sequence[Change]
+) -> list[Change]:
+    if incident.resolved_at is None:
         return [change for change in changes if change.follow_up and change.follow_up.stage == "held"]
-    timely_changes = [change for change in changes if change.requested_at <= resolved_at]
-    return [change for change in timely_changes if _is_possible_fix(change)]
+    possible_fixes = filter(_is_possible_fix, changes)
+    return [change for change in possible_fixes if not _find_late_write(runtime, incident, change)]
+
+
+def _find_late_write(runtime: IncidentServices, incident: Incident, change: Change) -> datetime | None:
+    """Return when a change ran, if the incident or its symptom had ended by then."""
+    follow_ups = FollowUpStore(runtime.store, runtime.clock)
+    written_at = follow_ups.find_write_time(change.id)
+    ended_at = incident.ended_at
+    if ended_at and ended_at < incident.opened_at:  # the sender's clock is behind ours
+        ended_at = incident.resolved_at
+    if written_at is None or ended_at is None:
+        return None
+    progress, _ = follow_ups.get(change.id)
+    follow_up = change.follow_up or progress
+    written_at = min(written_at, follow_up.changed_at or written_at)
+    if follow_up.gone_at:
+        return written_at if written_at > ended_at else None
+    written_at = follow_up.find_stage_time("merged") or written_at
+    was_seen_ended = progress.present_state is not None and progress.present_state.has_ended
+    is_late = follow_up.ran_after_recovery or (was_seen_ended and not follow_up.has_bad_verdict)
+    return written_at if is_late or written_at > ended_at else None
 
 
 def _is_possible_fix(change: Change) -> bool:
@@ -192,11 +214,18 @@ def _collect_change_names(runtime: IncidentServices, change: Change) -> set[tupl
 
 
 def _find_cluster_fix(
-    runtime: IncidentServices, incident: Incident, principal: Principal, answer: JsonView
+    runtime: IncidentServices,
+    incident: Incident,
+    principal: Principal,
+    answer: JsonView,
+    changes: Sequence[Change],
 ) -> Fix | None:
     subject_names, ended_at = answer.get_string_list("about"), incident.ended_at
     if ended_at is None or not subject_names:
         return None
+    for change in changes:  # The cluster shows Interlock's own late write too.
+        if written_at := _find_late_write(runtime, incident, change):
+            ended_at = min(ended_at, written_at - _CLOCK_TOLERANCE)
     window = runtime.clock.now() - incident.began_at
     minutes = min(max(int(window / timedelta(minutes=1)) + 1, 1), MAX_LOOKBACK_MINUTES)
     try:

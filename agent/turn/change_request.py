@@ -415,4 +415,5 @@ def _read_proposal_events_since_answer(outbox: Outbox, conversation: str) -> lis
                 proposal_events.clear()
             elif isinstance(event, ProposalEvent):
                 proposal_events.append(event)
-    return proposal_events
+    # Each new measurement of an open request repeats its event.
+    return list({(event.change, event.state, event.text): event for event in proposal_events}.values())

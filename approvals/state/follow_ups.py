@@ -13,16 +13,16 @@ from datetime import datetime, timedelta
 from typing import Literal
 
 from pydantic import Field, JsonValue, ValidationError
-from sqlalchemy import Connection, insert, or_, select, text, update
+from sqlalchemy import Connection, func, insert, or_, select, text, update
 
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomSample
-from interlock.core.clock import Clock, format_stored_time
+from interlock.core.clock import Clock, format_stored_time, parse_time
 from interlock.core.formats.json_view import view_json
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.store import Store
-from interlock.core.store.tables import change, follow_up, outbox
+from interlock.core.store.tables import change, change_event, follow_up, outbox
 from interlock.core.strict_model import StrictModel
-from interlock.core.text.wording import format_time_of_day
+from interlock.core.text.wording import capitalize_sentence, format_time_of_day
 
 Stage = Literal["applied", "opened", "merged", "closed", "synced", "gone", "held", "not_helped", "unknown"]
 RequestOutcome = Literal["", "awaited", "succeeded", "partial", "stopped", "failed", "unknown"]
@@ -68,6 +68,8 @@ class FollowUp(StrictModel):
     """What was read of the run that a declared request started. Its success ends no symptom by itself."""
     is_later_attempt: bool = Field(default=False, exclude_if=lambda is_later: not is_later)
     """Whether `request_outcome` is that of a later attempt than the one that the request started."""
+    ran_after_recovery: bool = Field(default=False, exclude_if=lambda is_late: not is_late)
+    """Whether the symptom had ended before the write. The stage is then `unknown`."""
 
     @property
     def stage(self) -> Stage | None:
@@ -135,6 +137,20 @@ class SymptomToEnd(StrictModel):
         return bool(self.subjects or self.measured)
 
 
+class PresentState(StrictModel):
+    """A check of the symptom while its change waits. `call_records` decide who may see it."""
+
+    at: datetime
+    reading: str
+    has_ended: bool = False
+    call_records: dict[str, JsonValue] = Field(default_factory=dict)
+
+    @property
+    def text(self) -> str:
+        sentence = f"{capitalize_sentence(self.reading)}, at {self.at:%H:%M} UTC."
+        return f"The trouble has ended. {sentence}" if self.has_ended else sentence
+
+
 class Progress(FollowUp):
     """A follow-up plus the state that its worker must remember across a restart."""
 
@@ -155,6 +171,10 @@ class Progress(FollowUp):
     """The conversation's other changes that were in effect at the last poll. None before the first poll."""
     samples: tuple[SymptomSample, ...] = ()
     sampled_at: datetime | None = None
+    present_state: PresentState | None = Field(default=None, exclude_if=lambda state: state is None)
+    alert_series: MeasuredSymptom | None = Field(default=None, exclude_if=lambda series: series is None)
+    """The number behind the alert of a symptom that has none of its own."""
+    has_read_alert_rule: bool = Field(default=False, exclude_if=lambda has_read: not has_read)
 
     def copy_with_milestone(
         self, stage: Stage, at: datetime, description: str, waiting: str = ""
@@ -219,6 +239,15 @@ class FollowUpStore:
             return Progress.model_validate_json(json.dumps(row.progress)), symptom
         except ValidationError:
             return Progress(), None
+
+    def find_write_time(self, change_id: str) -> datetime | None:
+        """Return when the executor began a change, or None if it has not."""
+        query = select(func.max(change_event.c.at)).where(
+            change_event.c.change == change_id, change_event.c.event == "claim"
+        )
+        with self._store.read() as connection:
+            claimed_at = connection.scalar(query)
+        return parse_time(claimed_at) if claimed_at else None
 
     def list_symptoms(self, cluster: str, *, since: datetime) -> dict[str, SymptomToEnd]:
         """Return the readable symptoms of a cluster's changes since a time, by the change's id."""

@@ -6,8 +6,11 @@ from datetime import datetime
 from typing import Self
 
 from pydantic import Field, FiniteFloat, model_validator
+from pydantic.json_schema import SkipJsonSchema
 
 from interlock.core.strict_model import StrictModel
+
+_SMALLEST_EXCESS = 1e-12
 
 
 class SymptomProbe(StrictModel):
@@ -31,6 +34,7 @@ class SymptomProbe(StrictModel):
         default=None, description="healthy up to this; allow for the usual noise"
     )
     at_least: FiniteFloat | None = Field(default=None, description="or healthy from this on")
+    excludes_bound: SkipJsonSchema[bool] = Field(default=False, exclude_if=lambda excludes: not excludes)
 
     @model_validator(mode="after")
     def _require_one_number_and_bound(self) -> Self:
@@ -52,6 +56,8 @@ class SymptomProbe(StrictModel):
 
     def compute_excess(self, value: float) -> float:
         """Return how far a value is on the unhealthy side of the bound, or 0 if it is healthy."""
+        if self.excludes_bound and value == self.bound:
+            return _SMALLEST_EXCESS
         if self.at_most is not None:
             return max(value - self.bound, 0.0)
         return max(self.bound - value, 0.0)

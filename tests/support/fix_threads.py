@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache
 from pathlib import Path
+from tempfile import mkdtemp
 from typing import Any
 
 import pytest
@@ -119,7 +120,9 @@ class Thread:
         return change_id
 
     def wait(self, backlog: float | None, *minutes: float) -> None:
-        self.shop.backlog = backlog
+        """The backlog changes by the first check, and within 50 seconds."""
+        self.shop.clock = self.clock
+        self.shop.set_backlog(backlog, delay_seconds=min(minutes[0] * 60, 50))
         (newest_change,) = self.runtime.approvals.change_client.list_visible_changes(Principal(ANA), limit=1)
         for pause in minutes:
             self.clock.passes(pause, newest_change.id)
@@ -136,17 +139,16 @@ def open_thread(tmp_path: Path, cache: Path) -> Iterator[OpenThread]:
     with ExitStack() as stack:
 
         def open_on_cluster(
-            cluster: SmallCluster, extra_policy: str = "", has_metrics: bool = True
+            cluster: SmallCluster, extra_policy: str = "", has_metrics: bool = True, shop: Shop | None = None
         ) -> Thread:
-            shop = Shop()
-            server = stack.enter_context(
-                create_replay_server(Replay.load(cluster.write(tmp_path / "cluster")))
-            )
+            shop = shop or Shop()
+            home = Path(mkdtemp(dir=tmp_path))
+            server = stack.enter_context(create_replay_server(Replay.load(cluster.write(home / "cluster"))))
             metrics = {"sources": {"main": {"url": stack.enter_context(served(shop.answer_query))}}}
-            settings = sections(server.url, bundle(tmp_path, extra=extra_policy), split=True)
+            settings = sections(server.url, bundle(home, extra=extra_policy), split=True)
             if has_metrics:
                 settings["metrics"] = metrics
-            runtime = stack.enter_context(opened(tmp_path, cache, settings, replay=None))
+            runtime = stack.enter_context(opened(home, cache, settings, replay=None))
             return Thread(runtime, shop, FollowUpClock(runtime, choose_start_time()))
 
         yield open_on_cluster

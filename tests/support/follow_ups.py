@@ -55,8 +55,10 @@ class FollowUpClock:
         self.calls.append("announce")
 
 
-def record_execution(runtime: Runtime, id: str, **outcome: Any) -> None:
-    with ChangeStore(runtime.store, runtime.audit, SystemClock()).open_transaction(id) as transaction:
+def record_execution(runtime: Runtime, id: str, clock: FixedClock | None = None, **outcome: Any) -> None:
+    with ChangeStore(runtime.store, runtime.audit, clock or SystemClock()).open_transaction(
+        id
+    ) as transaction:
         transaction.apply_transition("approve", actor=BO)
         transaction.apply_transition("claim", actor="executor")
         transaction.apply_transition(

@@ -128,7 +128,7 @@ def test_one_healthy_sample_before_a_change_takes_its_credit_unless_the_symptom_
 
 @pytest.mark.parametrize(("offer_minutes", "stage"), [(1.5, "unknown"), (0.2, "gone")])
 @pytest.mark.parametrize("is_measured", [True, False])
-def test_what_only_the_offer_saw_gives_credit_while_it_is_fresh(
+def test_without_a_series_what_only_the_offer_saw_gives_credit_while_it_is_fresh(
     open_thread, is_measured, offer_minutes, stage
 ):
     thread = open_thread(build_cluster(), has_metrics=is_measured)
@@ -137,7 +137,7 @@ def test_what_only_the_offer_saw_gives_credit_while_it_is_fresh(
     thread.clock.now += timedelta(minutes=offer_minutes)
     thread.move(change_id, "propose", "approve", "claim", "succeed")
     thread.wait(HEALTHY, 0.1, 2, 1)
-    assert list_stages(thread.read(change_id)) == ["applied", stage]
+    assert list_stages(thread.read(change_id)) == ["applied", "gone" if is_measured else stage]
 
 
 @pytest.mark.parametrize(

@@ -47,8 +47,8 @@ def test_a_fix_that_ends_the_symptom_is_reported_with_its_chart(shop):
     assert list_stages(change) == ["applied", "gone"]
     (report,) = list_follow_up_turns(shop.runtime, change.id)
     (chart,) = parse_stored_answer(report.answer).charts
-    assert (chart.series[0].values[0], chart.series[0].values[-1]) == (950, 2)
-    assert "it was 900" in str(build_answer_message(shop.runtime, report))
+    assert (chart.series[0].values[0], chart.series[0].values[-1]) == (900, 2)
+    assert "950 before, 3 after 4 minutes" in str(build_answer_message(shop.runtime, report))
     assert can_see_answer(shop.runtime, Principal(BO), report.answer)
     assert not can_see_answer(shop.runtime, Principal("person:stranger"), report.answer)
 

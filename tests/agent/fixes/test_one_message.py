@@ -70,7 +70,7 @@ class FixThread:
         return [shown(message) for message in self.slack.thread("COPS", self.root)]
 
     def measure_backlogs(self, change, backlogs):
-        clock = FollowUpClock(self.shop.runtime)
+        clock = self.shop.clock = FollowUpClock(self.shop.runtime)
         for self.shop.backlog in backlogs:
             clock.watch_change(4, change.id)
 
@@ -99,7 +99,7 @@ def test_a_fix_that_holds_has_one_message_with_its_chart_and_its_proposed_note(t
     (message,) = thread.read_replies()
     assert message.startswith("Fixed: ")
     assert message.count("The symptom is gone") == 1
-    assert "when the fix was offered, it was 900" in message
+    assert "900 before, 3 after 4 minutes" in message
     assert f"{change.id} in effect" in str(thread.slack.messages[-1])
     assert "Should I remember this fix?" in message and "[Evidence]" in message
 

@@ -82,7 +82,7 @@ def test_an_edit_and_its_restart_get_one_verdict_and_one_report(open_thread: Ope
 
 @pytest.mark.parametrize(
     ("restart_minute", "other_edit_minute"),
-    [(3, 2), (3, 4), (4, None)],
+    [(3, 2), (3, 3.3), (3.3, None)],
     ids=["between", "after", "same workload"],
 )
 def test_a_change_by_someone_else_is_named_for_the_whole_fix(

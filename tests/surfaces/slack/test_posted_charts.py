@@ -42,7 +42,7 @@ def test_the_chart_of_before_and_after_a_fix_is_posted_once(slack, tmp_path, cac
             service = open_slack_service(shop.runtime)
             service.start()
             try:
-                slack.until(lambda: "it was 900" in str(slack.messages), 60)
+                slack.until(lambda: "950 before, 3 after" in str(slack.messages), 60)
             finally:
                 service.shut_down()
             (chart,) = list_charts(slack.thread("COPS", post.id))

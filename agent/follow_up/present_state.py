@@ -1,0 +1,61 @@
+"""Tells the approvers of an open request how its symptom stands now. It never affects a decision."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from interlock.agent.follow_up.measurement import describe_value
+from interlock.agent.follow_up.report import ReportServices
+from interlock.agent.visibility.audience import VisibilityServices, can_all_see_answer
+from interlock.agent.visibility.call_records import add_call_records
+from interlock.approvals.state.changes import Change
+from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress
+from interlock.approvals.state.symptoms import SymptomProbe
+from interlock.core.clock import SystemClock
+from interlock.core.clusters.read_tracking import ObjectNames
+from interlock.core.evidence.model import Evidence
+from interlock.core.identity import Principal
+
+_MIN_REFRESH_INTERVAL = timedelta(minutes=1)
+_MAX_REFRESH_INTERVAL = timedelta(minutes=10)
+
+
+def load_present_state(
+    runtime: ReportServices, readers: Sequence[Principal], change: Change
+) -> PresentState | None:
+    """Return the last check of an open change, if all readers may see its source."""
+    if not change.is_open or not readers:
+        return None
+    progress, _ = FollowUpStore(runtime.store, SystemClock()).get(change.id)
+    state = progress.present_state
+    return state if state and can_all_see_answer(runtime, readers, state.call_records) else None
+
+
+def build_measured_state(
+    runtime: VisibilityServices,
+    probe: SymptomProbe,
+    progress: Progress,
+    evidence: Sequence[Evidence],
+    now: datetime,
+) -> PresentState:
+    """Describe the sample that was just taken, or say that there is none."""
+    calls = [call for result in evidence for call in result.list_call_records()]
+    call_records = add_call_records({}, (), calls, ObjectNames(), runtime.sources)
+    if not progress.samples or progress.samples[-1].at != now:
+        return PresentState(at=now, reading=f"{probe.title}: not read", call_records=call_records)
+    value = progress.samples[-1].value
+    has_ended = not probe.compute_excess(value)
+    return PresentState(
+        at=now, reading=describe_value(probe, value), has_ended=has_ended, call_records=call_records
+    )
+
+
+def record_present_state(progress: Progress, state: PresentState | None) -> Progress:
+    """Store a state that is worth an edit of every card: a turn at once, a new value once a minute."""
+    shown_state = progress.present_state
+    if state and shown_state and state.has_ended == shown_state.has_ended:
+        interval = _MAX_REFRESH_INTERVAL if state.reading == shown_state.reading else _MIN_REFRESH_INTERVAL
+        if state.at - shown_state.at < interval:
+            return progress
+    return progress.model_copy(update={"present_state": state})

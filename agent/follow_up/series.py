@@ -1,0 +1,210 @@
+"""Reads a metric around the write of a fix, and finds its recovery.
+
+The values lie on a grid that begins at the write, so every check finds the same times.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from functools import cached_property
+from math import ceil, inf
+
+from interlock.agent.follow_up.measurement import describe_bound, format_probe_value
+from interlock.agent.follow_up.symptom import SymptomObservation
+from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.core.clock import format_time
+from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.evidence.good_news import Unproven, conclude_good_news
+from interlock.core.evidence.model import Evidence
+from interlock.core.text.wording import format_duration, format_time_of_day
+from interlock.tools.metrics.report import MetricReport, SeriesRow
+from interlock.tools.registry import ToolRunner
+
+SETTLING_TIME = timedelta(minutes=1)
+"""A series may take this long to show a change, and has recovered once it is healthy for this long."""
+_STEP = timedelta(seconds=5)
+_TIME_BEFORE_WRITE = timedelta(minutes=5)
+_MAX_DIP = timedelta(seconds=20)
+_PLATEAU_SHARE = 0.9
+
+
+@dataclass(frozen=True)
+class SymptomSeries:
+    """The worst value at each time, oldest first. `last_written_at` is the write of the fix's newest change."""
+
+    probe: SymptomProbe
+    samples: Sequence[SymptomSample]
+    written_at: datetime
+    last_written_at: datetime
+    evidence: Evidence
+
+    def find_sample(self, moment: datetime) -> SymptomSample | None:
+        """Return the last sample of the minute up to a moment."""
+        samples = (sample for sample in reversed(self.samples) if sample.at <= moment)
+        sample = next(samples, None)
+        return sample if sample and moment - sample.at <= SETTLING_TIME else None
+
+    @cached_property
+    def before(self) -> SymptomSample | None:
+        return self.find_sample(self.written_at)
+
+    @cached_property
+    def recovery(self) -> SymptomSample | None:
+        """The first sample of the first healthy minute that reaches beyond the last write."""
+        for first, last in self._healthy_runs:
+            if last.at - max(first.at, self.last_written_at) >= SETTLING_TIME:
+                return first
+        return None
+
+    @cached_property
+    def earlier_recovery(self) -> SymptomSample | None:
+        """Where the series became healthy, if it was so at the write. A short dip does not count."""
+        for first, last in self._healthy_runs:
+            if self.before and first.at <= self.before.at <= last.at:
+                is_dip = self.before.at - first.at < _MAX_DIP and last.at - first.at < SETTLING_TIME
+                return None if is_dip else first
+        return None
+
+    def shows_symptom(self, sample: SymptomSample | None) -> bool:
+        """Return whether a sample is more than half as bad as the one before the write."""
+        excess_before = self._compute_excess(self.before) if self.before else 0
+        return sample is not None and self._compute_excess(sample) > excess_before / 2
+
+    def find_earliest_cause_time(self) -> datetime:
+        """Return from when another change may have ended the symptom, which can be falling at the write."""
+        bad_samples: list[SymptomSample] = []
+        for sample in self.samples:
+            if sample.at <= self.written_at and self._compute_excess(sample):
+                bad_samples.append(sample)
+        if not bad_samples:
+            return self.written_at
+        plateau = _PLATEAU_SHARE * max(map(self._compute_excess, bad_samples))
+        falling_since = max(sample.at for sample in bad_samples if self._compute_excess(sample) >= plateau)
+        return max(bad_samples[0].at, falling_since - SETTLING_TIME)
+
+    def confirm_recovery(
+        self, deadline: datetime, watch_period: timedelta, now: datetime
+    ) -> SymptomObservation:
+        """Judge a symptom whose present value is healthy by what happened between the checks."""
+        title = f"“{self.probe.title}”"
+        if self.before is None:
+            return SymptomObservation("unread", f"{title} has no data from before the change")
+        if self.find_sample(now) is None:
+            return SymptomObservation("unread", f"a series of {title} has vanished")
+        if self.recovery is None:
+            return SymptomObservation(
+                "unread", f"{title} has been healthy for less than a minute", is_early=True
+            )
+        watch_start = min(self.recovery.at, deadline)
+        watch_end = self.recovery.at + SETTLING_TIME + watch_period
+        for sample in self.samples:
+            if watch_start <= sample.at <= watch_end and self.shows_symptom(sample):
+                text = f"{title} outside the healthy range at {format_time_of_day(sample.at, now)}"
+                return SymptomObservation("there", text, "measurement")
+        if self.recovery.at > deadline:
+            return SymptomObservation("better", f"{title} was not seen healthy in time")
+        return SymptomObservation("gone", method="measurement")
+
+    def describe_course(self, *, is_gone: bool, is_write_estimated: bool) -> str:
+        """Describe the series: `waiting jobs: 670 before, 1 after 20 seconds (healthy is at most 50)`."""
+        assert self.before
+        after = self.samples[-1]
+        if is_gone and self.recovery and not self.earlier_recovery:
+            after = self.recovery
+        elif not is_gone:
+            later_samples = (sample for sample in reversed(self.samples) if sample.at > self.written_at)
+            after = next(filter(self._compute_excess, later_samples), after)
+        value_before = format_probe_value(self.probe, self.before.value)
+        value_after = format_probe_value(self.probe, after.value)
+        delay = format_duration(after.at - self.written_at)
+        course = f"{value_before} before, {value_after} after {delay}"
+        if is_write_estimated:
+            course = (
+                f"{value_before} before, {value_after} at {format_time_of_day(after.at, self.written_at)}"
+            )
+        if after.at <= self.written_at:
+            course = f"{value_before} before, and no value since"
+        return f"{self.probe.title}: {course} ({describe_bound(self.probe)})"
+
+    @cached_property
+    def _healthy_runs(self) -> list[tuple[SymptomSample, SymptomSample]]:
+        """The first and the last sample of each stretch without an unhealthy value."""
+        last_by_first: dict[SymptomSample, SymptomSample] = {}
+        first = None
+        for sample in self.samples:
+            if self._compute_excess(sample):
+                first = None
+            else:
+                first = first or sample
+                last_by_first[first] = sample
+        return list(last_by_first.items())
+
+    def _compute_excess(self, sample: SymptomSample) -> float:
+        return self.probe.compute_excess(sample.value)
+
+
+def read_series(
+    tool_runner: ToolRunner, symptom: MeasuredSymptom, write_times: Sequence[datetime], now: datetime
+) -> SymptomSeries | None:
+    """Read from five minutes before the first listed write until now. Return None if that fails, also in part."""
+    probe = symptom.probe
+    written_at = write_times[0].replace(microsecond=0)
+    start = written_at - _TIME_BEFORE_WRITE
+    end = written_at + max((now - written_at) // _STEP, 0) * _STEP
+    query_args = {
+        "query": probe.query,
+        "source": probe.source,
+        "cluster": symptom.cluster,
+        "minutes": ceil((end - start) / timedelta(minutes=1)),
+        "step": _STEP.seconds,
+        "at": format_time(end),
+    }
+    try:
+        evidence = tool_runner.call_tool("metrics_query", query_args)
+    except StoreFailed:
+        raise
+    except InterlockError:
+        return None
+    if isinstance(conclude_good_news("gone", evidence.gaps), Unproven):
+        return None
+    rows = evidence.parse_data(MetricReport).series
+    samples = [sample for sample in _list_worst_samples(probe, rows) if sample.at >= start]
+    if vanished_at := _find_vanishing_time(probe, rows, written_at):
+        samples = [sample for sample in samples if sample.at <= vanished_at]
+    return SymptomSeries(probe, samples, written_at, max(write_times), evidence)
+
+
+def is_replica_label(name: str) -> bool:
+    """Return whether a label gets another value when a pod is replaced."""
+    return name == "instance" or "pod" in name
+
+
+def _list_worst_samples(probe: SymptomProbe, rows: Sequence[SeriesRow]) -> list[SymptomSample]:
+    choose_worst = min if probe.at_most is None else max
+    value_by_time: dict[float, float] = {}
+    for row in rows:
+        for timestamp, value in row.points:
+            value_by_time[timestamp] = choose_worst(value, value_by_time.get(timestamp, value))
+    return [
+        SymptomSample(at=datetime.fromtimestamp(timestamp, UTC), value=value)
+        for timestamp, value in sorted(value_by_time.items())
+    ]
+
+
+def _find_vanishing_time(
+    probe: SymptomProbe, rows: Sequence[SeriesRow], written_at: datetime
+) -> datetime | None:
+    """Return when a series ended unhealthy, unless that of a new pod took its place."""
+    earliest_time = (written_at - SETTLING_TIME).timestamp()
+    last_time = max((row.points[-1][0] for row in rows), default=inf)
+    newest_start = max((row.points[0][0] for row in rows if row.points[-1][0] == last_time), default=0)
+    end_times = []
+    for row in rows:
+        end_time, last_value = row.points[-1]
+        has_newer_row = newest_start > max(row.points[0][0], earliest_time - SETTLING_TIME.seconds)
+        is_replaced = has_newer_row and any(map(is_replica_label, row.labels))
+        if end_time >= earliest_time and probe.compute_excess(last_value) and not is_replaced:
+            end_times.append(end_time)
+    return datetime.fromtimestamp(min(end_times), UTC) if end_times else None
