@@ -67,10 +67,28 @@ def judge_subject(tool_runner: ToolRunner, subject: Subject, status: MergeStatus
     if not (remarks or ref.kind == "Service" or _has_earlier_log(comparison, subject)):
         text = f"{ref} has too few log lines from before. `history.enabled` or a log store keeps them."
         remarks.append(Remark("uncompared", ref, text))
+    for problem in problems:
+        remarks = [_check_cause(remark, problem, status) for remark in remarks]
     other_cause = _describe_other_cause(subject, status, comparison)
     return [
         replace(_check_onset(remark, subject, status, remarks), other_cause=other_cause) for remark in remarks
     ]
+
+
+def _check_cause(remark: Remark, problem: Problem, status: MergeStatus) -> Remark:
+    """Turn a harm into a doubt if the diagnosis traces it to a change that is not the merge's."""
+    cause = problem.cause
+    change = cause.change if cause and cause.certainty != "coincident" else None
+    if remark.kind != "harm" or remark.symptom not in ("", problem.symptom.value):
+        return remark
+    if not (cause and change and change.at) or (change.subject, change.at) not in status.foreign_changes:
+        return remark
+    if remark.since and remark.since < change.at - CLOCK_SKEW:
+        return remark
+    reason = (
+        f"The diagnosis names another change: the {change.kind} of {change.subject} at {change.at:%H:%M} UTC."
+    )
+    return replace(remark, kind="doubt", text=f"{remark.text} {reason} {cause.summary}".strip())
 
 
 def _describe_other_cause(subject: Subject, status: MergeStatus, comparison: ComparisonReport) -> str:

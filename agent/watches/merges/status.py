@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
+from interlock.agent.follow_up.other_changes import is_only_restart
 from interlock.agent.question.watches import WATCH_TOOL_NAME
 from interlock.agent.watches.merges.commits import Merge, find_pull_request, read_changed_files, read_merge
-from interlock.agent.watches.merges.deployers import Deployer, DeployerFinder, DeployState
+from interlock.agent.watches.merges.deployers import CLOCK_SKEW, Deployer, DeployerFinder, DeployState
 from interlock.approvals.framework.rollouts import (
     build_unreplaced_pod_warnings,
     check_rollout_status,
@@ -19,6 +20,7 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, list_pod_spec_references
 from interlock.tools.changes.commits import FileEdit, attach_pull_request
 from interlock.tools.changes.gitops_sites import build_gitops_site
+from interlock.tools.changes.model import Change
 from interlock.tools.platforms.sources import Platforms, build_platform_locators
 from interlock.tools.tool import Args, Context
 from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
@@ -65,6 +67,8 @@ class MergeStatus(ToolData):
     failed_releases: tuple[ObjectRef, ...] = ()
     other_changed_refs: tuple[ObjectRef, ...] = ()
     """What else has changed in the subjects' namespaces since shortly before the merge."""
+    foreign_changes: tuple[tuple[ObjectRef, datetime], ...] = ()
+    """The object and time of each change in that period that is not the merge's, also of its own subjects."""
 
     def name_deployers(self, *states: DeployState) -> list[str]:
         return sorted({title for title, state in self.deployers if state in states})
@@ -112,11 +116,11 @@ class ReadMergeStatus(TypedTool[MergeStatusArgs, MergeStatus]):
 def _read_deployment(finder: DeployerFinder, merge: Merge) -> MergeStatus:
     deployers = finder.list_deployers() if merge.files else []
     subjects = _map_subjects(finder, deployers, merge.files)
-    changes = (
+    changes = [
         change
         for name in {ref.namespace for ref in subjects}
         for change in finder.list_changes(name, _OTHER_CHANGE_LEAD)
-    )
+    ]
     return MergeStatus(
         merged_at=merge.merged_at,
         revisions=f"{merge.commits[-1].sha[:12]}^..{merge.commits[0].sha[:12]}",
@@ -132,7 +136,31 @@ def _read_deployment(finder: DeployerFinder, merge: Merge) -> MergeStatus:
         other_changed_refs=tuple(
             sorted({change.subject for change in changes if change.kind != "creation"}.difference(subjects))
         ),
+        foreign_changes=tuple(_iter_foreign_changes(finder, deployers, merge, changes)),
     )
+
+
+def _iter_foreign_changes(
+    finder: DeployerFinder, deployers: Sequence[Deployer], merge: Merge, changes: Sequence[Change]
+) -> Iterator[tuple[ObjectRef, datetime]]:
+    """The merge owns a change with one of its values, and the first change of each object that it deploys.
+
+    A restart may only have brought the merge's settings into effect.
+    """
+    own_refs = {ref for deployer in deployers for ref in finder.select_changed_objects(deployer, merge.files)}
+    seen_kinds = set()
+    for change in sorted(changes, key=lambda change: change.at or merge.merged_at):
+        if change.at is None or is_only_restart(change):
+            continue
+        is_own = False
+        if change.at >= merge.merged_at - CLOCK_SKEW:
+            is_first = change.subject in own_refs and (change.subject, change.kind) not in seen_kinds
+            seen_kinds.add((change.subject, change.kind))
+            is_own = is_first or any(
+                any(map(file.contains_field_change, change.fields)) for file in merge.files
+            )
+        if not is_own:
+            yield change.subject, change.at
 
 
 def _iter_failed_releases(deployers: Sequence[Deployer], merge: Merge) -> Iterator[ObjectRef]:

@@ -1,5 +1,6 @@
 """The verdict on a merge depends on its own workloads, and good news needs proof."""
 
+import json
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -133,6 +134,32 @@ def test_a_workload_that_was_unavailable_before_blames_no_merge(world, runtime):
     condition = {"type": "Available", "status": "False", "lastTransitionTime": ago(30)}
     read_objects(world, "deployments")[0]["status"]["conditions"] = [condition]
     assert follow_merge(runtime).verdict == "unproven"
+
+
+@pytest.mark.parametrize("deployer", DEPLOYERS)
+def test_a_later_edit_that_the_diagnosis_names_takes_the_blame(world, runtime, deployer):
+    world.arrange(deployer, fault="crash", onset=1.5)
+    [deployment] = read_objects(world, "deployments")
+    [pod] = read_objects(world, "pods")
+    edited_set = read_objects(world, "replicasets")[0]
+    template_hash = edited_set["metadata"]["name"].rpartition("-")[2]
+    merged_set = json.loads(json.dumps(edited_set).replace(template_hash, "6b7c8d9f44"))
+    merged_set["spec"]["replicas"] = 0
+    merged_set["status"] = {"replicas": 0}
+    merged_set["metadata"]["uid"] = "uid-merged"
+    read_objects(world, "replicasets").append(merged_set)
+    for owner in (deployment, edited_set):
+        owner["metadata"]["annotations"]["deployment.kubernetes.io/revision"] = "3"
+    for holder in (deployment["spec"]["template"], edited_set["spec"]["template"], pod):
+        holder["spec"]["containers"][0]["resources"] = {"limits": {"memory": "16Mi"}}
+    edited_set["metadata"]["creationTimestamp"] = ago(2)
+    pod["metadata"]["creationTimestamp"] = pod["status"]["startTime"] = ago(2)
+    pod["status"]["containerStatuses"][0]["lastState"]["terminated"].update(
+        startedAt=ago(1.1), finishedAt=ago(1)
+    )
+    check = follow_merge(runtime)
+    assert (check.verdict, check.harms) == ("unproven", ())
+    assert "names another change" in str(check.details) and "16Mi" in str(check.details)
 
 
 def test_timing_alone_blames_no_merge(world, runtime):
