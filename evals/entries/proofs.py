@@ -72,6 +72,13 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-verdicts",
+        "In the lab, whether the verdicts on ten working fixes and four that fail are true",
+        "evals.lab.verdicts.proof",
+        servers=True,
+    ),
+    Entry(
+        "proof",
         "lab-conversations",
         "In the lab, how many messages of three people in Slack's stand-in are done, with an actor and a model's player",
         "evals.lab.conversations.proof",
