@@ -46,7 +46,7 @@ _SHORT_DESCRIPTIONS = {
     "kubernetes_related": "Follows owners and references through custom resources, with conditions and events.",
     "kubernetes_search": "Finds words in settings, ConfigMaps, labels, notes, events and recent logs.",
     "log_search": "Filters lines of the log stores, or else of a workload's or namespace's pods.",
-    "object_history": "Earlier versions of a ConfigMap, Service or workload: old and new values, and the field manager.",
+    "object_history": "Earlier versions of an object, also of a deleted Job: old and new values, and the program that wrote each.",
     "pod_logs": "The newest lines of one container.",
     "recent_changes": "Rollouts, scalings, creations, edits and node conditions, newest first. With a workload's name also commits and pull requests.",
     "rollout_history": "A workload's revisions, and the fields that each changed.",

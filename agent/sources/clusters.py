@@ -240,15 +240,16 @@ class ClusterSource(Source):
 
 def _export_recorded_history(request: RecordingRequest) -> dict[str, JsonValue] | None:
     from interlock.core.history.replay_file import export_history
+    from interlock.core.history.settings import HistorySettings, list_versioned_resources
 
     with request.open_runtime() as runtime:
         clusters = runtime.clusters
         if not (clusters.histories and clusters.histories.has_archive(request.cluster)):
             return None
         request.report("history")
-        return export_history(
-            clusters.create_snapshots(runtime.principal)[request.cluster], request.namespaces
-        )
+        reader = clusters.create_snapshots(runtime.principal)[request.cluster]
+        resources = list_versioned_resources(runtime.settings.get_section(HistorySettings))
+        return export_history(reader, request.namespaces, resources)
 
 
 SOURCE = ClusterSource

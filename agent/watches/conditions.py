@@ -6,6 +6,7 @@ All reads are tool calls that the policy checks. No language model is called.
 from __future__ import annotations
 
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Literal
 
 from pydantic import JsonValue
@@ -15,7 +16,8 @@ from interlock.agent.context.objects import CitedObject, parse_job_run
 from interlock.agent.question.watches import Condition, Until
 from interlock.approvals.framework.rollouts import check_rollout_status
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed, PolicyDenied
+from interlock.core.formats.json_view import view_json
 from interlock.core.redaction import Redactor
 from interlock.tools.diagnose import sentences
 from interlock.tools.diagnose.problem import parse_problems
@@ -42,9 +44,9 @@ class Observation:
 
 
 def check_watch_condition(
-    until: Until, cluster: str, call_tool: ToolCaller, redactor: Redactor
+    until: Until, cluster: str, call_tool: ToolCaller, redactor: Redactor, since: datetime | None = None
 ) -> Observation:
-    """Read the watched object and report whether the condition is met.
+    """Read the watched object and report whether the condition is met. `since` is the start of the watch.
 
     Raises BadInput if the object's kind does not support the condition. Raises the InterlockError of the
     cluster or the policy, such as NotFound if the object no longer exists.
@@ -60,13 +62,41 @@ def check_watch_condition(
         "name": ref.name,
     }
     target_args |= {"cluster": cluster} if cluster else {}
-    raw_object = call_tool("kubernetes_get", target_args).data
+    try:
+        raw_object = call_tool("kubernetes_get", target_args).data
+    except NotFound:
+        if since and ref.kind == "Job" and (ending := _read_job_ending(call_tool, target_args, since)):
+            return ending
+        raise
     live_object = KubeObject(raw_object if isinstance(raw_object, dict) else {})
     if until.condition == "rolled_out":
         return _evaluate_rollout_condition(live_object, redactor)
     if until.condition == "finished":
         return _evaluate_job_completion(CitedObject(ref, live_object, "", ""))
     return _evaluate_health_condition(until, call_tool("diagnose", target_args).data)
+
+
+def _read_job_ending(
+    call_tool: ToolCaller, job_args: dict[str, JsonValue], since: datetime
+) -> Observation | None:
+    """Return how a deleted Job ended, or None if the history cannot tell."""
+    try:
+        history = view_json(call_tool("object_history", job_args | {"limit": 1}).data)
+    except (NotFound, NotServed, PolicyDenied, Forbidden):
+        return None
+    version = history.get_children("versions")[0]
+    job = history.get_text("object")
+    start = since.replace(microsecond=0)
+    if version.get_text("change") != "deleted":
+        has_gap = any((gap.get_time("end") or start) > start for gap in history.get_children("gaps"))
+        # The recorder stores a deletion a moment after it happens.
+        return None if has_gap else Observation("waiting", f"{job} is gone.")
+    outcome = version.get_text("outcome")
+    if not outcome or (version.get_time("at") or start) < start:  # an earlier Job can have had the same name
+        return None
+    return Observation(
+        "met" if outcome == "succeeded" else "failed", f"{job} had {outcome} when it was deleted."
+    )
 
 
 def _evaluate_rollout_condition(workload: KubeObject, redactor: Redactor) -> Observation:

@@ -15,6 +15,7 @@ from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.formats.large_json import encode_compact_json, parse_large_json
 
 EVENTS, POD_LOGS = "events", "pods/log"
+JOBS = "jobs.batch"
 RESOURCE_BY_VERSIONED_KIND = {
     "ConfigMap": "configmaps",
     "Service": "services",
@@ -22,6 +23,10 @@ RESOURCE_BY_VERSIONED_KIND = {
     "StatefulSet": "statefulsets.apps",
     "DaemonSet": "daemonsets.apps",
     "CronJob": "cronjobs.batch",
+    "Job": JOBS,
+    "HorizontalPodAutoscaler": "horizontalpodautoscalers.autoscaling",
+    "NetworkPolicy": "networkpolicies.networking.k8s.io",
+    "Ingress": "ingresses.networking.k8s.io",
 }
 VERSIONED_RESOURCES = tuple(RESOURCE_BY_VERSIONED_KIND.values())
 DEFAULT_RECORD_LIMIT = 2000
@@ -35,6 +40,7 @@ class HistoryRecord:
     """One version of an object, one event, or the log of one container run. Its content is redacted.
 
     For an event, `name` is the object that it is about. For a log, `name` is the pod and `owner` its workload.
+    For a Job, `owner` is its CronJob.
     """
 
     id: str

@@ -157,6 +157,8 @@ class HistoryRecorder:
 
     def _write_listed_objects(self, listed: _Listed) -> None:
         watcher = listed.watcher
+        if watcher.resource_type and watcher.resource_type.full_name != watcher.resource:
+            return  # The settings have a short name, under which no read would look. The doctor reports it.
         if watcher.resource == EVENTS:
             self._write_events(listed.objects)
         elif watcher.resource != "pods":
@@ -182,9 +184,7 @@ class HistoryRecorder:
             if version := self._versions.build_from_list(watched_object.parse(), stored, listed.seen_at):
                 yield version
         for record in stored_records.values():
-            yield self._versions.build_deletion(
-                ObjectVersion.from_record(record), listed.seen_at, is_after_gap=True
-            )
+            yield self._versions.build_deletion(ObjectVersion.from_record(record), listed.seen_at)
 
     def _write_changed_object(self, change: _Changed) -> None:
         old = change.old.parse() if change.old else None
@@ -200,7 +200,7 @@ class HistoryRecorder:
             )
         elif stored:
             self._write_versions(
-                subject.resource, [self._versions.build_deletion(stored, change.seen_at, is_after_gap=False)]
+                subject.resource, [self._versions.build_deletion(stored, change.seen_at, old)]
             )
 
     def _write_versions(self, resource: str, versions: Sequence[ObjectVersion]) -> None:

@@ -89,11 +89,15 @@ class ReplayHistory:
         ][:limit]
 
 
-def export_history(cluster: ClusterReads, namespaces: Collection[str]) -> dict[str, JsonValue] | None:
+def export_history(
+    cluster: ClusterReads,
+    namespaces: Collection[str],
+    versioned_resources: Collection[str] = VERSIONED_RESOURCES,
+) -> dict[str, JsonValue] | None:
     """Return what the reader may see of the history of `namespaces` (of all if it is empty), or None."""
     periods: list[_PeriodEntry] = []
     entries: list[_RecordEntry] = []
-    for resource, namespace in product((*VERSIONED_RESOURCES, EVENTS, POD_LOGS), namespaces or [""]):
+    for resource, namespace in product((*versioned_resources, EVENTS, POD_LOGS), namespaces or [""]):
         try:
             page = cluster.read_history(resource, namespace, limit=MAX_EXPORTED_RECORDS)
         except Forbidden:

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import ConfigDict, Field
 
 from interlock.core.clusters.history_records import EVENTS, POD_LOGS, VERSIONED_RESOURCES
 from interlock.core.strict_model import LazyModel
+
+_CustomResource = Annotated[str, Field(max_length=64, pattern=r"^[a-z0-9-]+(\.[a-z0-9-]+){2,}$")]
+"""A custom resource's group has a dot, so no entry can name Secrets. The length is that of the database's column."""
 
 
 class HistorySettings(LazyModel):
@@ -25,6 +30,10 @@ class HistorySettings(LazyModel):
     namespaces: list[str] = Field(
         default_factory=list,
         description="The names of the namespaces to record. If it is empty, all are recorded.",
+    )
+    custom_resources: list[_CustomResource] = Field(
+        default_factory=list,
+        description="The custom resources whose versions are recorded too, each as `plural.group`.",
     )
     max_days: int = Field(
         default=14, ge=1, le=3650, description="Records that are older than this many days are deleted."
@@ -52,5 +61,10 @@ class HistorySettings(LazyModel):
     )
 
 
+def list_versioned_resources(settings: HistorySettings) -> tuple[str, ...]:
+    return tuple(dict.fromkeys([*VERSIONED_RESOURCES, *settings.custom_resources]))
+
+
 def list_recorded_resources(settings: HistorySettings) -> tuple[str, ...]:
-    return (*VERSIONED_RESOURCES, EVENTS, POD_LOGS) if settings.log_lines else (*VERSIONED_RESOURCES, EVENTS)
+    resources = (*list_versioned_resources(settings), EVENTS)
+    return (*resources, POD_LOGS) if settings.log_lines else resources

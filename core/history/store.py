@@ -12,6 +12,7 @@ from sqlalchemy import ColumnElement, Connection, Row, delete, func, or_, select
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.history_records import (
     EVENTS,
+    JOBS,
     POD_LOGS,
     VERSIONED_RESOURCES,
     HistoryRecord,
@@ -28,7 +29,8 @@ if TYPE_CHECKING:
 MAX_VERSIONS_PER_OBJECT = 100
 ROW_OVERHEAD_BYTES = 400
 """An estimate of the space that a row's other columns and its index entries take."""
-_SIZE_SHARES = ((VERSIONED_RESOURCES, 0.3), ((POD_LOGS,), 0.35), ((EVENTS,), 0.3))
+_VERSION_SHARE = 0.3
+_SIZE_SHARES = {POD_LOGS: 0.35, EVENTS: 0.3}
 """Each type of record has its own share of the size limit, so that a flood of events evicts no version."""
 _SPARE_SHARE = 0.05
 """The share of the size limit that may be written before the limits must be enforced again."""
@@ -165,10 +167,30 @@ class HistoryStore:
             if not is_held:
                 self._delete_all_if_abandoned(connection, format_stored_time(now - max_age))
                 self._delete_surplus_versions(connection)
-                for resources, share in _SIZE_SHARES:
-                    self._delete_ended_before(connection, resources, format_stored_time(now - max_age))
-                    self._delete_beyond_size(connection, resources, int(share * max_bytes))
+                for resource, share in _SIZE_SHARES.items():
+                    self._trim_resources(connection, [resource], now - max_age, int(share * max_bytes))
+                free_bytes = int(_VERSION_SHARE * max_bytes)
+                for resources in self._rank_versioned_resources(connection):
+                    self._trim_resources(connection, resources, now - max_age, free_bytes)
+                    free_bytes -= self._measure_size(connection, resources)
         return not is_held or self.measure_usage().size_bytes <= max_bytes
+
+    def _rank_versioned_resources(self, connection: Connection) -> list[list[str]]:
+        """Each group gets the space that the earlier ones leave, because programs create the later ones in bulk."""
+        query = select(_record.resource).where(self._is_own_record).distinct()
+        period_query = select(history_period.c.resource).where(self._is_own_period)
+        stored_resources = set(connection.scalars(query.union(period_query)))
+        custom_resources = stored_resources - {*VERSIONED_RESOURCES, *_SIZE_SHARES}
+        return [sorted({*VERSIONED_RESOURCES} - {JOBS}), sorted(custom_resources), [JOBS]]
+
+    def _trim_resources(
+        self, connection: Connection, resources: Sequence[str], oldest_time: datetime, max_bytes: int
+    ) -> None:
+        self._delete_ended_before(connection, resources, format_stored_time(oldest_time))
+        self._delete_beyond_size(connection, resources, max_bytes)
+
+    def _measure_size(self, connection: Connection, resources: Sequence[str]) -> int:
+        return connection.scalar(select(func.sum(_record.size)).where(self._select_resources(resources))) or 0
 
     def _delete_all_if_abandoned(self, connection: Connection, cutoff: str) -> None:
         """Delete even the current versions if the cluster was last watched before `cutoff`."""
@@ -180,29 +202,17 @@ class HistoryStore:
             connection.execute(delete(history_period).where(self._is_own_period))
 
     def _delete_surplus_versions(self, connection: Connection) -> None:
-        columns = (_record.resource, _record.namespace, _record.name)
-        is_version = self._is_own_record & _record.resource.in_(VERSIONED_RESOURCES)
-        busy_objects = (
-            select(*columns)
-            .where(is_version)
-            .group_by(*columns)
-            .having(func.count() > MAX_VERSIONS_PER_OBJECT)
+        """The Jobs of one CronJob count as one object. A Job that still exists keeps its current version."""
+        family = func.coalesce(func.nullif(_record.owner, ""), _record.name)
+        position = func.row_number().over(
+            partition_by=(_record.resource, _record.namespace, family), order_by=_record.at.desc()
         )
-        for resource, namespace, name in connection.execute(busy_objects).all():
-            is_same_object = (
-                is_version
-                & (_record.resource == resource)
-                & (_record.namespace == namespace)
-                & (_record.name == name)
-            )
-            oldest_time = connection.execute(
-                select(_record.at)
-                .where(is_same_object)
-                .order_by(_record.at.desc())
-                .offset(MAX_VERSIONS_PER_OBJECT - 1)
-                .limit(1)
-            ).scalar_one()
-            connection.execute(delete(history_record).where(is_same_object, _record.at < oldest_time))
+        is_version = self._is_own_record & _record.resource.not_in(list(_SIZE_SHARES))
+        versions = select(_record.id, position.label("position")).where(is_version).subquery()
+        surplus_ids = select(versions.c.id).where(versions.c.position > MAX_VERSIONS_PER_OBJECT)
+        connection.execute(
+            delete(history_record).where(_record.id.in_(surplus_ids), _record.ended_at != _NEVER)
+        )
 
     def _delete_ended_before(self, connection: Connection, resources: Sequence[str], cutoff: str) -> None:
         connection.execute(
@@ -232,9 +242,7 @@ class HistoryStore:
 
     def _delete_beyond_size(self, connection: Connection, resources: Sequence[str], max_bytes: int) -> None:
         is_selected = self._select_resources(resources)
-        excess_bytes = (
-            connection.execute(select(func.sum(_record.size)).where(is_selected)).scalar() or 0
-        ) - max_bytes
+        excess_bytes = self._measure_size(connection, resources) - max_bytes
         while excess_bytes > 0:
             oldest_rows = connection.execute(
                 select(_record.id, _record.size, _record.ended_at)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from interlock.core.clusters.history_records import build_record_id
+from interlock.core.clusters.history_records import JOBS, build_record_id
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.json_view import JsonView
 from interlock.core.history.versions import (
@@ -80,8 +80,10 @@ class VersionBuilder:
         )
 
     def build_deletion(
-        self, stored: ObjectVersion, seen_at: datetime, *, is_after_gap: bool
+        self, stored: ObjectVersion, seen_at: datetime, last_state: KubeObject | None = None
     ) -> ObjectVersion:
+        """`last_state` is the object as the watch delivered it, or None if the deletion was missed."""
+        outcome = _describe_job_outcome(last_state) if last_state and last_state.resource == JOBS else ""
         return ObjectVersion(
             id=build_record_id((stored.id, "deleted")),
             kind=stored.kind,
@@ -91,7 +93,9 @@ class VersionBuilder:
             change="deleted",
             previous_content=stored.content,
             previous_id=stored.id,
-            is_after_gap=is_after_gap,
+            is_after_gap=last_state is None,
+            cron_job=stored.cron_job,
+            outcome=self.redactor.clean_text(outcome),
         )
 
     def _build_version(
@@ -117,7 +121,19 @@ class VersionBuilder:
             content=redacted,
             previous_id=stored.id if stored else "",
             is_redacted=redacted != content,
+            cron_job=_find_cron_job(kube_object),
         )
+
+
+def _find_cron_job(kube_object: KubeObject) -> str:
+    owners = kube_object.get_children("metadata", "ownerReferences") if kube_object.resource == JOBS else []
+    return next((owner.get_text("name") for owner in owners if owner.get_text("kind") == "CronJob"), "")
+
+
+def _describe_job_outcome(job: KubeObject) -> str:
+    if job.has_condition("Failed"):
+        return f"failed ({job.get_condition('Failed').get_text('reason') or 'no reason given'})"
+    return "succeeded" if job.has_condition("Complete") else "not finished"
 
 
 def _find_later_write(kube_object: KubeObject, previous_write_time: datetime | None) -> list[JsonView]:

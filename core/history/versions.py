@@ -64,6 +64,10 @@ class ObjectVersion(StrictModel):
     """The paths of fields that changed although their redacted values are equal."""
     is_after_gap: bool = False
     """Whether the change happened while nothing was recorded. It may then be the sum of several changes."""
+    cron_job: str = ""
+    """The CronJob that created a Job."""
+    outcome: str = ""
+    """How a deleted Job had ended. It is '' if the deletion was not watched."""
 
     @classmethod
     def from_record(cls, record: HistoryRecord) -> ObjectVersion:
@@ -76,7 +80,9 @@ class ObjectVersion(StrictModel):
 
     def to_record(self, resource: str) -> HistoryRecord:
         body = self.model_dump(mode="json", exclude={"id", "namespace", "name", "at"}, exclude_defaults=True)
-        return HistoryRecord(self.id, resource, self.namespace, self.name, "", self.at, compress_body(body))
+        return HistoryRecord(
+            self.id, resource, self.namespace, self.name, self.cron_job, self.at, compress_body(body)
+        )
 
 
 def extract_content(kube_object: JsonView) -> Content:

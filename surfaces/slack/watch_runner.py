@@ -184,7 +184,7 @@ class WatchRunner:
         tool_runner = self._runtime.calls(owner, "", collected_evidence.append, cluster=watch.cluster)
         try:
             observation = check_watch_condition(
-                condition, watch.cluster, tool_runner.call_tool, self._runtime.redactor
+                condition, watch.cluster, tool_runner.call_tool, self._runtime.redactor, since=watch.created
             )
             is_finished, text = observation.state != "waiting", observation.text
         except (PolicyDenied, Forbidden):

@@ -14,8 +14,17 @@ KINDS_BY_GROUP = {
     "": "Pod Service Event ConfigMap Secret Namespace Node",
     "apps": "Deployment ReplicaSet StatefulSet DaemonSet ControllerRevision",
     "batch": "Job CronJob",
+    "autoscaling": "HorizontalPodAutoscaler",
+    "networking.k8s.io": "NetworkPolicy Ingress",
+    "example.com": "Widget",
 }
-PLURALS = {f"{kind.lower()}s" for kinds in KINDS_BY_GROUP.values() for kind in kinds.split()}
+
+
+def format_plural(kind):
+    return {"NetworkPolicy": "networkpolicies", "Ingress": "ingresses"}.get(kind, f"{kind.lower()}s")
+
+
+PLURALS = {format_plural(kind) for kinds in KINDS_BY_GROUP.values() for kind in kinds.split()}
 PATH_PATTERN = re.compile(r"/(?:api|apis/[^/]+)/v1(?:/namespaces/([^/]+))?/([a-z]+)(?:/([^/]+))?(/log)?")
 
 
@@ -42,7 +51,7 @@ class WatchedKube(Service):
 
     def put(self, kind, namespace, name, *, metadata=None, **fields):
         """Create or replace an object."""
-        key = f"{kind.lower()}s", namespace, name
+        key = format_plural(kind), namespace, name
         if namespace and ("namespaces", "", namespace) not in self.objects:
             self.put("Namespace", "", namespace)
         self.resource_version += 1
@@ -58,7 +67,7 @@ class WatchedKube(Service):
         self.objects[key] = raw
 
     def delete(self, kind, namespace, name):
-        key = f"{kind.lower()}s", namespace, name
+        key = format_plural(kind), namespace, name
         self.resource_version += 1
         raw = copy.deepcopy(self.objects.pop(key))
         raw["metadata"]["resourceVersion"] = str(self.resource_version)
@@ -151,7 +160,7 @@ def _build_discovery_document(*, is_core):
         scope = "Cluster" if kind in ("Namespace", "Node") else "Namespaced"
         verbs = ["get", "list", "watch"]
         return {
-            "resource": f"{kind.lower()}s",
+            "resource": format_plural(kind),
             "responseKind": {"kind": kind},
             "scope": scope,
             "verbs": verbs,

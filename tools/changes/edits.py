@@ -38,7 +38,8 @@ def build_change(
 
 
 def build_replica_field_changes(old: str | None, new: object) -> tuple[FieldChange, ...]:
-    """Return the field changes of a scaling, which are only `spec.replicas`."""
+    """Return the field changes of a scaling, which are only `spec.replicas`. An equal `old` is out of date."""
+    old = None if old == str(new) else old
     return (FieldChange(path="spec.replicas", name="replicas", old=old, new=str(new), known=old is not None),)
 
 
@@ -113,10 +114,10 @@ def _iter_edited_fields(
     for path in paths:
         value = "" if kube_object.kind == "Secret" else kube_object.get_text(*path)
         new = value if value and "\n" not in value else None
-        is_known = path in previous_values and new is not None
-        yield build_masked_field_change(
-            ".".join(path), path[-1], previous_values.get(path), new, known=is_known
-        )
+        # An edit back to the applied value replaced a value that the object no longer shows.
+        old = None if previous_values.get(path) == new else previous_values.get(path)
+        is_known = old is not None and new is not None
+        yield build_masked_field_change(".".join(path), path[-1], old, new, known=is_known)
 
 
 def _is_content_edit(kind: str, managed_entry: JsonView) -> bool:

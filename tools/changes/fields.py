@@ -163,7 +163,7 @@ def describe_field_change(field: FieldChange) -> str:
         return f"removed {name}" if field.new is None else f"added {name} with image {field.new}"
     if name.startswith(CHECKSUM_PREFIX):
         return f"brought a new {name.removeprefix(CHECKSUM_PREFIX)}"
-    if not field.known:
+    if not field.known or old == new:
         return f"changed {name}"
     if field.old is None:
         return f"set {name} to {new}"

@@ -152,6 +152,8 @@ class ChangeReader:
         """List the versions that the history has of the requested objects."""
         versions: list[ObjectVersion] = []
         for kind, resource in RESOURCE_BY_VERSIONED_KIND.items():
+            if kind == "Job":  # A Job's start and end are a run, and no change.
+                continue
             names = (
                 [""]
                 if self.target_refs is None

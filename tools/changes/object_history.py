@@ -8,7 +8,13 @@ from datetime import datetime, timedelta
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.history_records import RESOURCE_BY_VERSIONED_KIND, VERSIONED_RESOURCES, Period
+from interlock.core.clusters.history_records import (
+    EVENTS,
+    RESOURCE_BY_VERSIONED_KIND,
+    VERSIONED_RESOURCES,
+    HistoryPage,
+    Period,
+)
 from interlock.core.clusters.object_diff import NOT_SET
 from interlock.core.clusters.objects import flatten_document
 from interlock.core.errors import BadInput, NotFound, NotServed
@@ -32,9 +38,11 @@ _VERB_BY_CHANGE = {
 class ObjectHistoryArgs(Args):
     """The object whose versions to show."""
 
-    kind: str = Field(description="ConfigMap, Service, Deployment, StatefulSet, DaemonSet or CronJob")
+    kind: str = Field(
+        description="a workload, Job, ConfigMap, Service, HPA, NetworkPolicy, Ingress or recorded custom kind"
+    )
     name: str = Field(min_length=1, max_length=253, description="the object's name; it may have been deleted")
-    namespace: str = Field(min_length=1, max_length=63, description="the object's namespace")
+    namespace: str = Field(max_length=63, description="the object's namespace; empty if its kind has none")
     version: str = Field("", max_length=32, description="a version's id, to get its whole content")
     limit: int = Field(10, ge=1, le=100, description="the newest versions, at most so many")
     cluster: str = Field("", description="empty: the default cluster")
@@ -46,7 +54,7 @@ class ObjectHistory(Tool[ObjectHistoryArgs]):
     name = "object_history"
     title = "Earlier versions of an object"
     description = (
-        "The recorded versions of a ConfigMap, Service or workload, newest first: when, by which field manager, and each "
+        "The recorded versions of an object, newest first: when, by which field manager, and each "
         "changed field with its old and new value. Names the periods without a record."
     )
     systems = ("kubernetes",)
@@ -55,13 +63,12 @@ class ObjectHistory(Tool[ObjectHistoryArgs]):
     def run(self, args: ObjectHistoryArgs, context: Context) -> Result:
         """List the object's versions with their diffs, or return the content of one version."""
         cluster = context.get_cluster_reader(args.cluster)
-        resource = cluster.discovery.resolve_resource_type(args.kind).full_name
-        if resource not in VERSIONED_RESOURCES:
-            raise BadInput(
-                f"the history has no versions of {resource}",
-                hint=f"it has those of {', '.join(RESOURCE_BY_VERSIONED_KIND)}",
-            )
+        resource_type = cluster.discovery.resolve_resource_type(args.kind)
+        resource = resource_type.full_name
+        if resource_type.namespaced and not args.namespace:
+            raise BadInput(f"{resource} have a namespace", hint="name it")
         page = cluster.read_history(resource, args.namespace, name=args.name)
+        require_versioned_resource(resource, page)
         if not page.periods:
             raise NotServed(
                 f"no history of {resource} in namespace {args.namespace} was recorded",
@@ -71,6 +78,7 @@ class ObjectHistory(Tool[ObjectHistoryArgs]):
         gaps = page.find_gaps(max(now - _GAP_LOOKBACK, page.periods[0].start), now)
         coverage_lines = _describe_coverage(page.periods[0].start, gaps)
         records = [record for record in page.records if args.version in ("", record.id)]
+        records = [record for record in records if record.name == args.name or not record.owner]
         if not records:
             version_phrase = f"version {args.version}" if args.version else "version"
             raise NotFound(
@@ -107,7 +115,7 @@ class ObjectHistory(Tool[ObjectHistoryArgs]):
     def render_text(self, data: JsonValue) -> str:
         """Render each version as one line, followed by its changed fields or its content."""
         view = view_json(data)
-        lines = [f"versions of {view.get_text('object')}, newest first"]
+        lines = [f"versions of {view.get_text('object')}, newest first; `by` names a program, not a person"]
         for version in view.get_children("versions"):
             lines.append(_format_version_heading(version))
             lines += (
@@ -116,6 +124,15 @@ class ObjectHistory(Tool[ObjectHistoryArgs]):
             if content := version.get_child("content"):
                 lines += ["  content:", *(f"    {line}" for line in flatten_document(content.raw))]
         return "\n".join([*lines, *view.get_string_list("coverage")])
+
+
+def require_versioned_resource(resource: str, page: HistoryPage) -> None:
+    """Raise BadInput unless the resource is one that is always versioned, or a recorded custom resource."""
+    if resource == EVENTS or not (page.periods or resource in VERSIONED_RESOURCES):
+        raise BadInput(
+            f"the history has no versions of {resource}",
+            hint=f"it has those of {', '.join(RESOURCE_BY_VERSIONED_KIND)} and history.custom_resources",
+        )
 
 
 def _serialize_version(version: ObjectVersion, *, with_content: bool) -> JsonValue:
@@ -132,6 +149,7 @@ def _serialize_version(version: ObjectVersion, *, with_content: bool) -> JsonVal
             field.model_dump(mode="json", exclude={"known"})
             for field in (*diff.other_fields, *diff.template_fields)
         ],
+        **({"outcome": version.outcome} if version.outcome else {}),
         **({"content": version.content} if with_content else {}),
     }
 
@@ -140,6 +158,8 @@ def _format_version_heading(version: JsonView) -> str:
     heading = f"{version.get_text('at')} version {version.get_text('id')}: {_VERB_BY_CHANGE.get(version.get_text('change'))}"
     if manager := version.get_text("manager"):
         heading += f" by {manager}"
+    if outcome := version.get_text("outcome"):
+        heading += f"; it had {outcome}"
     if version.get_bool("is_after_gap"):
         heading += ", while the history was not recorded"
     if version.get_bool("is_redacted"):

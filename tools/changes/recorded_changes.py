@@ -86,7 +86,7 @@ def build_version_changes(version: ObjectVersion, *, has_rollout: bool = False) 
 
 def list_recorded_changes(cluster: ClusterReads, ref: ObjectRef, since: datetime) -> list[Change]:
     """Return the changes of one object that the history has and the user may read, newest first."""
-    if ref.kind not in RESOURCE_BY_VERSIONED_KIND:
+    if ref.kind == "Job" or ref.kind not in RESOURCE_BY_VERSIONED_KIND:
         return []
     try:
         page = cluster.read_history(

@@ -4,6 +4,11 @@
 {{- range .Values.reads }}
 {{- $reads = append $reads (merge (dict "verbs" (list "get" "list" "watch")) .) }}
 {{- end }}
+{{- range dig "history" "custom_resources" list .Values.settings }}
+{{- if not (regexMatch "^[a-z0-9-]+([.][a-z0-9-]+){2,}$" .) }}{{ fail "settings.history.custom_resources: write each as plural.group" }}{{ end }}
+{{- $parts := splitn "." 2 . }}
+{{- $reads = append $reads (dict "apiGroups" (list $parts._1) "resources" (list $parts._0) "verbs" (list "get" "list" "watch")) }}
+{{- end }}
 {{- $roles := dict "reads" $reads }}
 {{- if .Values.approvals.host }}
 {{- $_ := set $roles "writes" (.Files.Get "files/writes.yaml" | fromYaml).rules }}

@@ -4,7 +4,7 @@ import random
 from datetime import UTC, datetime, timedelta
 
 from interlock.core.clock import FixedClock
-from interlock.core.clusters.history_records import EVENTS, HistoryPage, HistoryRecord, Period
+from interlock.core.clusters.history_records import EVENTS, JOBS, HistoryPage, HistoryRecord, Period
 from interlock.core.history.settings import HistorySettings
 from interlock.core.history.store import MAX_VERSIONS_PER_OBJECT, HistoryStore
 from interlock.core.store.retention import Retention
@@ -80,3 +80,29 @@ def test_a_legal_hold_prevents_deletion_and_reports_a_full_history(either_store)
     Retention(either_store, FixedClock(NOW)).place_legal_hold("*", "case 7", "local:ana")
     assert not history.enforce_limits(NOW, HistorySettings(max_megabytes=1))
     assert len(list_ids(history, EVENTS)) == 300
+
+
+def test_busy_cron_jobs_push_out_no_other_version(either_store):
+    history = open_history(either_store)
+    save_versions(either_store, history, "settings", [NOW - 3 * DAY, NOW - 2 * DAY])
+
+    def save_deletions(resource, owner, count, age):
+        with either_store.write() as connection:
+            for number in range(count):
+                name = f"{owner or resource}-{number}"
+                at = NOW - age + timedelta(seconds=number)
+                record = HistoryRecord(name, resource, "shop", name, owner, at, b"x" * 2000)
+                history.save_version(connection, record, "", is_deletion=True)
+
+    save_deletions("widgets.example.com", "", 1, 2 * DAY)
+    save_deletions("gadgets.example.com", "", 1, 20 * DAY)
+    save_deletions(JOBS, "", 1, 2 * DAY)
+    save_deletions(JOBS, "minutely", 140, DAY)
+    history.enforce_limits(NOW, HistorySettings(max_megabytes=1))
+    assert list_ids(history, JOBS) == {f"{JOBS}-0", *(f"minutely-{number}" for number in range(40, 140))}
+    save_deletions(JOBS, "hourly", 50, DAY)
+    history.enforce_limits(NOW, HistorySettings(max_megabytes=1))
+    assert history.measure_usage().size_bytes <= 300_000
+    assert list_ids(history, "configmaps") == {"settings0", "settings1"}
+    assert list_ids(history, "widgets.example.com")
+    assert not list_ids(history, "gadgets.example.com")

@@ -68,6 +68,16 @@ def test_without_values_one_pod_reads_and_nothing_is_exposed() -> None:
     assert not release.all("Ingress")
 
 
+def test_the_reader_may_watch_the_custom_resources_of_the_history() -> None:
+    values = yaml.safe_load(TEAM) | {"settings": {"history": {"custom_resources": ["widgets.example.com"]}}}
+    release = render_release(yaml.safe_dump(values))
+    rules = [rule for role in release.all("ClusterRole") for rule in role["rules"] if "widgets" in str(rule)]
+    assert rules == [
+        {"apiGroups": ["example.com"], "resources": ["widgets"], "verbs": ["get", "list", "watch"]}
+    ]
+    assert yaml.safe_load(release.settings("chat"))["history"]["enabled"]
+
+
 def test_only_the_approvals_get_the_tokens_of_a_forge() -> None:
     forge = {"kind": "github", "repositories": ["acme/gitops"], "secret": "forge", "readSecretKey": "reads"}
     values = yaml.safe_load(TEAM)

@@ -256,11 +256,10 @@ def _format_edited_object(case: Case, edit: Change) -> str:
 def _describe_edit(case: Case, edit: Change) -> str:
     key_names = list(dict.fromkeys(field.name for field in edit.fields))
     keys_clause = f"{format_name_list(key_names)} in " if key_names else ""
-    values_clause = (
-        " from {} to {}".format(*shorten_old_and_new_values(edit.fields[0]))
-        if len(key_names) == 1 and edit.fields[0].known
-        else ""
-    )
+    values_clause = ""
+    if len(key_names) == 1 and edit.fields[0].known:
+        old, new = shorten_old_and_new_values(edit.fields[0])
+        values_clause = f" from {old} to {new}" if old != new else ""
     time_clause = f" at {format_time_of_day(edit.at, case.context.now)}" if edit.at else ""
     return f"{keys_clause}{_format_edited_object(case, edit)} {'were' if len(key_names) > 1 else 'was'} changed{values_clause}{time_clause}{format_change_actor(edit)}."
 
