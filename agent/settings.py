@@ -242,6 +242,19 @@ class AgentSettings(LazyModel):
         "ignore it. A larger size needs more memory.",
     )
     prices: dict[str, Price] = Field(default_factory=dict)
+    daily_budget_usd: float | None = Field(
+        default=None,
+        gt=0,
+        le=10_000,
+        description="The most US dollars that all calls of language models may cost in a day (UTC). Each model "
+        "then needs an entry in `prices`.",
+    )
+    alert_reserve_share: float = Field(
+        default=0.2,
+        ge=0,
+        le=1,
+        description="The last part of `daily_budget_usd`, which only the triage of alerts may use.",
+    )
 
     @property
     def cached_token_weight(self) -> float:

@@ -141,8 +141,8 @@ class Spend:
         estimated: bool = False,
         cache_read_tokens: int = 0,
         cache_write_tokens: int = 0,
-    ) -> None:
-        """Add a completed model call to the usage.
+    ) -> float | None:
+        """Add a completed model call to the usage, and return its cost if the price is known.
 
         `tokens_in` includes the tokens read from and written to the cache.
         """
@@ -158,6 +158,7 @@ class Spend:
             self._counted_tokens += self._last_tokens
             self._last_cost = cost or 0.0
             self._cost_usd = None if self._cost_usd is None or cost is None else self._cost_usd + cost
+        return cost
 
     def get_usage(self) -> Usage:
         """Return the total usage so far."""

@@ -16,6 +16,7 @@ from langchain.agents.middleware import AgentMiddleware, ModelRequest
 from langchain_core.messages import AIMessage, BaseMessage
 from langchain_core.tools import BaseTool
 
+from interlock.agent.llm.daily_budget import reserve_model_cost
 from interlock.agent.llm.failures import (
     Failure,
     ModelFailed,
@@ -28,6 +29,7 @@ from interlock.agent.llm.model_calls import FallbackModel, ModelCalls, extract_a
 from interlock.agent.llm.streaming import ModelHandler, stream_model_reply
 from interlock.agent.llm.text_calls import convert_text_to_tool_calls
 from interlock.core.cancellation import poll_for_stop
+from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.policy import authorize as ruled
 from interlock.core.policy import check, refusal
@@ -61,14 +63,24 @@ class PolicyAndAudit(AgentMiddleware):
         billed_size = _estimate_billed_size(request.messages, len(request_bytes))
         tokens = (billed_size // BYTES_PER_TOKEN, 0)
         outcome = "answered"
+        cost_usd: float | None = None
+        input_price = fallback_model.price.input if fallback_model.price else 0
+        expected_usd = (billed_size + tools_size) / BYTES_PER_TOKEN * input_price / 1_000_000
+        today = SystemClock().now().date()
         try:
             if request.model is not self.calls.open_current_model():
                 raise InterlockError("a middleware replaced the model", hint="use agent.fallbacks")
             self._enforce_egress_policy(fallback_model)
-            with context.budgets.reserve_model_tokens(context.principal, tokens[0]) as report_usage:
+            with (
+                context.budgets.reserve_model_tokens(context.principal, tokens[0]) as report_usage,
+                reserve_model_cost(
+                    context.audit.store, context.limits, context.principal, today, expected_usd
+                ) as report_cost,
+            ):
                 message = stream_model_reply(self.calls, request, handler)
-                tokens = self._record_token_usage(fallback_model, message, billed_size + tools_size)
+                tokens, cost_usd = self._record_token_usage(fallback_model, message, billed_size + tools_size)
                 report_usage(sum(tokens))
+                report_cost(cost_usd or 0)
             text = extract_answer_text(_require_usable_response(message))
             return convert_text_to_tool_calls(message, text, [tool.name for tool in tools])
         except BaseException as error:
@@ -76,20 +88,22 @@ class PolicyAndAudit(AgentMiddleware):
             outcome = "Refused" if isinstance(error, PolicyDenied) else type(error).__name__
             raise
         finally:
-            self._write_model_call_to_audit_log(fallback_model, request_bytes, message, tokens, outcome)
+            self._write_model_call_to_audit_log(
+                fallback_model, request_bytes, message, tokens, outcome, cost_usd=cost_usd
+            )
 
     def _record_token_usage(
         self, fallback_model: FallbackModel, message: AIMessage, bytes_out: int
-    ) -> tuple[int, int]:
-        """Add the tokens of a call to the question's spend. Return the input and output token counts."""
+    ) -> tuple[tuple[int, int], float | None]:
+        """Add the tokens of a call to the question's spend. Return the input and output token counts, and the cost."""
         usage, spend = message.usage_metadata, self.calls.context.spend
         if not usage or not usage["input_tokens"] + usage["output_tokens"]:
             tokens = (
                 bytes_out // BYTES_PER_TOKEN,
                 len(_serialize_messages_canonically([message])) // BYTES_PER_TOKEN,
             )
-            spend.record_model_call(*tokens, fallback_model.price, estimated=True)
-            return tokens
+            cost_usd = spend.record_model_call(*tokens, fallback_model.price, estimated=True)
+            return tokens, cost_usd
         tokens, details = (
             (usage["input_tokens"], usage["output_tokens"]),
             usage.get("input_token_details", {}),
@@ -98,13 +112,13 @@ class PolicyAndAudit(AgentMiddleware):
             count for kind, count in details.items() if kind.startswith(("cache_creation", "ephemeral_"))
         ]
         cache_write_tokens = sum(count for count in cache_write_counts if isinstance(count, int))
-        spend.record_model_call(
+        cost_usd = spend.record_model_call(
             *tokens,
             fallback_model.price,
             cache_read_tokens=details.get("cache_read") or 0,
             cache_write_tokens=cache_write_tokens,
         )
-        return tokens
+        return tokens, cost_usd
 
     def _enforce_egress_policy(self, fallback_model: FallbackModel) -> None:
         """Check that the policy allows all data in the messages to be sent to this provider.
@@ -126,6 +140,7 @@ class PolicyAndAudit(AgentMiddleware):
         message: AIMessage | None,
         tokens: tuple[int, int],
         outcome: str,
+        cost_usd: float | None,
     ) -> None:
         response_bytes = _serialize_messages_canonically([message]) if message else b""
         # Reads continue if the audit log cannot be written. The tool results already report that in the
@@ -144,6 +159,7 @@ class PolicyAndAudit(AgentMiddleware):
                 "sha256_in": hashlib.sha256(response_bytes).hexdigest(),
                 "tokens_in": tokens[0],
                 "tokens_out": tokens[1],
+                **({} if cost_usd is None else {"cost_microusd": round(cost_usd * 1_000_000)}),
             },
         )
 

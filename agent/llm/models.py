@@ -73,9 +73,10 @@ def validate_model_configuration(name: str, settings: AgentSettings, environment
         custom_key_hint = f"set `key_variable`, `key_file` or `login` in {settings_path}"
         hint = custom_key_hint if access.settings.url else f"set {provider.key_variable} in the environment"
         raise BadInput(f"the model {name} needs a key", hint=hint)
-    if settings.max_cost_usd is not None and name not in settings.prices:
+    if (settings.max_cost_usd is not None or settings.daily_budget_usd) and name not in settings.prices:
+        limit_name = "daily_budget_usd" if settings.daily_budget_usd else "max_cost_usd"
         raise BadInput(
-            f"agent.max_cost_usd is set, but the price of {name} is not known",
+            f"agent.{limit_name} is set, but the price of {name} is not known",
             hint=f"add it: agent.prices: {{'{name}': {{input: USD, output: USD}}}} per million tokens",
         )
 

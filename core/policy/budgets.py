@@ -12,7 +12,7 @@ most by the responses of calls in progress. A model call that cannot be counted 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import TYPE_CHECKING, Protocol
@@ -150,27 +150,13 @@ class DailyBudgets:
     def _increment_usage_within_limit(
         self, principal: Principal, field: str, amount: int, maximum: int
     ) -> bool:
-        column = spending.c[field]
-        with self._store.write() as connection:
-            _ensure_spending_row(connection, principal.id, self._get_current_date())
-            update_result = connection.execute(
-                update(spending)
-                .where(spending.c.principal == principal.id, spending.c.day == self._get_current_date())
-                .where(column + amount <= maximum)
-                .values({field: column + amount})
-            )
-        return update_result.rowcount == 1
+        return add_daily_usage(
+            self._store, principal.id, self._get_current_date(), field, amount, maximum=maximum
+        )
 
     def _adjust_token_usage(self, principal: Principal, day: str, token_delta: int) -> None:
-        try:
-            with self._store.write() as connection:
-                connection.execute(
-                    update(spending)
-                    .where(spending.c.principal == principal.id, spending.c.day == day)
-                    .values(model_tokens=spending.c.model_tokens + token_delta)
-                )
-        except StoreFailed:
-            return  # The reserved tokens remain counted.
+        with suppress(StoreFailed):  # The reserved tokens remain counted.
+            add_daily_usage(self._store, principal.id, day, "model_tokens", token_delta)
 
     def _get_current_date(self) -> str:
         return self._clock.now().date().isoformat()
@@ -183,6 +169,19 @@ class DailyBudgets:
             f"{principal.id} has used the {limit_text} a day of group {daily_limit.group}; they begin anew {reset_time}",
             rule=f"budget {daily_limit.group}.{field}",
         )
+
+
+def add_daily_usage(
+    store: Store, spender: str, day: str, field: str, amount: int, *, maximum: int | None = None
+) -> bool:
+    """Add to a counter if it stays within `maximum`, and say whether it did. Without one, correct an earlier count."""
+    total = spending.c[field] + amount
+    statement = update(spending).where(spending.c.principal == spender, spending.c.day == day)
+    with store.write() as connection:
+        if maximum is not None:
+            _ensure_spending_row(connection, spender, day)
+            statement = statement.where(total <= maximum)
+        return connection.execute(statement.values({field: total})).rowcount == 1
 
 
 def _ensure_spending_row(connection: Connection, principal: str, day: str) -> None:

@@ -20,13 +20,8 @@ from interlock.core.messaging.work_queue import WorkQueue
 class ServiceMetrics:
     """The service's Prometheus metrics, in a separate registry."""
 
-    def __init__(self, prices: Mapping[str, tuple[float, float]] | None = None) -> None:
-        """Create the metrics.
-
-        `prices` maps `provider:model` to US dollars per million input tokens and output tokens.
-        """
+    def __init__(self) -> None:
         self.registry = CollectorRegistry()
-        self._prices = prices or {}
         ProcessCollector(registry=self.registry)
         self._requests = self._create_counter("http_requests", "Requests", "method", "route", "status")
         self._request_seconds = Histogram(
@@ -44,9 +39,7 @@ class ServiceMetrics:
         self._tokens = self._create_counter(
             "model_tokens", "Tokens of models", "provider", "model", "direction"
         )
-        self._cost = self._create_counter(
-            "model_cost_usd", "Tokens at agent.prices, no cache discount", "provider", "model"
-        )
+        self._cost = self._create_counter("model_cost_usd", "Tokens at agent.prices", "provider", "model")
         self._change_events = self._create_counter("change_events", "Steps of changes taken here", "event")
         self._database_up = Gauge(
             "interlock_database_up", "1 while our own database answers", registry=self.registry
@@ -121,13 +114,12 @@ class ServiceMetrics:
         model_labels = body.get("provider"), body.get("model")
         # The part after a colon would be the provider's own text.
         self._model_calls.labels(*model_labels, str(body.get("outcome")).partition(":")[0][:40]).inc()
-        price = self._prices.get("{}:{}".format(*model_labels))
-        for index, direction in enumerate(("in", "out")):
+        if isinstance(cost := body.get("cost_microusd"), int) and cost >= 0:
+            self._cost.labels(*model_labels).inc(cost / 1_000_000)
+        for direction in ("in", "out"):
             tokens = body.get(f"tokens_{direction}")
             if isinstance(tokens, int) and tokens > 0:
                 self._tokens.labels(*model_labels, direction).inc(tokens)
-                if price:
-                    self._cost.labels(*model_labels).inc(tokens * price[index] / 1_000_000)
 
     @contextmanager
     def measure_question(self, kind: str) -> Iterator[None]:

@@ -281,9 +281,7 @@ def _add_page_routes(
 
 
 def _create_service_metrics(runtime: Runtime) -> ServiceMetrics:
-    metrics = ServiceMetrics(
-        {name: (price.input, price.output) for name, price in runtime.limits.prices.items()}
-    )
+    metrics = ServiceMetrics()
     metrics.register_source_gauge(runtime.knowledge.layouts.count_outdated_sources)
     runtime.audit.observe(metrics.count_audit_event)
     runtime.audit.observe(log_failed_call)

@@ -72,7 +72,7 @@ def test_each_request_is_a_json_line_and_a_count(serve: Serve, capsys: pytest.Ca
 
 
 def test_tokens_cost_their_price_and_a_model_without_one_has_no_cost() -> None:
-    counts = ServiceMetrics({"acme:big": (2.0, 10.0)})
+    counts = ServiceMetrics()
     for model in ("big", "small"):
         body: Any = {
             "provider": "acme",
@@ -80,6 +80,7 @@ def test_tokens_cost_their_price_and_a_model_without_one_has_no_cost() -> None:
             "outcome": "answered",
             "tokens_in": 500_000,
             "tokens_out": 100_000,
+            **({"cost_microusd": 2_000_000} if model == "big" else {}),
         }
         counts.count_audit_event(Record(1, "", "model.call", body, "", ""))
     value, big = counts.registry.get_sample_value, {"provider": "acme", "model": "big"}
