@@ -38,11 +38,6 @@ kind: Ingress
 metadata: {name: web, namespace: SPACE}
 spec: {defaultBackend: {service: {name: web, port: {number: NUMBER}}}}
 ---
-apiVersion: history.example.com/v1
-kind: Gizmo
-metadata: {name: web, namespace: SPACE}
-spec: {size: NUMBER}
----
 apiVersion: batch/v1
 kind: Job
 metadata: {name: web, namespace: SPACE}
@@ -50,6 +45,12 @@ spec:
   backoffLimit: 0
   activeDeadlineSeconds: NUMBER
   template: {spec: {restartPolicy: Never, containers: [{name: main, image: "import:7"}]}}
+"""
+GIZMO = """---
+apiVersion: history.example.com/v1
+kind: Gizmo
+metadata: {name: web, namespace: SPACE}
+spec: {size: NUMBER}
 """
 GIZMO_DEFINITION = """
 apiVersion: apiextensions.k8s.io/v1
@@ -135,15 +136,22 @@ def test_an_edit_back_to_the_applied_value_has_no_known_old_value():
 
 
 @pytest.mark.system
-def test_a_real_api_server_gives_old_values_programs_and_the_end_of_a_job(kube_cluster, tmp_path):
+def test_a_real_api_server_gives_old_values_programs_and_the_end_of_a_job(
+    kube_cluster, kube_programs, tmp_path
+):
+    """A custom resource is included if this build of the server can hold one."""
     namespace = kube_cluster.add_namespace()
-    kube_cluster.apply(GIZMO_DEFINITION)
-    kube_cluster.wait_for(
-        lambda: kube_cluster.request("GET", "/apis/history.example.com/v1")[0] == 200, "the kind"
-    )
     objects = REAL_OBJECTS.replace("SPACE", namespace)
+    custom_resources = []
+    if kube_programs.hold_custom_resources or kube_programs.is_current:
+        custom_resources.append("gizmos.history.example.com")
+        objects += GIZMO.replace("SPACE", namespace)
+        kube_cluster.apply(GIZMO_DEFINITION)
+        kube_cluster.wait_for(
+            lambda: kube_cluster.request("GET", "/apis/history.example.com/v1")[0] == 200, "the kind"
+        )
     kube_cluster.apply(objects.replace("NUMBER", "8000"), manager="helm")
-    history = {"enabled": True, "namespaces": [namespace], "custom_resources": ["gizmos.history.example.com"]}
+    history = {"enabled": True, "namespaces": [namespace], "custom_resources": custom_resources}
     clusters = {"named": {"prod": {"kubeconfig": str(kube_cluster.kubeconfig)}}}
 
     def has_text(kind, text):
@@ -157,7 +165,7 @@ def test_a_real_api_server_gives_old_values_programs_and_the_end_of_a_job(kube_c
             kube_cluster.wait_for(lambda: next(check_history_health(runtime)).state == "ok", "the recorder")
             started_at = datetime.now(UTC)
             kube_cluster.apply(objects.replace("NUMBER", "1"), manager="argocd")
-            for kind in (*NEW_KINDS[:-1], "gizmos.history.example.com"):
+            for kind in (*NEW_KINDS[:-1], *custom_resources):
                 kube_cluster.wait_for(partial(has_text, kind, "changed by argocd"), f"the edit of {kind}")
                 assert has_text(kind, "8000 -> ")
             kube_cluster.wait_for(
