@@ -25,7 +25,7 @@ from interlock.agent.composition.own_secrets import collect_own_secrets
 from interlock.agent.composition.released_constructor import add_parts_constructor
 from interlock.agent.composition.services import Services
 from interlock.agent.health import Health
-from interlock.agent.question.model import Question
+from interlock.agent.question.model import Question, is_triage_context
 from interlock.agent.source_contract.interface import SourceInterface
 from interlock.agent.source_contract.registry import list_source_modules
 from interlock.core.audit.factory import open_audit_log
@@ -204,12 +204,14 @@ class Runtime(Services):
         except StoreFailed:
             return []
         if question.alert and requester.surface == TRIAGE_SURFACE:
+            turns = [turn for turn in turns if is_triage_context(question, turn)]
             # A finding is read outside the thread, so it must not repeat what people asked before it.
             turns = list(dropwhile(lambda turn: turn.principal != requester.id, turns))
         return [
             turn
             for turn in turns
-            if turn.principal == requester.id or can_see_answer(self, requester, turn.answer)
+            if (turn.principal == requester.id and not requester.audience)
+            or can_see_answer(self, requester, turn.answer)
         ]
 
     def _stream_answer_events(self, question: Question, previous_turns: Sequence[Turn]) -> Iterator[Event]:

@@ -97,10 +97,18 @@ class LocalReadPolicy:
         return AuthzDecision(allowed=True, rule="people-read")
 
 
+def consult_policy(policy: Policy, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
+    """Use this instead of `Policy.rule`: a principal reads and sends only what its audience may too."""
+    decision = policy.rule(principal, ask)
+    if decision.allowed and principal.audience and ask.act in ("read", "send", "connect"):
+        return policy.rule(principal.audience, ask)
+    return decision
+
+
 def authorize(policy: Policy, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
     """Return the policy's decision. If the policy raises an exception, return a refusal (fail closed)."""
     try:
-        return policy.rule(principal, ask)
+        return consult_policy(policy, principal, ask)
     except Exception:
         return AuthzDecision(allowed=False, rule=POLICY_ERROR_RULE)
 

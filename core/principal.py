@@ -27,12 +27,29 @@ class Principal:
     """When the identity provider reported `groups`, if they come from a token or a session."""
 
     @property
+    def audience(self) -> Principal | None:
+        """A second reader, who must also be allowed all that this principal reads."""
+        return None
+
+    @property
     def sees_as(self) -> tuple[str, tuple[str, ...]]:
         """The id and the current groups, which together determine what the principal may see.
 
         Stored data is keyed by this value.
         """
-        return self.id, tuple(sorted(set(self.groups)))
+        viewer_id = f"{self.id} for {self.audience.id}" if self.audience else self.id
+        return viewer_id, tuple(sorted(set(self.groups)))
+
+
+@dataclass(frozen=True)
+class AudienceBoundPrincipal(Principal):
+    """A service that reads only what a member of `audience_group` may also read in Slack."""
+
+    audience_group: str = ""
+
+    @property
+    def audience(self) -> Principal:
+        return Principal(f"audience:{self.audience_group}", groups=(self.audience_group,), surface="slack")
 
 
 def local_principal() -> Principal:

@@ -22,6 +22,7 @@ MAX_MESSAGE_LINES, MAX_MESSAGE_CHARACTERS = 10, 900
 MAX_LISTED_ALERTS = 10
 _MAX_LINE_WIDTH = 160
 _MAX_FIX_LENGTH = 300
+_MAX_PROBLEM_LENGTH = 300
 _MAX_OTHER_NAMES_LENGTH = 80
 
 
@@ -36,7 +37,7 @@ def format_incident_opening_message(incident: Incident, *, has_page_link: bool =
         brief = f"While it fired: {remove_next_step(brief)}"
     sentences = split_sentences(brief) if brief else []
     summary_lines = sentences or [
-        _truncate_to_one_line(incident.problem or _describe_missing_triage(incident))
+        _truncate_to_one_line(incident.problem or _describe_missing_triage(incident), _MAX_PROBLEM_LENGTH)
     ]
     lines = [
         format_incident_headline(incident),
@@ -65,7 +66,11 @@ def format_incident_merge_notice(incident: Incident, target: Incident) -> str:
 
 
 def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> str:
-    """Format the thread reply for an incident that is resolved or fires again."""
+    """Format the thread reply for an incident that is resolved, fires again or was triaged for new alert names."""
+    if event.kind == "new_names":
+        lines = [_truncate_to_one_line(event.text), *split_sentences(incident.brief or incident.problem)]
+        text = "\n".join(escape_invisible_chars(line, multiline=False) for line in lines[:MAX_MESSAGE_LINES])
+        return truncate_with_ellipsis(text, MAX_MESSAGE_CHARACTERS)
     time_text = f"{event.at:%H:%M} UTC"
     if event.kind == "resolved":
         time_text = f"{incident.ended_at or event.at:%H:%M} UTC"
@@ -182,7 +187,7 @@ def _describe_current_or_past_fix(incident: Incident) -> list[str]:
     if incident.fix:
         fix_text = describe_fix(incident.fix)
         return [_truncate_to_one_line(fix_text[0].upper() + fix_text[1:] + ".", _MAX_FIX_LENGTH)]
-    recalled_texts = [event.text for event in incident.events if event.kind == "recalled"]
+    recalled_texts = [event.text for event in incident.present_events if event.kind == "recalled"]
     return (
         [_truncate_to_one_line(f"Seen before: {recalled_texts[-1]}.", _MAX_FIX_LENGTH)]
         if recalled_texts and incident.state == "firing"

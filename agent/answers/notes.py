@@ -5,9 +5,12 @@ from __future__ import annotations
 from hashlib import sha256
 from typing import Literal
 
+from pydantic import Field
+
 from interlock.core.strict_model import StrictModel
 
 SEARCH_TOOL = "team_notes"
+PAST_INCIDENTS_TOOL = "past_incidents"
 
 
 class NoteProposal(StrictModel):
@@ -18,6 +21,7 @@ class NoteProposal(StrictModel):
     subject: str
     text: str
     days: int
+    is_fix: bool = Field(default=False, exclude_if=lambda is_fix: not is_fix)
 
     @property
     def digest(self) -> str:
@@ -35,6 +39,8 @@ class NoteProposal(StrictModel):
     def consequence(self) -> str:
         if self.action == "delete":
             return "Later answers will not use it."
+        if self.is_fix:
+            return "Once saved, it is this fault's fix. Readers of its sources or incident see it, also outside this conversation."
         return "Once saved, everyone who may read its sources sees it, also outside this conversation."
 
     @property

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from heapq import nlargest
 
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.answers.notes import SEARCH_TOOL
+from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL, SEARCH_TOOL
 from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.index.ranking.terms import extract_query_terms
@@ -15,13 +15,14 @@ _LINES_PER_STATEMENT = 8
 _MAX_LINE_LENGTH = 400
 _INSTRUCTION = (
     "Team notes can be outdated. A statement that repeats a note which other evidence contradicts is `no`, "
-    "unless the answer says that the note is outdated. These lines were also read:"
+    "unless the answer says that the note is outdated. An earlier incident shows nothing about the present. "
+    "These lines were also read:"
 )
 
 
 def cites_team_notes(display_ids: Iterable[str], evidence_list: EvidenceList) -> bool:
     cited_evidence = filter(None, map(evidence_list.find_by_display_id, display_ids))
-    return any(evidence.tool == SEARCH_TOOL for evidence in cited_evidence)
+    return any(evidence.tool in (SEARCH_TOOL, PAST_INCIDENTS_TOOL) for evidence in cited_evidence)
 
 
 def format_competing_evidence(statements: Sequence[str], evidence_list: EvidenceList) -> str:
@@ -29,7 +30,7 @@ def format_competing_evidence(statements: Sequence[str], evidence_list: Evidence
     lines = (
         f"{display_id} {evidence.subject}: {shorten_with_ellipsis(line, _MAX_LINE_LENGTH)}"
         for display_id, evidence in evidence_list.list_with_display_ids()
-        if evidence.tool not in (SEARCH_TOOL, CHAT_TOOL)
+        if evidence.tool not in (SEARCH_TOOL, PAST_INCIDENTS_TOOL, CHAT_TOOL)
         for line in evidence.text.splitlines()
     )
     terms_by_line = {" ".join(line.split()): set(extract_query_terms(line)) for line in lines}

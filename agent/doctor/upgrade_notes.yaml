@@ -181,10 +181,10 @@
       action: Check your token budgets, in agent.max_tokens and in the policy.
 
 - version: unreleased
-  revision: r0028
+  revision: r0029
   notes:
     - settings: [store.url=postgres*]
-      change: The database has tables for attached files and the results of queued questions, and each replica opens a second pool of connections.
+      change: The database has tables for attached files, the incident memory and the results of queued questions, and each replica opens a second pool of connections.
       action: With separate roles, run `interlock store migrate --roles`. The chart does so.
     - settings: [approvals.split]
       change: An older approvals service ignores holds, and a "stop" between steps.

@@ -33,8 +33,8 @@ def load_triage_answer(
 
     The result is empty if the answer is no longer stored.
     """
-    turn = load_triage_turn(runtime, incident, triaged_by)
-    return turn.answer if turn else {}
+    turns = _list_turns_since_last_triage(runtime, incident, triaged_by)
+    return turns[0].answer if turns else {}
 
 
 def load_triage_turn(runtime: IncidentServices, incident: Incident, triaged_by: str) -> Turn | None:
@@ -44,7 +44,16 @@ def load_triage_turn(runtime: IncidentServices, incident: Incident, triaged_by: 
 
 
 def list_turns_since_triage(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
-    """Return the newest triage or revision and the later turns of its thread, for any reader. Empty if it is not stored."""
+    """Return the newest triage or revision and the later turns of its thread, for any reader.
+
+    Empty if it is not stored, or if the incident has fired again since.
+    """
+    return _list_turns_since_last_triage(runtime, incident, triaged_by) if incident.brief else []
+
+
+def _list_turns_since_last_triage(
+    runtime: IncidentServices, incident: Incident, triaged_by: str
+) -> list[Turn]:
     if not incident.conversation:
         return []
     owner = Principal(triaged_by, kind="service", surface=TRIAGE_SURFACE)
@@ -93,4 +102,6 @@ def _is_event_from_triage_answer(event: IncidentEvent) -> bool:
 
     A fix that has a principal does not: a person wrote it, or it is a recorded change.
     """
-    return event.kind in ("triaged", "revised", "recalled") or (event.kind == "fixed" and not event.principal)
+    return event.kind in ("triaged", "revised", "recalled") or (
+        event.kind in ("fixed", "earlier_fix") and not event.principal
+    )

@@ -16,8 +16,9 @@ from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 STORED_PAYLOAD_KEY = "__payload__"
 """The key of an alert's payload, as JSON text, in the column of its annotations."""
 EventKind = Literal[
-    "opened", "joined", "triaged", "revised", "not_triaged", "recalled", "resolved", "again", "fixed", "note"
-]
+    "opened", "joined", "triaged", "revised", "not_triaged", "recalled", "resolved", "again", "fixed", "note",
+    "new_names", "earlier_fix",
+]  # fmt: skip
 
 
 @dataclass(frozen=True)
@@ -130,6 +131,17 @@ class Incident:
     def thread_conversation(self) -> str:
         """The conversation of the thread and the triage. Unlike `conversation`, it is known before the triage."""
         return self.conversation or INCIDENT_CONVERSATION_PREFIX + self.id
+
+    @property
+    def recurred_at(self) -> datetime | None:
+        """When the incident last fired again after an end. None if it never did, or the timeline is not loaded."""
+        return max((event.at for event in self.events if event.kind == "again"), default=None)
+
+    @property
+    def present_events(self) -> list[IncidentEvent]:
+        """The timeline since the incident last fired again."""
+        recurred_at = self.recurred_at
+        return [event for event in self.events if recurred_at is None or event.at >= recurred_at]
 
     @property
     def began_at(self) -> datetime:

@@ -21,6 +21,7 @@ from sqlalchemy import ColumnElement, Connection, Row, delete, func, insert, or_
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.firing_alerts import update_firing_alerts
+from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.grouping import (
     JOIN_WINDOW,
     STORM_LABELS,
@@ -390,10 +391,7 @@ class _Batch:
         if incident_update.begun:
             self._merge_alerts_into_incident(row, incident_update, is_new=is_new)
         if firing_count and row.state == "resolved":
-            self._incidents.update_fields(
-                self._connection, incident_id, state="firing", resolved_at=None, fix=None
-            )
-            self._incidents.add_timeline_event(self._connection, incident_id, "again", "it fires again")
+            self._reopen_incident(row)
         elif not firing_count and row.state == "firing":
             resolved_at = format_stored_time(self._now)
             self._incidents.update_fields(
@@ -403,6 +401,17 @@ class _Batch:
                 self._connection, incident_id, "resolved", "every alert is resolved"
             )
         return is_new or (firing_count > 0) == (str(row.state) == "resolved")
+
+    def _reopen_incident(self, row: Row[Any]) -> None:
+        """Leave the cause and the fix to the timeline, because this recurrence may have others."""
+        if row.fix and "note" not in row.fix:  # a note's words must go when the note goes
+            self._incidents.add_timeline_event(
+                self._connection, row.id, "earlier_fix", describe_fix(row.fix), row.fix.get("principal", "")
+            )
+        self._incidents.update_fields(
+            self._connection, row.id, state="firing", resolved_at=None, fix=None, brief="", problem=""
+        )
+        self._incidents.add_timeline_event(self._connection, row.id, "again", "it fires again")
 
     def _merge_alerts_into_incident(
         self, row: Row[Any], incident_update: _IncidentUpdate, *, is_new: bool

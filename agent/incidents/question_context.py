@@ -1,4 +1,4 @@
-"""Adds an incident's alerts to a question whose thread has no triage: it is still to come, or the thread was merged."""
+"""Adds an incident's alerts to a question in its thread, unless the triage has shown all of them."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import replace
 from interlock.agent.incidents.answers import IncidentServices
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident, IncidentAlert
-from interlock.agent.incidents.triage import MAX_TRIAGED_ALERTS
+from interlock.agent.incidents.triage import MAX_TRIAGED_ALERTS, sort_distinct_alerts_first
 from interlock.agent.question.model import Question
 from interlock.agent.question.quotes import Quote
 from interlock.agent.visibility.call_records import build_namespace_call
@@ -15,18 +15,20 @@ from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 
 
-def add_incident_context(runtime: IncidentServices, question: Question) -> Question:
+def add_incident_context(
+    runtime: IncidentServices, question: Question, *, has_model: bool = False
+) -> Question:
     """Quote the alerts if the asker may see the incident. The answer inherits the readers of its namespaces.
 
     `Question.alert` is not used, because it would mark the person's words as an alert's.
     """
-    incident = _find_incident_to_quote(runtime, question)
+    incident = _find_incident_to_quote(runtime, question, has_model=has_model)
     if incident is None:
         return question
     cluster = runtime.clusters.resolve_alias(incident.cluster)
-    if cluster:
+    if cluster and incident.conversation != question.conversation:
         question = replace(question, cluster=cluster, is_cluster_default=False)
-    alerts = incident.alerts[:MAX_TRIAGED_ALERTS]
+    alerts = sort_distinct_alerts_first(incident.alerts)[:MAX_TRIAGED_ALERTS]
     alert_count = max(len(incident.alerts), incident.firing)
     source = f"{len(alerts)} of {alert_count} alerts of incident {incident.id}"
     quote = Quote("app", source, "\n\n".join(map(_format_alert, alerts)))
@@ -34,13 +36,17 @@ def add_incident_context(runtime: IncidentServices, question: Question) -> Quest
     return replace(question, quotes=(quote, *question.quotes), source_calls=(*question.source_calls, *calls))
 
 
-def _find_incident_to_quote(runtime: IncidentServices, question: Question) -> Incident | None:
+def _find_incident_to_quote(
+    runtime: IncidentServices, question: Question, *, has_model: bool
+) -> Incident | None:
     if not question.conversation.startswith(INCIDENT_CONVERSATION_PREFIX):
         return None
     incident_id = question.conversation.removeprefix(INCIDENT_CONVERSATION_PREFIX)
     client = IncidentClient(runtime)
     try:
-        if client.incidents.get_summary(incident_id).conversation:
+        summary = client.incidents.get_summary(incident_id)
+        has_later_alerts = summary.triaged_at is not None and summary.joined_at > summary.triaged_at
+        if summary.conversation and not (has_model and has_later_alerts):
             return None
         return client.get(question.principal, incident_id)
     except (NotFound, PolicyDenied):

@@ -19,6 +19,7 @@ from interlock.agent.answers.offers import (
     list_request_targets,
     parse_answer_offers,
 )
+from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.clock import SystemClock, parse_time
@@ -46,13 +47,15 @@ class IncidentRecord:
     turns: Sequence[Turn]
 
     def iter_current_offers(self) -> Iterator[tuple[Offer, datetime]]:
-        """Yield each offer with its time, newest first. An offer from before a fix that worked is outdated."""
+        """Yield each offer with its time, newest first. An offer from before a fix that worked or a recurrence is outdated."""
         fix_times = [
             change.requested_at
             for change in self.changes
             if change.follow_up and change.follow_up.is_symptom_gone
         ]
         since = max([SystemClock().now() - OFFER_MAX_AGE, *fix_times])
+        incidents = IncidentStore(self.runtime.store, SystemClock())
+        since = max(since, incidents.find_recurrence_start(self.conversation) or since)
         for turn in self._iter_visible_turns("offers"):
             offered_at = parse_time(turn.at)
             if offered_at < since:

@@ -6,6 +6,8 @@ from typing import Literal
 
 from pydantic import Field
 
+from interlock.core.authorization import TRIAGE_SURFACE
+from interlock.core.principal import AudienceBoundPrincipal, Principal
 from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
 
@@ -68,6 +70,15 @@ class AlertMapping(StrictModel):
     )
 
 
+class DeclaredAudience(StrictModel):
+    """The group whose view an alert channel shows to all its members."""
+
+    group: str = Field(min_length=1, description="Triage reads and posts only what this group may read too.")
+    allow_public: bool = Field(
+        default=False, description="Also apply in a public channel, which the whole workspace can read."
+    )
+
+
 class AlertsSettings(StrictModel):
     """Settings for the alerts that webhooks send to `/api/v1/alerts`.
 
@@ -105,3 +116,16 @@ class AlertsSettings(StrictModel):
     pagerduty: ServiceAccess | None = Field(
         None, description="a read-only key of its REST API, for the labels of an incident"
     )
+    audiences: dict[str, DeclaredAudience] = Field(
+        {},
+        description="The audience of each alert channel, by the channel's id. Without one, a finding is posted "
+        "only if every member may see it.",
+    )
+
+    def build_triage_principal(self, channel: str = "") -> Principal:
+        """Return the identity of a triage, limited to the channel's audience if it has one."""
+        if audience := self.audiences.get(channel):
+            return AudienceBoundPrincipal(
+                self.principal, kind="service", surface=TRIAGE_SURFACE, audience_group=audience.group
+            )
+        return Principal(self.principal, kind="service", surface=TRIAGE_SURFACE)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
@@ -89,6 +90,19 @@ class IncidentStore:
         if row is None:
             raise NotFound(f"there is no incident {id!r}", hint="interlock incidents")
         return _parse_incident_row(row)
+
+    def get_with_timeline(self, id: str) -> Incident:
+        """Return an incident without its alerts. Raises NotFound."""
+        summary = self.get_summary(id)
+        with self.store.read() as connection:
+            return replace(summary, events=_load_incident_events(connection, id))
+
+    def find_recurrence_start(self, conversation: str) -> datetime | None:
+        """Return when the conversation's incident last fired again, if it did."""
+        if not conversation.startswith(INCIDENT_CONVERSATION_PREFIX):
+            return None
+        incident_id = self.find_id_by_conversation(conversation)
+        return self.get_with_timeline(incident_id).recurred_at if incident_id else None
 
     def resolve_merged_id(self, id: str) -> str:
         """Return the id of the incident that this one was merged into, or else the id itself."""

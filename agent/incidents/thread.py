@@ -1,7 +1,7 @@
 """Maintains the chat thread of an incident.
 
 The first message is edited as the incident changes. A reply is posted when the incident resolves or fires
-again. An alert storm only edits the first message, and a thread has at most five messages. Each message has a
+again, at most four times, and after a triage of new alert names. Other alerts only edit the first message. Each message has a
 permanent key, so a process that takes over never posts it twice.
 """
 
@@ -24,7 +24,7 @@ from interlock.core.messaging.thread_store import ThreadStore
 
 MAX_REPLIES = 4
 HIDDEN_ANSWER_MESSAGE = "Not everybody who reads this channel may see what was found."
-_REPLY_EVENT_KINDS = ("resolved", "again")
+_REPLY_EVENT_KINDS = ("resolved", "again", "new_names")
 
 
 @dataclass(frozen=True)
@@ -50,6 +50,7 @@ class IncidentThread:
     build_page_url: Callable[[Incident], str] = lambda _: ""
     render_footer: Callable[[Incident], str] = lambda _: ""
     list_made_offers: Callable[[Incident], tuple[int, ...]] = lambda _: ()
+    explain_hidden_answer: Callable[[Incident], str] = lambda _: ""
 
     def update_chat_thread(self, incident_id: str) -> None:
         """Bring the chat thread of an incident up to date.
@@ -90,9 +91,9 @@ class IncidentThread:
             self.poster.update_message(posted, message)
 
     def _post_or_update_messages(self, incident: Incident) -> None:
-        visible_incident = (
-            incident if self.can_channel_see_answer(incident) else _hide_triage_answer(incident)
-        )
+        visible_incident = incident
+        if not self.can_channel_see_answer(incident):
+            visible_incident = _hide_triage_answer(incident, self.explain_hidden_answer(incident))
         offer_turn = (
             self.find_offer_turn(incident)
             if visible_incident is incident and incident.state == "firing"
@@ -103,7 +104,7 @@ class IncidentThread:
         message = ThreadMessage(
             self.render_first_message(visible_incident),
             conversation=incident.thread_conversation,
-            has_answer=bool(incident.conversation),
+            has_answer=bool(incident.brief),
             link=self.build_page_url(incident),
             link_text="Open the incident",
             offers_turn_id=offer_turn,
@@ -114,7 +115,7 @@ class IncidentThread:
         digest = sha256(
             f"{incident.conversation}{offer_turn or ''}{made_offers or ''}/{findings_turn}\n{message.text}".encode()
         ).hexdigest()
-        reply_events = [event for event in incident.events if event.kind in _REPLY_EVENT_KINDS]
+        reply_events = _select_reply_events(incident)
         if incident.message is None:
             posted = self.poster.post_message(
                 Thread(incident.channel), message, key=_format_first_message_key(incident)
@@ -137,7 +138,7 @@ class IncidentThread:
         if stored_message.get_text("sha256") != digest:
             self.poster.update_message(posted, message)
             self._update_incident_fields(incident, message={**incident.message, "sha256": digest})
-        for number, event in enumerate(reply_events[:MAX_REPLIES], start=1):
+        for number, event in enumerate(reply_events, start=1):
             if number > incident.replies:
                 resolved_incident_id = incident.id if event.kind == "resolved" else ""
                 reply_message = ThreadMessage(
@@ -163,8 +164,16 @@ def _format_first_message_key(incident: Incident) -> str:
     return f"incident:{incident.id}:first"
 
 
-def _hide_triage_answer(incident: Incident) -> Incident:
-    return replace(incident, brief="", problem=HIDDEN_ANSWER_MESSAGE, fix=None, events=())
+def _select_reply_events(incident: Incident) -> list[IncidentEvent]:
+    """The budget of triages limits the replies about new names."""
+    events = [event for event in incident.events if event.kind in _REPLY_EVENT_KINDS]
+    status_events = [event for event in events if event.kind != "new_names"][:MAX_REPLIES]
+    return [event for event in events if event.kind == "new_names" or event in status_events]
+
+
+def _hide_triage_answer(incident: Incident, reason: str) -> Incident:
+    problem = f"{HIDDEN_ANSWER_MESSAGE} {reason}".rstrip()
+    return replace(incident, brief="", problem=problem, fix=None, events=())
 
 
 def _serialize_posted_message(posted: PostedMessage, digest: str, posted_at: str) -> dict[str, JsonValue]:

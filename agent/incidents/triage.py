@@ -2,8 +2,8 @@
 
 The triage runs as the configured service principal, and the policy applies to it as to any other principal.
 Results are stored only while the job's lease is held, so only one of two processes reports. An incident is
-triaged again when it fires again, when a more severe alert joins, or when an alert joins from another namespace
-that is not known to have the same cause, up to three triages in total.
+triaged again when it fires again, when an alert with a new name or a higher severity joins, or when an alert joins
+from another namespace that is not known to have the same cause. Alerts that arrive together share a triage.
 """
 
 from __future__ import annotations
@@ -19,16 +19,20 @@ from sqlalchemy import Connection
 from interlock.agent.alerts.alert import Alert, build_alert_group
 from interlock.agent.incidents.answers import IncidentServices, load_triage_answer
 from interlock.agent.incidents.causes import collect_roots
+from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import describe_fix, infer_incident_fix
 from interlock.agent.incidents.incident import Incident, IncidentAlert
+from interlock.agent.incidents.intake import format_alert_names
 from interlock.agent.incidents.next_step import NO_CLUSTER_STEP, suggest_next_step
 from interlock.agent.incidents.recall import describe_past_incident, find_similar_past_incident
-from interlock.agent.incidents.rules import NAMESPACE_LABEL, rank_severity
+from interlock.agent.incidents.rules import NAMESPACE_LABEL, find_matching_triage_rule, rank_severity
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import Question
 from interlock.agent.routing.target_cluster import find_alert_cluster
-from interlock.core.authorization import TRIAGE_SURFACE
+from interlock.agent.settings import BUILT_IN_MODEL
+from interlock.agent.visibility.audience import can_all_read_namespace
+from interlock.agent.visibility.call_records import read_call_records
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
@@ -43,7 +47,9 @@ LeaseCheck = Callable[[Connection], bool]
 It runs in the writing transaction.
 """
 NO_SUMMARY_TEXT = "The answer has no summary. Open the incident to read it."
-MAX_TRIAGES = 3
+MAX_HOURLY_TRIAGES = 5
+"""The share of `alerts.triages_per_hour` that one storm or flapping alert can use."""
+_STORM_DURATION = timedelta(minutes=5)
 MAX_RECALL_CANDIDATES = 500
 _MAX_NAMESPACES_PER_CAUSE = 2
 MAX_TRIAGED_ALERTS = 20
@@ -76,30 +82,32 @@ class IncidentTriage:
     @property
     def principal(self) -> Principal:
         """The service principal that runs the triage."""
-        return Principal(self.settings.principal, kind="service", surface=TRIAGE_SURFACE)
+        return self.settings.build_triage_principal()
 
     def is_triage_due(self, incident: Incident) -> bool:
         """Return whether the incident needs a first or a repeated triage."""
-        if incident.care != "triage" or incident.state != "firing" or incident.triages >= MAX_TRIAGES:
+        if incident.care != "triage" or incident.state != "firing":
             return False
-        return incident.triaged_at is None or _has_worsened_since_triage(incident, incident.triaged_at)
+        triaged_at = incident.triaged_at
+        if triaged_at is None:
+            return True
+        incident = self._drop_hidden_alerts(incident)
+        return _has_worsened_since_triage(incident, triaged_at) or bool(
+            self._list_newly_named_alerts(incident)
+        )
 
     def run(self, incident: Incident, holds_lease: LeaseCheck) -> None:
         """Triage the incident and store the result while the lease is held.
 
-        If `alerts.triages_per_hour` is reached, skip the triage and store that reason on the incident.
+        If a budget is used up, or the audience may read no alert, skip the triage and store that reason on the incident.
 
         Raises LeaseLost if another process took over. Raises InterlockError if the triage failed; the reason
         is then stored on the incident.
         """
         started_at = self.incidents.clock.now()
-        recent_triage_count = self.incidents.count_triages_since(started_at - timedelta(hours=1))
-        recent_triage_count += len(self._running_ids)
-        if recent_triage_count >= self.settings.triages_per_hour:
-            reason = format_unread(
-                f"{recent_triage_count} triages in the last hour (alerts.triages_per_hour)"
-            )
-            self._store_triage_failure(incident, holds_lease, reason)
+        incident = self._drop_hidden_alerts(incident)
+        if reason := self._explain_skipped_triage(incident, started_at):
+            self._store_triage_failure(incident, holds_lease, format_unread(reason))
             return
         conversation = incident.thread_conversation
         self._running_ids.add(incident.id)
@@ -121,7 +129,8 @@ class IncidentTriage:
         if incident.fix and incident.fix["source"] == "person":
             return
         answer = JsonView(load_triage_answer(self.runtime, incident, self.settings.principal))
-        fix = infer_incident_fix(self.runtime, incident, self.principal, answer)
+        principal = self.settings.build_triage_principal(incident.channel)
+        fix = infer_incident_fix(self.runtime, incident, principal, answer)
         if fix is None or fix.to_json() == incident.fix or (incident.fix and fix.source != "change"):
             return
         with self.incidents.store.write() as connection:
@@ -131,12 +140,78 @@ class IncidentTriage:
                     connection, incident.id, "fixed", describe_fix(fix.to_json()), fix.principal
                 )
 
+    def _explain_skipped_triage(self, incident: Incident, now: datetime) -> str:
+        if not incident.alerts:
+            return "the channel's group may not read these alerts' namespaces (alerts.audiences)"
+        since = now - timedelta(hours=1)
+        triage_count = self.incidents.count_triages_since(since) + len(self._running_ids)
+        if triage_count >= self.settings.triages_per_hour:
+            return f"{triage_count} triages in the last hour (alerts.triages_per_hour)"
+        own_count = sum(event.kind == "triaged" and event.at >= since for event in incident.events)
+        if own_count >= MAX_HOURLY_TRIAGES:
+            return f"this incident had {own_count} triages in the last hour; ask in its thread"
+        return ""
+
+    def _drop_hidden_alerts(self, incident: Incident) -> Incident:
+        """Keep the alerts whose namespaces the channel's declared audience may read."""
+        principal = self.settings.build_triage_principal(incident.channel)
+        if principal.audience is None or incident.cluster not in self.runtime.clusters.names:
+            return incident
+        hidden_namespaces = {
+            namespace
+            for namespace in incident.namespaces
+            if not can_all_read_namespace(self.runtime, [principal], incident.cluster, namespace)
+        }
+        alerts = tuple(alert for alert in incident.alerts if alert.namespace not in hidden_namespaces)
+        return replace(incident, alerts=alerts)
+
+    def _list_newly_named_alerts(self, incident: Incident) -> list[IncidentAlert]:
+        """Return a firing alert of each name that this recurrence's triages have not covered.
+
+        A triage also covers the first minutes of a storm, as far as the checks trace it to the same cause.
+        """
+        triaged_at = incident.triaged_at
+        if triaged_at is None or not incident.brief:
+            return []
+        end_times = [event.at for event in incident.events if event.kind == "resolved"]
+        alerts = [alert for alert in incident.alerts if not end_times or alert.joined_at > end_times[-1]]
+        triaged_alerts = [alert for alert in alerts if alert.joined_at <= triaged_at]
+        triaged_names = {alert.name for alert in triaged_alerts}
+        is_storm = len(alerts) > MAX_TRIAGED_ALERTS or len({alert.namespace for alert in alerts}) > 1
+        storm_roots = collect_roots(triaged_alerts) if is_storm else set()
+        alert_by_name: dict[str, IncidentAlert] = {}
+        for alert in alerts:
+            is_covered = (
+                alert.joined_at - triaged_at < _STORM_DURATION and collect_roots([alert]) & storm_roots
+            )
+            if is_covered or alert.status != "firing" or alert.name in triaged_names:
+                continue
+            rule = find_matching_triage_rule(alert.to_alert(), incident.cluster, self.settings.rules)
+            if rule.care == "triage":
+                alert_by_name.setdefault(alert.name, alert)
+        return list(alert_by_name.values())
+
+    def _find_similar_incident(self, incident: Incident) -> Incident | None:
+        """Recall for the built-in model. A language model gets the earlier incidents before it answers."""
+        candidates = self.incidents.list(states=["resolved"], limit=MAX_RECALL_CANDIDATES)
+        principal = self.settings.build_triage_principal(incident.channel)
+        while similar_incident := find_similar_past_incident(incident, candidates):
+            client = IncidentClient(self.runtime)
+            if not principal.audience or client.restrict_incident_to_principal(principal, similar_incident):
+                return similar_incident
+            candidates.remove(similar_incident)
+        return None
+
     def _ask_triage_question(self, incident: Incident, conversation: str) -> Mapping[str, JsonValue]:
+        # The timeline keeps the earlier briefs, and the newest answer decides who sees them.
+        earlier_answer = load_triage_answer(self.runtime, incident, self.settings.principal)
         question = Question(
             "",
-            self.principal,
+            self.settings.build_triage_principal(incident.channel),
             conversation,
-            alert=combine_incident_alerts(incident),
+            alert=combine_incident_alerts(incident, self._list_newly_named_alerts(incident)),
+            source_calls=tuple(read_call_records(earlier_answer)),
+            recurred_at=incident.recurred_at,
             cluster=self._resolve_incident_cluster(incident),
             channel=incident.channel,
             shared=True,
@@ -178,10 +253,12 @@ class IncidentTriage:
         # An incident without a brief counts as not yet triaged.
         brief = " ".join(filter(None, [str(answer.get("brief") or NO_SUMMARY_TEXT), step]))
         namespaces = tuple(dict.fromkeys([*incident.namespaces, *_iter_evidence_namespaces(answer)]))
-        triaged_incident = replace(incident, brief=brief, namespaces=namespaces)
-        similar_incident = find_similar_past_incident(
-            triaged_incident, self.incidents.list(states=["resolved"], limit=MAX_RECALL_CANDIDATES)
-        )
+        similar_incident = None
+        if answer.get("mode") == BUILT_IN_MODEL:
+            similar_incident = self._find_similar_incident(
+                replace(incident, brief=brief, namespaces=namespaces)
+            )
+        new_names = [alert.name for alert in self._list_newly_named_alerts(incident)]
         with self.incidents.lock_alerts() as connection:
             if not holds_lease(connection):
                 raise LeaseLost(f"another process triages {incident.id}")
@@ -200,6 +277,9 @@ class IncidentTriage:
             self.incidents.add_timeline_event(
                 connection, incident.id, "triaged", brief, self.settings.principal
             )
+            if new_names:
+                event_text = f"Also firing: {format_alert_names(new_names)}."
+                self.incidents.add_timeline_event(connection, incident.id, "new_names", event_text)
             if similar_incident:
                 self.incidents.add_timeline_event(
                     connection, incident.id, "recalled", describe_past_incident(similar_incident)
@@ -217,13 +297,15 @@ class IncidentTriage:
             )
 
 
-def combine_incident_alerts(incident: Incident) -> Alert:
+def combine_incident_alerts(incident: Incident, leading_alerts: Sequence[IncidentAlert] = ()) -> Alert:
     """Combine up to `MAX_TRIAGED_ALERTS` alerts of an incident into one alert group for the diagnosis.
 
     Only firing alerts are used, unless none is firing. One alert of each name and namespace comes first.
     """
     firing_alerts = [alert for alert in incident.alerts if alert.status == "firing"] or [*incident.alerts]
-    selected_alerts = _sort_distinct_alerts_first(_drop_repeated_effects(firing_alerts))[:MAX_TRIAGED_ALERTS]
+    sorted_alerts = sort_distinct_alerts_first(_drop_repeated_effects(firing_alerts))[:MAX_TRIAGED_ALERTS]
+    other_alerts = [alert for alert in sorted_alerts if alert not in leading_alerts]
+    selected_alerts = [*leading_alerts, *other_alerts][:MAX_TRIAGED_ALERTS]
     return build_alert_group(
         [alert.to_alert() for alert in selected_alerts],
         omitted_count=len(firing_alerts) - len(selected_alerts),
@@ -245,7 +327,7 @@ def _drop_repeated_effects(alerts: Sequence[IncidentAlert]) -> list[IncidentAler
     return selected_alerts
 
 
-def _sort_distinct_alerts_first(alerts: Sequence[IncidentAlert]) -> list[IncidentAlert]:
+def sort_distinct_alerts_first(alerts: Sequence[IncidentAlert]) -> list[IncidentAlert]:
     """Sort alerts so that the first alert of each name and namespace comes before all others."""
     first_by_key = {(alert.name, alert.labels.get(NAMESPACE_LABEL)): alert for alert in reversed(alerts)}
     return sorted(

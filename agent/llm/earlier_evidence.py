@@ -34,6 +34,7 @@ Evidence beyond the character limit is only listed by name.
 _ALWAYS_REREAD_TOOLS = (
     "team_guidance",
     "team_notes",
+    "past_incidents",
     "chat_read",
     "offer_fix",
     "may_request",

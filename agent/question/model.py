@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from hashlib import sha256
 from typing import TYPE_CHECKING
 
@@ -17,6 +18,7 @@ from pydantic import Field, JsonValue
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.question.quotes import Quote
+from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
@@ -83,13 +85,15 @@ class Question:
     list_audience: Callable[[], Sequence[Principal]] = tuple
     """Returns the other people who will read the answer."""
     is_public: bool = False
-    """Whether it was asked under an incident, in a channel that the whole workspace can read."""
+    """Whether it was asked in a channel that the whole workspace can read."""
     read_channel: Callable[[], ChannelContent] | None = None
     """Reads the chat channel, if a language model asks for it."""
     source_calls: tuple[CallRecord, ...] = ()
     """What a model had read when it worded `text`. The answer inherits their readers."""
     retry_key: str = ""
     """What all attempts at a question without a `key` have in common."""
+    recurred_at: datetime | None = None
+    """When the alert's incident last fired again. Its triage does not continue the turns before that."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:
@@ -121,6 +125,7 @@ class StoredQuestion(StrictModel):
     is_typed: bool = False
     """Whether `text` holds the asker's own words, and not a question that Interlock asked in their name."""
     is_public: bool = False
+    channel: str = Field(default="", exclude_if=lambda channel: not channel)
     unrelated_turns: dict[str, list[int]] = Field(default_factory=dict)
     """By the index of an offer, a turn of each colleague who is not its requester."""
     wanted_offers: list[int] = Field(default_factory=list)
@@ -135,6 +140,13 @@ def read_stored_question(turn: Turn) -> StoredQuestion:
         return StoredQuestion.model_validate(turn.question_fields)
     text, alert = parse_question_prompt(turn.question)
     return StoredQuestion(text=text, alert=alert, cluster=split_cluster_marker(turn.question)[1])
+
+
+def is_triage_context(question: Question, turn: Turn) -> bool:
+    """Return whether a turn is of the present recurrence, and not from a direct message that continues the thread."""
+    if question.recurred_at and parse_time(turn.at) < question.recurred_at:
+        return False
+    return read_stored_question(turn).channel in ("", question.channel)
 
 
 def format_question_prompt(text: str, alert: Mapping[str, JsonValue] | None, cluster: str = "") -> str:

@@ -29,6 +29,7 @@ class NoteRequest:
     subject: str = ""
     note_id: str = ""
     days: int | None = None
+    is_fix: bool = False
 
 
 def parse_note_request(question: str) -> NoteRequest | None:

@@ -25,7 +25,7 @@ def describe_read_rights(settings: Settings, policy: Policy, principal: Principa
     # `Policy` is public, and a program's own policy need not say what it depends on.
     policy_json: str | None = getattr(policy, "read_rules_json", None)
     clusters = settings.get_section(ClustersSettings).named.values()
-    if policy_json is None or any(cluster.impersonate for cluster in clusters):
+    if policy_json is None or principal.audience or any(cluster.impersonate for cluster in clusters):
         return principal, groups
     sections = [settings.get_raw_value(name) for name in SECTIONS if name not in _SECTIONS_WITHOUT_READERS]
     rules_json = policy_json + json.dumps(sections, default=str)

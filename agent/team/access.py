@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
 from interlock.agent.team.settings import TeamSettings
+from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.groups import is_among_readers
@@ -19,6 +21,8 @@ GUIDANCE_SYSTEM, INCIDENTS_SYSTEM = "team", "incidents"
 
 The locator's query is a source label (guidance) or an incident id (incidents).
 """
+_INCIDENTS_BEING_CHECKED: ContextVar[tuple[str, ...]] = ContextVar("incidents_being_checked", default=())
+"""A triage can inherit a search that found its own incident."""
 
 
 def can_read_guidance_source(runtime: IncidentServices, reader: Principal, label: str) -> bool:
@@ -38,8 +42,12 @@ def can_read_incident(runtime: IncidentServices, reader: Principal, incident_id:
     """Return whether the reader may open the incident. An incident that no longer exists is denied."""
     from interlock.agent.incidents.client import IncidentClient
 
+    checked_ids = _INCIDENTS_BEING_CHECKED.get()
+    if incident_id in checked_ids:
+        return True
     try:
-        IncidentClient(runtime).get(reader, incident_id)
+        with set_for_block(_INCIDENTS_BEING_CHECKED, (*checked_ids, incident_id)):
+            IncidentClient(runtime).get(reader, incident_id)
     except InterlockError:
         return False
     return True

@@ -121,17 +121,20 @@ def _describe_fault(
 ) -> list[str]:
     from interlock.agent.context.initial_context import build_initial_context
     from interlock.agent.context.telemetry import TELEMETRY_TOOLS
+    from interlock.agent.turn.earlier_incidents import recall_earlier_incidents
 
     earlier_ids = turn.evidence.get_display_id_map().keys()
     blocks = (
         [f"These facts are from cluster {turn.investigated_clusters[-1]}."] if turn.target.cluster else []
     )
+    full_subject = turn.append_default_namespace(subject, reader)
+    alert = alert or _find_quoted_alert(turn, reader, subject)
     facts = build_initial_context(
         reader,
-        turn.append_default_namespace(subject, reader),
+        full_subject,
         turn.runtime.redactor.clean_text,
         symptom=symptom,
-        alert=alert or _find_quoted_alert(turn, reader, subject),
+        alert=alert,
         has_monitoring=has_monitors(turn.tool_runner),
         telemetry_tools=TELEMETRY_TOOLS - reader.calls.unavailable_tools,
     )
@@ -139,7 +142,7 @@ def _describe_fault(
     if failed_call := reader.names.find_missing_namespace(subject):
         blocks.append(f"There is {failed_call.error}")
     turn.survey_ids |= turn.evidence.get_display_id_map().keys() - earlier_ids
-    return blocks
+    return [*recall_earlier_incidents(turn, reader, full_subject, alert), *blocks]
 
 
 def _find_quoted_alert(turn: ActiveTurn, reader: Reader, subject: str) -> dict[str, JsonValue] | None:

@@ -9,6 +9,7 @@ from itertools import islice
 from interlock.agent.answers.answer import CheckedReply, ClaimOut
 from interlock.agent.answers.parts import Steps, render_part_markdown
 from interlock.agent.context.names import NameMention
+from interlock.agent.incidents.memory_index import build_subject_key
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.spend import Spend
@@ -83,9 +84,17 @@ def list_proposal_sources(turn: ActiveTurn) -> list[CallRecord]:
             calls += evidence.list_call_records()
     for previous_turn in turn.previous_turns:
         calls += read_call_records(previous_turn.answer)
-    namespaces = set(_iter_named_namespaces(_find_mentions(turn, f"{proposal.subject}: {proposal.text}")))
+    mentions = _find_mentions(turn, f"{proposal.subject}: {proposal.text}")
+    namespaces = set(_iter_named_namespaces(mentions))
     tool_runner = turn.tool_runner
     cluster = "" if turn.route.fleet_call else turn.target.cluster or turn.runtime.clusters.default
+    if proposal.is_fix:
+        refs = [ref for mention in mentions if mention.is_exact for ref in mention.objects]
+        turn.subject_keys.update(
+            build_subject_key("object", cluster, ref.namespace, ref.name)
+            for ref in refs
+            if ref.namespace in namespaces
+        )
     if not cluster or tool_runner.unreachable_clusters or tool_runner.time_limits.exceeded_reason:
         namespaces = {EVERY_NAMESPACE}  # what the text names is unknown
     clusters = [cluster] if cluster else turn.target.candidates or turn.runtime.clusters.names

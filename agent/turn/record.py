@@ -8,6 +8,8 @@ from hashlib import sha256
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.offers import list_request_targets
+from interlock.agent.incidents.memory_index import build_subject_key
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.question.model import ALERT_QUESTION, Question, StoredQuestion, format_question_prompt
 from interlock.agent.settings import BUILT_IN_MODEL
@@ -70,7 +72,24 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
         turn.origin_tracker.to_json(),
         key=turn.question.key,
         question_fields=question.model_dump(mode="json"),
+        subject_keys=_collect_subject_keys(turn, answer),
     )
+
+
+def _collect_subject_keys(turn: ActiveTurn, answer: Answer) -> frozenset[str]:
+    """Add the objects that an investigation blames or offers to change, and the proposed note."""
+    if turn.summary_conversation:
+        return frozenset()
+    keys = {*turn.subject_keys, *([answer.note.id] if answer.note else [])}
+    if turn.investigated_clusters or turn.alert:
+        targets = {
+            target for offer in answer.offers for target in list_request_targets(offer.action, offer.args)
+        }
+        if origin := turn.finding.origin:
+            targets.add((origin.namespace, origin.name))
+        cluster = turn.single_cluster or turn.runtime.clusters.default
+        keys.update(build_subject_key("object", cluster, *target) for target in targets)
+    return frozenset(keys)
 
 
 def _holds_unchecked_text(turn: ActiveTurn, answer: Answer) -> bool:
@@ -95,6 +114,7 @@ def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:
         asker_ids=[turn.question.principal.id, *turn.question.fed_by],
         is_typed=turn.question.can_request_changes,
         is_public=turn.question.is_public,
+        channel=turn.question.channel,
         unrelated_turns=turn.unrelated_turns,
         wanted_offers=turn.wanted_offers,
     )

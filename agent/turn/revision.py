@@ -19,11 +19,9 @@ from interlock.agent.question.model import read_stored_question
 from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import can_see_answer
-from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
 from interlock.core.formats.json_view import JsonView
-from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.store.conversations import Turn
 
@@ -67,9 +65,9 @@ def _find_incident(turn: ActiveTurn) -> Incident | None:
 
 def _can_publish(turn: ActiveTurn, incident: Incident, stored_turn: Turn) -> bool:
     runtime = turn.runtime
-    triaged_by = runtime.settings.get_section(AlertsSettings).principal
+    triage_principal = runtime.settings.get_section(AlertsSettings).build_triage_principal(incident.channel)
     # The timeline keeps the earlier brief. The answer inherits that one's readers only if it has seen it.
-    if load_triage_turn(runtime, incident, triaged_by) not in turn.previous_turns:
+    if load_triage_turn(runtime, incident, triage_principal.id) not in turn.previous_turns:
         return False
     questions = [read_stored_question(asked) for asked in (*turn.previous_turns, stored_turn)]
     has_private_part = any(
@@ -83,5 +81,5 @@ def _can_publish(turn: ActiveTurn, incident: Incident, stored_turn: Turn) -> boo
     )
     if has_private_part or cites_chat:
         return False
-    readers = [Principal(triaged_by, kind="service", surface=TRIAGE_SURFACE), *turn.question.list_audience()]
+    readers = [triage_principal, *turn.question.list_audience()]
     return all(can_see_answer(runtime, reader, stored_turn.answer) for reader in readers)

@@ -181,6 +181,8 @@ class ActiveTurn:
         self.survey_ids: set[str] = set()
         """The ids of the evidence of which the model got only a selection of facts."""
         self.recalled_note_ids: set[str] = set()
+        self.subject_keys: set[str] = set()
+        """The keys under which later investigations find this turn."""
         self.summary_conversation = ""
         """Once the model has read the channel, the conversation that stores the answer."""
         self.can_offer = True

@@ -74,7 +74,7 @@ def can_all_see_call_results(
     """
     try:
         requests = _build_authorization_requests(runtime, calls)
-        audience = list(readers)
+        audience = [viewer for reader in readers for viewer in (reader, reader.audience) if viewer]
         if not audience:
             return True
         return (

@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Protocol
 
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, parse_answer_offers
-from interlock.agent.interfaces import HasApprovals, HasConversations
+from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.visibility.audience import VisibilityServices, can_all_read_namespace, can_all_see_answer
 from interlock.agent.visibility.restricted_text import can_all_read_text, list_text_calls
 from interlock.core.errors import Forbidden
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 _MAX_TURNS = 200
 
 
-class ChangeVisibilityServices(VisibilityServices, HasApprovals, HasConversations, Protocol):
+class ChangeVisibilityServices(VisibilityServices, HasApprovals, HasConversations, HasStore, Protocol):
     """What decides who may see a change."""
 
 

@@ -27,7 +27,7 @@ def restrict_text(
 ) -> RestrictedText:
     stored_calls = add_call_records({}, (), calls, ObjectNames(), runtime.sources)
     records = tuple(dict(record.raw) for record in JsonView(stored_calls).get_children(CALL_RECORDS_FIELD))
-    return RestrictedText(text, asker.id, records, is_for_all_askers=_can_all_askers_see(runtime, calls))
+    return RestrictedText(text, asker.id, records, is_for_all_askers=can_all_askers_see(runtime, calls))
 
 
 def list_text_calls(text: RestrictedText) -> list[CallRecord]:
@@ -44,7 +44,7 @@ def can_all_read_text(
         return False
 
 
-def _can_all_askers_see(runtime: VisibilityServices, calls: Sequence[CallRecord]) -> bool:
+def can_all_askers_see(runtime: VisibilityServices, calls: Sequence[CallRecord]) -> bool:
     clusters = runtime.settings.get_section(ClustersSettings).named.values()
     if runtime.settings.get_section(PolicySettings).bundle or any(
         cluster.impersonate for cluster in clusters

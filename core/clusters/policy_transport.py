@@ -20,7 +20,7 @@ from dataclasses import dataclass, field, replace
 
 from pydantic import JsonValue
 
-from interlock.core.authorization import EVERY_NAMESPACE
+from interlock.core.authorization import EVERY_NAMESPACE, consult_policy
 from interlock.core.clusters.discovery import Discovery
 from interlock.core.clusters.namespace_fallback import NamespaceCache, format_forbidden_namespaces
 from interlock.core.clusters.reader import MAX_PAGE_SIZE, PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
@@ -157,7 +157,9 @@ class PolicedTransport:
 
     def _authorize_read(self, tool: str, namespace: str) -> AuthzDecision:
         try:
-            return self._policy.rule(self._principal, AuthzRequest(tool, self._cluster, namespace=namespace))
+            return consult_policy(
+                self._policy, self._principal, AuthzRequest(tool, self._cluster, namespace=namespace)
+            )
         except InterlockError as error:
             raise Forbidden("the policy could not decide (rule: policy-error)") from error
 

@@ -23,4 +23,6 @@ def resolve_groups(policy: Policy, principal: Principal) -> frozenset[str]:
 
 def is_among_readers(policy: Policy, principal: Principal, readers: Collection[str]) -> bool:
     """Return whether the principal is in a group of a `readers` setting. An empty setting admits everybody."""
+    if principal.audience and not is_among_readers(policy, principal.audience, readers):
+        return False
     return not readers or not resolve_groups(policy, principal).isdisjoint(readers)

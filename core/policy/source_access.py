@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from pydantic import ConfigDict, with_config
 
-from interlock.core.authorization import AuthzRequest, Policy
+from interlock.core.authorization import AuthzRequest, Policy, authorize
 from interlock.core.identity import Principal
 from interlock.core.policy.groups import is_among_readers
 
@@ -43,11 +43,8 @@ class SourceAccess:
         """Return whether both the groups and the policy admit the principal. A policy that fails does not."""
         if not is_among_readers(policy, principal, self.readers):
             return False
-        try:
-            request = AuthzRequest(self.tool, self.label, kind="Source", source=self.label)
-            return policy.rule(principal, request).allowed
-        except Exception:
-            return False
+        request = AuthzRequest(self.tool, self.label, kind="Source", source=self.label)
+        return authorize(policy, principal, request).allowed
 
 
 SourcesByRepository = Mapping[str, Sequence[SourceAccess]]

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any
 
@@ -24,7 +24,7 @@ from interlock.core.clock import Clock, parse_time
 from interlock.core.errors import Forbidden, StoreAway
 from interlock.core.principal import Principal
 from interlock.core.store import Store
-from interlock.core.store.tables import TURN_FIELD, outbox, thread, turn
+from interlock.core.store.tables import TURN_FIELD, outbox, thread, turn, turn_subject
 
 MAX_CONVERSATION_ID_LENGTH = 64
 INCIDENT_CONVERSATION_PREFIX = "cv_of_"
@@ -53,6 +53,8 @@ class Turn:
     principal: str = ""
     question_fields: dict[str, JsonValue] | None = None
     """The text, alert and cluster that `question` combines. None in turns of version 0.2 and earlier."""
+    subject_keys: frozenset[str] = field(default=frozenset(), compare=False)
+    """The keys under which the turn is filed when it is stored. They are not read back."""
 
 
 def generate_conversation_id() -> str:
@@ -101,6 +103,8 @@ class Conversations:
                 )
                 .returning(turn.c.id)
             ).scalar_one()
+            if subject_rows := [{"subject": key, "turn": turn_number} for key in new_turn.subject_keys]:
+                connection.execute(insert(turn_subject), subject_rows)
             _publish_answer_event(connection, new_turn.conversation, timestamp, turn_number)
 
     def list_recent_turns(

@@ -10,10 +10,19 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, delete, or_, select, update
+from sqlalchemy import Connection, delete, exists, or_, select, update
 
 from interlock.core.formats.json_view import JsonView
-from interlock.core.store.tables import inbox, incident, incident_event, posted, receipt, speaker, thread
+from interlock.core.store.tables import (
+    inbox,
+    incident,
+    incident_event,
+    posted,
+    receipt,
+    speaker,
+    team_note,
+    thread,
+)
 
 _NAME_SEPARATOR = ", "
 """The separator between the names of several people in one column."""
@@ -60,6 +69,15 @@ def erase_person_references(connection: Connection, principal_ids: Collection[st
     connection.execute(
         update(inbox).where(inbox.c.stop_asked_by.in_(slack_user_ids)).values(stop_asked_by=None)
     )
+
+
+def clear_outdated_note_fixes(connection: Connection) -> None:
+    """Remove each incident's fix that repeats a note which was deleted or edited."""
+    note_id = incident.c.fix["note"].as_string()
+    is_current = exists().where(
+        team_note.c.id == note_id, team_note.c.text == incident.c.fix["text"].as_string()
+    )
+    connection.execute(update(incident).where(note_id.is_not(None), ~is_current).values(fix=None))
 
 
 def _erase_person_from_threads(connection: Connection, principal_ids: Collection[str]) -> None:

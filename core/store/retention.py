@@ -15,7 +15,11 @@ from sqlalchemy import ColumnElement, Connection, Table, delete, false, insert, 
 from interlock.core.clock import Clock
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.store import Store
-from interlock.core.store.erasure import erase_person_references, find_linked_principal_ids
+from interlock.core.store.erasure import (
+    clear_outdated_note_fixes,
+    erase_person_references,
+    find_linked_principal_ids,
+)
 from interlock.core.store.tables import (
     attached_file,
     evidence,
@@ -39,6 +43,7 @@ from interlock.core.store.tables import (
     thread,
     token,
     turn,
+    turn_subject,
     typed_value,
     watch,
 )
@@ -134,13 +139,14 @@ class Retention:
             connection.execute(
                 delete(team_note).where(is_expired_note, team_note.c.principal.notin_(held_subjects))
             )
+            clear_outdated_note_fixes(connection)
             turns_with_held_feedback = select(feedback.c.turn).where(feedback.c.principal.in_(held_subjects))
             is_expired_turn = (
                 (turn.c.at < cutoff)
                 & turn.c.principal.notin_(held_subjects)
                 & turn.c.id.notin_(turns_with_held_feedback)
             )
-            _delete_feedback_for_turns(connection, is_expired_turn)
+            _delete_rows_about_turns(connection, is_expired_turn)
             _delete_shares_ending_at_turns(connection, is_expired_turn)
             for table in (signin, attached_file):
                 connection.execute(
@@ -193,8 +199,9 @@ class Retention:
             for table in (spending, token, feedback, signin, signin_name, watch, team_note, typed_value):
                 connection.execute(delete(table).where(table.c.principal.in_(linked_ids)))
             connection.execute(delete(attached_file).where(attached_file.c.principal.in_(linked_ids)))
+            clear_outdated_note_fixes(connection)
             erase_person_references(connection, linked_ids)
-            _delete_feedback_for_turns(connection, turn.c.principal.in_(linked_ids))
+            _delete_rows_about_turns(connection, turn.c.principal.in_(linked_ids))
             _delete_shares_ending_at_turns(connection, turn.c.principal.in_(linked_ids))
             person_conversations = select(turn.c.conversation).where(turn.c.principal.in_(linked_ids))
             return RemovalSummary(
@@ -229,9 +236,10 @@ def _delete_expired_incidents(connection: Connection, cutoff: str, held_subjects
     )
 
 
-def _delete_feedback_for_turns(connection: Connection, turn_condition: ColumnElement[bool]) -> None:
-    """Delete the feedback on the matching turns."""
-    connection.execute(delete(feedback).where(feedback.c.turn.in_(select(turn.c.id).where(turn_condition))))
+def _delete_rows_about_turns(connection: Connection, turn_condition: ColumnElement[bool]) -> None:
+    """Delete the feedback on the matching turns, and their subjects."""
+    for table in (feedback, turn_subject):
+        connection.execute(delete(table).where(table.c.turn.in_(select(turn.c.id).where(turn_condition))))
 
 
 def _delete_shares_ending_at_turns(connection: Connection, turn_condition: ColumnElement[bool]) -> None:

@@ -18,7 +18,7 @@ GRANT SELECT ON ALL TABLES IN SCHEMA public TO interlock_chat, interlock_approva
 
 -- The conversation's own: questions, evidence, jobs, budgets, tokens, what the service notes of itself.
 GRANT INSERT, UPDATE, DELETE ON evidence, turn, job, cursor, spending, noted, token, hold, outbox, person TO interlock_chat;
-GRANT INSERT, UPDATE, DELETE ON incident, incident_alert, incident_event, firing_alert TO interlock_chat;
+GRANT INSERT, UPDATE, DELETE ON incident, incident_alert, incident_event, firing_alert, turn_subject TO interlock_chat;
 GRANT INSERT, UPDATE, DELETE ON inbox, posted, thread, speaker, feedback, team_note, typed_value TO interlock_chat;
 GRANT INSERT, UPDATE, DELETE ON signin, share, posted_plan, follow_up, watch, receipt, attached_file TO interlock_chat;
 GRANT INSERT, DELETE ON signin_name TO interlock_chat;

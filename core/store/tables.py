@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0028"
+HEAD_REVISION = "r0029"
 metadata = MetaData()
 
 evidence = Table(
@@ -70,6 +70,13 @@ turn = Table(
     Index("turn_key", "key", unique=True),
     Index("turn_principal", "principal", "id"),
     Index("turn_conversation", "conversation", "id"),
+)
+turn_subject = Table(
+    "turn_subject",
+    metadata,
+    Column("subject", String(32), primary_key=True),
+    Column("turn", Integer, primary_key=True, autoincrement=False),
+    Index("turn_subject_turn", "turn"),
 )
 person = Table(
     "person",

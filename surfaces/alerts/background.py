@@ -39,6 +39,7 @@ def create_incident_worker(
     poster: ThreadPoster | None = None,
     *,
     can_channel_see: AudienceCheck = lambda _channel, _answer: True,
+    explain_hidden_triage: Callable[[str, Mapping[str, JsonValue]], str] = lambda _channel, _answer: "",
 ) -> IncidentWorker:
     """Create the incident worker without starting it.
 
@@ -52,6 +53,10 @@ def create_incident_worker(
             return True  # no triage yet, so only the alert is shown
         answer = load_triage_answer(runtime, incident, client.settings.principal)
         return bool(answer) and can_channel_see(incident.channel, answer)
+
+    def explain_hidden_answer(incident: Incident) -> str:
+        answer = load_triage_answer(runtime, incident, client.settings.principal)
+        return explain_hidden_triage(incident.channel, answer)
 
     def find_turn_with_offers(incident: Incident) -> int:
         turn = load_triage_turn(runtime, incident, client.settings.principal)
@@ -89,6 +94,7 @@ def create_incident_worker(
             render_footer=partial(format_incident_footer, has_page_link=bool(public_url)),
             build_page_url=build_page_url,
             list_made_offers=list_made_offers,
+            explain_hidden_answer=explain_hidden_answer,
         )
         if poster
         else None

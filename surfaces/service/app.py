@@ -316,7 +316,11 @@ def _create_incident_worker(runtime: Runtime, incidents: IncidentClient) -> Inci
 
     audience = ChannelAudience(runtime)
     return create_incident_worker(
-        runtime, incidents, open_slack_poster(runtime), can_channel_see=audience.can_all_readers_see
+        runtime,
+        incidents,
+        open_slack_poster(runtime),
+        can_channel_see=audience.can_all_readers_see,
+        explain_hidden_triage=audience.explain_hidden_triage,
     )
 
 

@@ -358,16 +358,14 @@ class Answerer:
             return
         turn = turn or self._run_question(
             question,
-            self._alerts.principal,
+            self._alerts.build_triage_principal(channel),
             self._threads.get_or_create_conversation(question.thread),
             lambda _: None,
         )
-        is_visible = self._alerts.can_show_triage_in_channel(channel, turn)
-        content = (
-            build_answer_message(self._runtime, turn)
-            if is_visible
-            else build_text_message(RESTRICTED_TRIAGE_MESSAGE, bold=False)
-        )
+        if reason := self._alerts.explain_hidden_triage(channel, turn.answer):
+            content = build_text_message(f"{RESTRICTED_TRIAGE_MESSAGE}\n{reason}", bold=False)
+        else:
+            content = build_answer_message(self._runtime, turn)
         self._poster.post_content_once(question.thread, content, key=key)
 
     def _answer_in_thread(self, delivery: Delivery, question: ThreadQuestion, person: SlackPerson) -> None:
@@ -472,14 +470,14 @@ class Answerer:
             namespace=channel_defaults.namespace,
             sources=channel_defaults.sources,
             fed_by=tuple(asker_ids),
-            is_public=self._is_public_incident_thread(thread, conversation),
+            is_public=thread_question.via != "direct" and self._channels.was_public_channel(thread.channel),
             shared=True,
             typed_values=thread_question.typed_values,
             key=thread_question.key,
             channel=thread_question.thread.channel,
             subscriber=self._build_watch_subscriber(thread_question, conversation),
         )
-        question = add_incident_context(self._runtime, question)
+        question = add_incident_context(self._runtime, question, has_model=self._runtime.has_language_model)
         for linked_conversation in question.linked_conversations:  # their words shaped the answers there
             for speaker_id in self._threads.list_speakers(linked_conversation):
                 self._threads.record_speaker(conversation, [speaker_id])
@@ -529,14 +527,6 @@ class Answerer:
             return False
         incident_id = IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation)
         return not incident_id or self._channels.is_public_channel(source.channel)
-
-    def _is_public_incident_thread(self, thread: Thread, conversation: str) -> bool:
-        """Only an incident needs to know, so other questions cost no call of Slack."""
-        incident_id = IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation)
-        try:
-            return bool(incident_id) and self._channels.is_public_channel(thread.channel)
-        except InterlockError:
-            return False
 
     def _list_audience(self, question: ThreadQuestion) -> list[Principal]:
         """If the readers are unknown, the answer goes to the asker alone."""

@@ -10,9 +10,9 @@ from collections.abc import Mapping
 from pydantic import JsonValue
 
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.channels import SlackChannels
+from interlock.surfaces.slack.posted_alerts import PostedAlerts
 from interlock.surfaces.slack.service import build_slack_user_resolver
 from interlock.surfaces.slack.settings import SlackSettings
 
@@ -29,14 +29,17 @@ class ChannelAudience:
         self._channels: SlackChannels | None = None
 
     def can_all_readers_see(self, channel: str, answer: Mapping[str, JsonValue]) -> bool:
-        """Return whether every reader of the channel may see the answer.
+        """Return whether the channel's declared audience, or else every reader, may see the answer.
 
         Return False if the channel has a guest or Slack does not list its members.
 
         Raises Unreachable if Slack does not respond at all.
         """
-        readers = self._get_or_create_channels_client().list_reader_principals(channel)
-        return readers is not None and can_all_see_answer(self._runtime, readers, answer)
+        return not self.explain_hidden_triage(channel, answer)
+
+    def explain_hidden_triage(self, channel: str, answer: Mapping[str, JsonValue]) -> str:
+        alerts = PostedAlerts(self._runtime, self._get_or_create_channels_client())
+        return alerts.explain_hidden_triage(channel, answer)
 
     def _get_or_create_channels_client(self) -> SlackChannels:
         with self._lock:

@@ -26,6 +26,7 @@ class SlackChannels:
 
     def __init__(self, api: SlackApi, settings: SlackSettings, people: SlackPeople, bot_user_id: str) -> None:
         self._api, self._settings, self._people, self._bot_user_id = api, settings, people, bot_user_id
+        self._is_public_by_channel: dict[str, bool] = {}
 
     def get_channel_settings(self, channel: str) -> ChannelSettings:
         """Return the settings of a channel, or the defaults if it has none."""
@@ -37,8 +38,7 @@ class SlackChannels:
         Raises PolicyDenied if the channel is shared or only other users may ask there. Raises BadInput or
         Unreachable if Slack does not return the channel's details.
         """
-        channel_info = self._fetch_channel_info(channel)
-        if channel_info.get_bool("is_ext_shared") or channel_info.get_bool("is_pending_ext_shared"):
+        if self.is_shared_channel(channel):
             raise PolicyDenied(
                 "people of another company read this channel",
                 rule="shared-channel",
@@ -72,9 +72,19 @@ class SlackChannels:
     def is_public_channel(self, channel: str) -> bool:
         return self._fetch_channel_info(channel).raw.get("is_private") is False
 
+    def was_public_channel(self, channel: str) -> bool:
+        """Return what the last lookup showed, such as that of a question's admission. It costs no call of Slack."""
+        return self._is_public_by_channel.get(channel, False)
+
+    def is_shared_channel(self, channel: str) -> bool:
+        channel_info = self._fetch_channel_info(channel)
+        return bool(channel_info.get_bool("is_ext_shared") or channel_info.get_bool("is_pending_ext_shared"))
+
     def _fetch_channel_info(self, channel: str) -> JsonView:
         response = self._api.call_method(self._api.retrying_client.conversations_info, channel=channel)
-        return response.get_child("channel")
+        channel_info = response.get_child("channel")
+        self._is_public_by_channel[channel] = channel_info.raw.get("is_private") is False
+        return channel_info
 
     def list_reader_principals(self, channel: str) -> list[Principal] | None:
         """Return the principals of all readers of a channel.

@@ -5,6 +5,7 @@ A triage runs in the alert's thread, with the principal and the hourly budget fr
 
 from __future__ import annotations
 
+import logging
 from datetime import timedelta
 
 from interlock.agent.context.quoted_alerts import parse_alert_from_text
@@ -12,11 +13,10 @@ from interlock.agent.incidents.rules import find_matching_triage_rule
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_all_see_answer
-from interlock.core.authorization import TRIAGE_SURFACE
+from interlock.agent.visibility.audience import Answer, can_all_see_answer, can_see_answer
 from interlock.core.clock import SystemClock
+from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.slack.channels import SlackChannels
 
 OVER_BUDGET_MESSAGE = (
@@ -25,6 +25,18 @@ OVER_BUDGET_MESSAGE = (
 RESTRICTED_TRIAGE_MESSAGE = (
     "Not everybody in this channel may see what the triage rests on. Mention me here to get it alone."
 )
+_OUTSIDER_REASON = (
+    "It has a guest or another organisation, or Slack did not list its members. "
+    "Operator: use a channel of at most 500 full members, and run `interlock doctor`."
+)
+_MEMBER_REASON = (
+    "A member lacks the right or a recent sign-in. Operator: name the channel's group in alerts.audiences."
+)
+_PUBLIC_REASON = "The channel is public. Operator: make it private, or set allow_public in alerts.audiences."
+_GROUP_REASON = (
+    "Its group may not read every source. Operator: check that group in alerts.audiences and the policy."
+)
+_log = logging.getLogger(__name__)
 
 
 class PostedAlerts:
@@ -33,7 +45,9 @@ class PostedAlerts:
     def __init__(self, runtime: Runtime, channels: SlackChannels) -> None:
         self._runtime, self._channels = runtime, channels
         self._settings = runtime.settings.get_section(AlertsSettings)
-        self.principal = Principal(self._settings.principal, kind="service", surface=TRIAGE_SURFACE)
+
+    def build_triage_principal(self, channel: str) -> Principal:
+        return self._settings.build_triage_principal(channel)
 
     def should_triage(self, channel: str, text: str) -> bool:
         """Return whether the posted alert is firing and `alerts.rules` select it for triage."""
@@ -52,7 +66,23 @@ class PostedAlerts:
         )
         return OVER_BUDGET_MESSAGE.format(count=count) if count >= self._settings.triages_per_hour else ""
 
-    def can_show_triage_in_channel(self, channel: str, turn: Turn) -> bool:
-        """Return whether every reader of the channel may see the triage."""
+    def explain_hidden_triage(self, channel: str, answer: Answer) -> str:
+        """Return why the channel may not see a triage, and the remedy. Return '' if it may."""
         readers = self._channels.list_reader_principals(channel)
-        return readers is not None and can_all_see_answer(self._runtime, readers, turn.answer)
+        if readers is None:
+            return _OUTSIDER_REASON
+        if audience := self._settings.audiences.get(channel):
+            try:
+                if self._channels.is_shared_channel(channel):
+                    return _OUTSIDER_REASON
+            except BadInput:
+                return _OUTSIDER_REASON
+            if not can_see_answer(self._runtime, self.build_triage_principal(channel), answer):
+                return _GROUP_REASON
+            if audience.allow_public or not self._channels.was_public_channel(channel):
+                return ""
+        if can_all_see_answer(self._runtime, readers, answer):
+            return ""
+        refused_ids = (reader.id for reader in readers if not can_see_answer(self._runtime, reader, answer))
+        _log.warning("a triage is hidden in %s: %s may not see it", channel, next(refused_ids, "a member"))
+        return _PUBLIC_REASON if audience else _MEMBER_REASON

@@ -24,11 +24,13 @@ def post_alerts(runtime: Runtime, *alerts: dict[str, Any]) -> None:
         connection.exec_driver_sql(
             "UPDATE job SET due_at = '2000-01-01T00:00:00.000000+00:00' WHERE name LIKE 'inc%'"
         )
+    audience = ChannelAudience(runtime)
     worker = create_incident_worker(
         runtime,
         client,
         open_slack_poster(runtime),
-        can_channel_see=ChannelAudience(runtime).can_all_readers_see,
+        can_channel_see=audience.can_all_readers_see,
+        explain_hidden_triage=audience.explain_hidden_triage,
     )
     while worker.run_next_due_job():
         pass

@@ -22,6 +22,7 @@ from functools import cache, partial
 from itertools import islice
 from pathlib import Path
 
+from interlock.core.authorization import consult_policy
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_partial_read
 from interlock.core.evidence.provenance import report_source_reads
@@ -78,7 +79,7 @@ class JsonLinesLogs:
 
         def can_read_namespace(namespace: str) -> bool:
             request = AuthzRequest(TOOL, self._folder.name, kind="LogIndex", namespace=namespace)
-            return policy.rule(principal, request).allowed
+            return consult_policy(policy, principal, request).allowed
 
         return JsonLinesLogs(self._folder, cache(can_read_namespace))
 

@@ -76,7 +76,7 @@ class MetricServices(NamedSources[ServiceT]):
         reader_matchers = self._find_reader_matchers(name)
         if reader_matchers is None:
             raise PolicyDenied(f"you may not read the metric store {name}", rule=READERS_RULE)
-        matcher_texts = filter(None, (settings.matchers, reader_matchers))
+        matcher_texts = filter(None, (settings.matchers, *reader_matchers))
         matchers = [matcher for text in matcher_texts for matcher in parse_label_matchers(text)]
         if self.has_namespace_rules:
             for label in NAMESPACE_LABELS:
@@ -86,14 +86,20 @@ class MetricServices(NamedSources[ServiceT]):
     def _is_reader(self, name: str) -> bool:
         return self._find_reader_matchers(name) is not None
 
-    def _find_reader_matchers(self, name: str) -> str | None:
-        """Return the matchers of the first entry of `readers` that applies to the user, or None if none does."""
+    def _find_reader_matchers(self, name: str) -> list[str] | None:
+        """Return the first entry of `readers` that applies to the user, and to their audience. None if one has none."""
         if self._viewer is None:
             return None
         policy, principal = self._viewer
-        identities = {principal.id, EVERYBODY, *resolve_groups(policy, principal)}
         readers = self.configured[name].readers or {EVERYBODY: ""}
-        return next((text for reader, text in readers.items() if reader in identities), None)
+        matcher_texts = []
+        for viewer in filter(None, (principal, principal.audience)):
+            identities = {viewer.id, EVERYBODY, *resolve_groups(policy, viewer)}
+            matcher_text = next((text for reader, text in readers.items() if reader in identities), None)
+            if matcher_text is None:
+                return None
+            matcher_texts.append(matcher_text)
+        return matcher_texts
 
     def _build_namespace_matchers(self, name: str, label: str, values: Iterable[str]) -> list[LabelMatcher]:
         """Match the allowed namespaces and the series without one. Return no matcher if all are allowed."""

@@ -10,24 +10,34 @@ from typing import TYPE_CHECKING
 from sqlalchemy import Connection, delete, insert, select, update
 
 from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.follow_up.incident_link import schedule_incident_update
+from interlock.agent.incidents.answers import load_triage_answer
+from interlock.agent.incidents.fix import Fix
+from interlock.agent.incidents.settings import AlertsSettings
+from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.team.access import can_read_incident
 from interlock.agent.team.notes.model import PROPOSE_TOOL, NoteBasis, parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
+from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
-from interlock.core.clock import SystemClock
+from interlock.agent.visibility.triage_readers import keeps_namespace_readers
+from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
+from interlock.core.store.erasure import clear_outdated_note_fixes
 from interlock.core.store.retention import ALL_SUBJECTS, Retention
 from interlock.core.store.tables import team_note
 
 if TYPE_CHECKING:
     from interlock.agent.answers.notes import NoteProposal
+    from interlock.agent.incidents.memory import MemoryServices
     from interlock.agent.team.feedback import FeedbackServices
     from interlock.agent.team.notes.model import Note
     from interlock.core.identity import Principal
     from interlock.core.store.conversations import Turn
 
 
-def confirm_note(runtime: FeedbackServices, person: Principal, turn_number: int, digest: str) -> NoteProposal:
+def confirm_note(runtime: MemoryServices, person: Principal, turn_number: int, digest: str) -> NoteProposal:
     """Carry out the proposal of a stored turn. `digest` is that of the proposal that the person saw."""
     _require_person(person)
     turn = runtime.conversations.find_turn_by_number(turn_number)
@@ -54,6 +64,7 @@ def delete_note(runtime: FeedbackServices, person: Principal, note_id: str) -> N
 
     def delete_row(connection: Connection) -> None:
         connection.execute(delete(team_note).filter_by(id=note.id))
+        clear_outdated_note_fixes(connection)
 
     runtime.audit.append("note.deleted", {"principal": person.id, "note": note.id}, beside=delete_row)
 
@@ -70,27 +81,35 @@ def _reject_outdated_proposal(runtime: FeedbackServices, proposal: NoteProposal,
             raise NotFound(f"{proposal.id} was deleted", hint="say it again: remember that ...")
 
 
-def _save_note(runtime: FeedbackServices, person: Principal, proposal: NoteProposal, turn: Turn) -> None:
+def _save_note(runtime: MemoryServices, person: Principal, proposal: NoteProposal, turn: Turn) -> None:
     NoteReader(runtime, person).require_tool(PROPOSE_TOOL)
     is_new = proposal.action == "save"
     earlier_basis = NoteBasis()
     if not is_new:
         earlier_basis = parse_note_basis(_get_changeable_note(runtime, person, proposal.id).basis)
     now = SystemClock().now()
+    basis = _extend_basis(runtime, earlier_basis, turn)
+    incidents = IncidentStore(runtime.store, SystemClock())
+    fixed_incident_id = _find_fixed_incident(runtime, person, turn, basis) if proposal.is_fix else ""
     columns = {
         "principal": person.id,
         "at": now.isoformat(),
         "expires_at": (now + timedelta(days=proposal.days)).isoformat(),
         "subject": proposal.subject,
         "text": proposal.text,
-        "basis": _extend_basis(runtime, earlier_basis, turn).model_dump_json(),
+        "basis": basis.model_dump_json(),
     }
 
     def write_row(connection: Connection) -> None:
         if not is_new:
             connection.execute(update(team_note).filter_by(id=proposal.id).values(columns))
+            clear_outdated_note_fixes(connection)
         elif not connection.execute(select(team_note.c.id).filter_by(id=proposal.id)).first():
             connection.execute(insert(team_note).values(id=proposal.id, **columns))
+        if fixed_incident_id:
+            fix = {**Fix(proposal.text, "person", person.id).to_json(), "note": proposal.id}
+            incidents.update_fields(connection, fixed_incident_id, fix=fix)
+            schedule_incident_update(connection, incidents, fixed_incident_id)
 
     audit_fields = {
         "principal": person.id,
@@ -99,6 +118,25 @@ def _save_note(runtime: FeedbackServices, person: Principal, proposal: NotePropo
         "sha256": sha256(proposal.text.encode()).hexdigest(),
     }
     runtime.audit.append("note.saved" if is_new else "note.edited", audit_fields, beside=write_row)
+
+
+def _find_fixed_incident(runtime: MemoryServices, person: Principal, turn: Turn, basis: NoteBasis) -> str:
+    """Return the turn's incident, unless it has fired again since or has readers who may not see the note."""
+    incidents = IncidentStore(runtime.store, SystemClock())
+    incident_id = incidents.find_id_by_conversation(turn.conversation)
+    if incident_id is None or not can_read_incident(runtime, person, incident_id):
+        return ""
+    incident = incidents.get_with_timeline(incident_id)
+    if incident.recurred_at and incident.recurred_at > parse_time(turn.at):
+        return ""
+    triage_principal = runtime.settings.get_section(AlertsSettings).build_triage_principal(incident.channel)
+    if not can_all_see_call_results(runtime, [triage_principal], basis.calls):
+        return ""
+    triage_answer = load_triage_answer(runtime, incident, triage_principal.id)
+    triage_calls = [replace(call, ref="") for call in read_call_records(triage_answer)]
+    other_calls = [call for call in basis.calls if call not in triage_calls]
+    keeps_readers = keeps_namespace_readers(runtime, incident.cluster, incident.namespaces, other_calls)
+    return incident_id if keeps_readers else ""
 
 
 def _extend_basis(runtime: FeedbackServices, basis: NoteBasis, turn: Turn) -> NoteBasis:

@@ -26,6 +26,7 @@ def build_note_proposal(runtime: VisibilityServices, request: NoteRequest) -> No
         subject=_clean_line(runtime, request.subject or "the team", "subject", MAX_SUBJECT_LENGTH),
         text=_clean_line(runtime, request.text, "text", MAX_TEXT_LENGTH),
         days=days,
+        is_fix=request.is_fix,
     )
 
 

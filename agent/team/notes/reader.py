@@ -66,6 +66,9 @@ class NoteReader:
     def can_edit(self, note: Note) -> bool:
         return note.principal in self._own_ids or FeedbackClient(self._runtime).is_reviewer(self._principal)
 
+    def find_note(self, note_id: str) -> Note | None:
+        return next(self._iter_visible_notes([note_id]), None) if self.can_use_tool(SEARCH_TOOL) else None
+
     def get_editable_note(self, note_id: str) -> Note:
         """Raises NotFound if the person may not see the note, and PolicyDenied if they may not change it."""
         self.require_tool(SEARCH_TOOL)

@@ -12,11 +12,9 @@ from interlock.agent.team.notes.model import PROPOSE_TOOL, Note, parse_note_basi
 from interlock.agent.team.notes.proposal import build_note_proposal
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.team.notes.tools import MAX_SHOWN_NOTES, ProposeNote, TeamNotes
-from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.call_records import build_namespace_call
+from interlock.agent.visibility.triage_readers import keeps_triage_readers
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.errors import PolicyDenied, StoreFailed
-from interlock.core.identity import Principal
 from interlock.core.policy.egress import can_send_to_provider
 
 if TYPE_CHECKING:
@@ -114,15 +112,7 @@ class NoteSession:
         return self._selected_notes
 
     def _keeps_triage_audience(self, note: Note) -> bool:
-        """An incident has the audience of its triage, so a restricted note would hide it from those on call."""
-        alert = self._question.alert
-        cluster = self._question.cluster or self._runtime.clusters.default
-        alert_call = build_namespace_call(cluster, alert.labels.get("namespace", "") if alert else "")
-        other_calls = [call for call in parse_note_basis(note.basis).calls if call != alert_call]
-        return not other_calls or (
-            not self._runtime.policy.by_namespace
-            and can_all_see_call_results(self._runtime, [Principal("incident:reader")], other_calls)
-        )
+        return keeps_triage_readers(self._runtime, self._question, parse_note_basis(note.basis).calls)
 
     def _can_send(self, note: Note) -> bool:
         if note.basis not in self._is_sendable_by_basis:

@@ -92,6 +92,7 @@ class ProposeNoteArgs(Args):
     subject: str = Field(exclude=True)
     text: str = Field(exclude=True)
     replaces: str = Field("", description="a note's id")
+    is_fix: bool = Field(False, description="it states this fault's cause and fix")
 
 
 class ProposeNote(TypedTool[ProposeNoteArgs, NoteLines]):
@@ -99,9 +100,7 @@ class ProposeNote(TypedTool[ProposeNoteArgs, NoteLines]):
 
     name = PROPOSE_TOOL
     title = "Propose a note"
-    description = (
-        "When the person corrects you or tells a lasting fact, offers to remember it, in one sentence."
-    )
+    description = "When the person corrects you, says what fixed a fault or tells a lasting fact, offers to remember it, in one sentence."
     systems = (NOTES_SYSTEM,)
     args = ProposeNoteArgs
     data = NoteLines
@@ -112,7 +111,11 @@ class ProposeNote(TypedTool[ProposeNoteArgs, NoteLines]):
     def read_data(self, args: ProposeNoteArgs, context: Context) -> TypedResult[NoteLines]:
         self._propose(
             NoteRequest(
-                "replace" if args.replaces else "save", args.text, subject=args.subject, note_id=args.replaces
+                "replace" if args.replaces else "save",
+                args.text,
+                subject=args.subject,
+                note_id=args.replaces,
+                is_fix=args.is_fix,
             )
         )
         return TypedResult(kind="report", subject="a proposed note", data=NoteLines())

@@ -1,4 +1,4 @@
--- The schema that the migrations up to r0028 create on SQLite, one statement per line.
+-- The schema that the migrations up to r0029 create on SQLite, one statement per line.
 -- A new database starts from it. Add each new migration here too, or every first start loads Alembic.
 CREATE TABLE alembic_version ( version_num VARCHAR(32) NOT NULL, CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num) );
 CREATE TABLE evidence ( id VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, tool VARCHAR(128) NOT NULL, taken_at VARCHAR(40) NOT NULL, body JSON NOT NULL, handle VARCHAR(40), full_text TEXT, compressed BLOB, PRIMARY KEY (id), UNIQUE (handle) );
@@ -65,4 +65,6 @@ CREATE TABLE night_approval ( change VARCHAR(32) NOT NULL, principal VARCHAR(256
 CREATE TABLE change_lock ( name VARCHAR(64) NOT NULL, change VARCHAR(32) NOT NULL, use_count INTEGER NOT NULL, PRIMARY KEY (name) );
 CREATE TABLE receipt ( id VARCHAR(40) NOT NULL, principal VARCHAR(256) NOT NULL, groups JSON NOT NULL, conversation VARCHAR(64) NOT NULL, digest VARCHAR(64) NOT NULL, at VARCHAR(40) NOT NULL, error JSON, PRIMARY KEY (id) );
 CREATE TABLE attached_file ( conversation VARCHAR(64) NOT NULL, digest VARCHAR(64) NOT NULL, principal VARCHAR(256) NOT NULL, name TEXT NOT NULL, at VARCHAR(40) NOT NULL, preview TEXT NOT NULL, unread_reason TEXT NOT NULL, content BLOB NOT NULL, PRIMARY KEY (conversation, digest) );
-INSERT INTO alembic_version VALUES ('r0028');
+CREATE TABLE turn_subject ( subject VARCHAR(32) NOT NULL, turn INTEGER NOT NULL, PRIMARY KEY (subject, turn) );
+CREATE INDEX turn_subject_turn ON turn_subject (turn);
+INSERT INTO alembic_version VALUES ('r0029');

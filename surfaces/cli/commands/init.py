@@ -31,6 +31,9 @@ _TEAM_OPTIONS = frozenset(
         "approvers",
         "askers",
         "slack",
+        "alert_channel",
+        "alert_audience",
+        "alert_channel_public",
         "knowledge",
         "workspaces",
         "helm_rollback",
@@ -142,6 +145,14 @@ _TEAM_OPTIONS = frozenset(
 )
 @click.option("--askers", multiple=True, metavar="GROUP", help="With --team: who else may ask (repeatable).")
 @click.option("--slack", is_flag=True, help="With --team: connect Slack.")
+@click.option("--alert-channel", default="", metavar="ID", help="With --slack: the channel for alerts.")
+@click.option(
+    "--alert-audience",
+    default="",
+    metavar="GROUP",
+    help="The group whose view all members of that channel get.",
+)
+@click.option("--alert-channel-public", is_flag=True, help="Show that view even if the channel is public.")
 @click.option(
     "--knowledge",
     multiple=True,
@@ -198,6 +209,9 @@ def init(
     model_url: str,
     ca: Path | None,
     helm_rollback: tuple[str, ...] = (),
+    alert_channel: str = "",
+    alert_audience: str = "",
+    alert_channel_public: bool = False,
 ) -> None:
     """Write a settings file for this machine.
 
@@ -234,6 +248,9 @@ def init(
             tenant=tenant,
             postgres_admin=postgres_admin,
             helm_rollback_namespaces=helm_rollback,
+            alert_channel=alert_channel,
+            alert_audience=alert_audience,
+            is_alert_channel_public=alert_channel_public,
         )
         if context.get_parameter_source("output") is click.core.ParameterSource.DEFAULT:
             output = Path("values.yaml")

@@ -67,6 +67,9 @@ class TeamOptions:
     postgres_admin: str = ""
     """The administrator as whom the installation creates the database. Without one, the user creates it."""
     helm_rollback_namespaces: Sequence[str] = ()
+    alert_channel: str = ""
+    alert_audience: str = ""
+    is_alert_channel_public: bool = False
 
     def __post_init__(self) -> None:
         formats = (
@@ -80,6 +83,7 @@ class TeamOptions:
             (self.postgres_admin, r"[A-Za-z0-9_.@-]*", "--postgres-admin USER (without the password)"),
             (self.issuer, r"https://[^@\s]+", "--issuer https://id.example.com"),
             ("".join(self.approvers), r".+", "--approvers GROUP"),
+            (self.alert_channel, r"([CG][A-Z0-9]+)?", "--alert-channel C0123ABCD (the id, not the name)"),
             (self.model_url, r"(https?://[^@?\s]+)?", "--model-url https://HOST/PATH (without a key)"),
             (
                 self.loki_url,
@@ -95,6 +99,7 @@ class TeamOptions:
             raise BadInput("options of --team are missing or malformed", hint=f"write {' '.join(examples)}")
         if self.builds_image and "@" in self.image:
             raise BadInput("--build cannot push to a digest", hint="give --image a tag")
+        self._validate_alert_options()
         validate_rollback_namespaces(self.helm_rollback_namespaces)
         if self.helm_rollback_namespaces and not self.builds_image and "@sha256:" not in self.image:
             raise BadInput(
@@ -106,6 +111,18 @@ class TeamOptions:
             from interlock.core.store.creation import validate_owner_url
 
             validate_owner_url(parse_database_url(self.postgres), self.postgres_admin)
+
+    def _validate_alert_options(self) -> None:
+        if self.alert_channel and not self.has_slack:
+            raise BadInput("--alert-channel needs Slack", hint="add --slack")
+        if self.alert_audience and not self.alert_channel:
+            raise BadInput("--alert-audience needs a channel", hint="add --alert-channel ID")
+        if self.is_alert_channel_public and not self.alert_audience:
+            raise BadInput("--alert-channel-public needs an audience", hint="add --alert-audience GROUP")
+        if self.alert_audience not in ("", *self.askers, *self.approvers):
+            raise BadInput(
+                "--alert-audience may read nothing", hint="name a group of --askers or --approvers"
+            )
 
     def list_read_forges(self, deployed_forges: Sequence[DiscoveredForge]) -> list[DiscoveredForge]:
         """List the Git hosts that need a read token: those that deploy, and those of `knowledge_urls`."""
@@ -167,6 +184,7 @@ def render_team_values(
     if any(host in team.issuer for host in ENTRA_ISSUER_HOSTS):
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
     settings |= _build_chat_settings(choices, hears_replies=team.has_slack and old_values is None)
+    settings |= _build_alert_settings(team)
     values["settings"] = settings
     if old_values is None:  # an existing team keeps its queries, and the doctor states the risk
         settings["redaction"] = dict(INITIAL_REDACTION_SETTINGS)
@@ -174,6 +192,16 @@ def render_team_values(
         values = _merge_with_old_values(values, old_values)
     header = "# Written by `interlock init --team`. `helm show values CHART` lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
+
+
+def _build_alert_settings(team: TeamOptions) -> dict[str, JsonValue]:
+    if not team.alert_channel:
+        return {}
+    alerts: dict[str, JsonValue] = {"channel": team.alert_channel}
+    if team.alert_audience:
+        audience: JsonValue = {"group": team.alert_audience, "allow_public": team.is_alert_channel_public}
+        alerts["audiences"] = {team.alert_channel: audience}
+    return {"alerts": alerts}
 
 
 def _build_chat_settings(choices: InitChoices, *, hears_replies: bool) -> dict[str, JsonValue]:

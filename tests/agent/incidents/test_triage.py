@@ -79,18 +79,18 @@ def test_an_alert_is_posted_before_any_read_and_its_answer_takes_that_place(
     assert "Looking into it." in looking and "killed for memory" in found
 
 
-def test_more_alerts_change_the_message_and_add_none(
+def test_names_that_arrive_together_share_one_triage_and_one_reply(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
     worker = create_incident_worker(runtime, client, chat)
     id = bring(client, alert())
     worked(worker, client, id)
-    bring(client, *(alert(f"More{n}") for n in range(20)))
+    bring(client, *(alert(f"More{n}") for n in range(9)))
     make_due(client)
     incident = worked(worker, client, id)
-    assert incident.triages == 1
-    assert [*chat.messages] == [f"incident:{id}:first"]
-    assert "21 alerts" in chat.messages[f"incident:{id}:first"][-1].split("\n")[0]
+    assert incident.triages == 2
+    assert [*chat.messages] == [f"incident:{id}:first", f"incident:{id}:reply:1"]
+    assert "10 alerts" in chat.messages[f"incident:{id}:first"][-1].split("\n")[0]
 
 
 def test_what_a_dead_process_left_is_finished_and_not_said_again(

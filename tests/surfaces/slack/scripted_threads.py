@@ -197,6 +197,7 @@ def open_team(
     quorum=None,
     approvals=None,
     has_one_slot=False,
+    audiences=None,
 ):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
@@ -218,6 +219,8 @@ def open_team(
     with ExitStack() as stack:
         kube = stack.enter_context(changing_kube())
         settings = sections(kube.url, policy, **(approvals or {})) | CHANNEL
+        if audiences:
+            settings["alerts"] = {**CHANNEL["alerts"], "audiences": audiences}
         settings["identity"] = {"people": {f"person:{name}": [f"{name}@example.com"] for name in NAMES}}
         settings["slack"] = settings_for(slack, slack=slack_settings)["slack"]
         settings["agent"] = {"repair": False, "retries": 0, "read_pictures": True, "advice": bool(advise)}

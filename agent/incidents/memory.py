@@ -1,0 +1,262 @@
+"""Assembles earlier faults from the stored turns, timelines, changes and notes.
+
+Nothing is copied, so erasure and retention of those rows apply at once. Each part needs its own readers' rights.
+Memory holds summaries and confirmed words, and never evidence or offers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime
+from itertools import chain, islice, pairwise
+from typing import TYPE_CHECKING, Protocol
+
+from sqlalchemy import ColumnElement, exists, select
+
+from interlock.agent.answers.finding import Finding, read_stored_finding
+from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
+from interlock.agent.citations.sentences import strip_citations
+from interlock.agent.incidents.answers import MAX_TURNS, IncidentServices
+from interlock.agent.incidents.client import TOOL
+from interlock.agent.incidents.fix import describe_fix, describe_fix_change
+from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.memory_index import list_chat_conversations
+from interlock.agent.incidents.record import list_conversation_changes
+from interlock.agent.incidents.settings import AlertsSettings
+from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.question.model import read_stored_question
+from interlock.agent.team.feedback import FeedbackServices
+from interlock.agent.team.notes.model import parse_note_basis
+from interlock.agent.team.notes.reader import NoteReader
+from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
+from interlock.agent.visibility.conversations import build_reader_condition
+from interlock.agent.visibility.data_origins import OriginTracker
+from interlock.core.clock import SystemClock, parse_time
+from interlock.core.formats.json_view import JsonView
+from interlock.core.identity.display_names import load_display_names
+from interlock.core.policy import AuthzRequest
+from interlock.core.policy.egress import Origins
+from interlock.core.store import tables
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from interlock.approvals.state.changes import Change
+    from interlock.core.evidence.provenance import CallRecord
+    from interlock.core.identity import Principal
+    from interlock.core.store.conversations import Turn
+
+_EARLIEST = datetime.min.replace(tzinfo=UTC)
+_LATEST = datetime.max.replace(tzinfo=UTC)
+_MAX_LISTED_INCIDENTS = 5_000
+
+
+class MemoryServices(IncidentServices, FeedbackServices, Protocol):
+    """What reading incidents together with notes needs."""
+
+
+@dataclass
+class Occurrence:
+    """One recurrence of an incident, or a fault from a chat. Whatever repeats it inherits `calls` and `origins`."""
+
+    incident: str
+    conversation: str
+    at: datetime
+    title: str
+    cluster: str
+    ended_at: datetime | None = None
+    cause: str = ""
+    fix: str = ""
+    changes: list[str] = field(default_factory=list)
+    corrections: list[str] = field(default_factory=list)
+    calls: list[CallRecord] = field(default_factory=list)
+    origins: Origins = field(default_factory=Origins)
+
+    @property
+    def has_lesson(self) -> bool:
+        return bool(self.fix or self.changes or self.corrections)
+
+
+class IncidentMemory:
+    """One reader's view, for one request. `can_open` selects turns, and `can_use` may refuse further parts."""
+
+    def __init__(
+        self,
+        runtime: MemoryServices,
+        reader: Principal,
+        can_open: ColumnElement[bool] | None = None,
+        can_use: Callable[[Sequence[CallRecord], Origins], bool] = lambda _calls, _origins: True,
+    ) -> None:
+        self._runtime = runtime
+        self._reader = reader
+        self._can_open = build_reader_condition(reader) if can_open is None else can_open
+        self._can_use = can_use
+        self._incidents = IncidentStore(runtime.store, SystemClock())
+        self._notes = NoteReader(runtime, reader)
+
+    def list_occurrences(self, since: datetime | None = None, limit: int = 200) -> list[Occurrence]:
+        """Return the newest occurrences, including those that have not ended."""
+        incidents = self._incidents.list(since=since, limit=_MAX_LISTED_INCIDENTS)
+        incident_conversations = dict.fromkeys(incident.thread_conversation for incident in incidents)
+        with self._runtime.store.read() as connection:
+            conversations = list_chat_conversations(connection, self._can_open, since)
+        chat_conversations = [name for name in conversations if name not in incident_conversations]
+        occurrences: list[Occurrence] = []
+        for names in (incident_conversations, chat_conversations):
+            occurrences += islice(chain.from_iterable(map(self.iter_occurrences, names)), limit)
+        return sorted(occurrences, key=lambda occurrence: occurrence.at, reverse=True)[:limit]
+
+    def iter_occurrences(self, conversation: str) -> Iterator[Occurrence]:
+        """Yield the occurrences of one conversation, newest first."""
+        if incident_id := self._incidents.find_id_by_conversation(conversation):
+            yield from self._iter_recurrences(self._incidents.get_with_timeline(incident_id))
+        elif occurrence := self._build_chat_fault(conversation):
+            yield occurrence
+
+    def _iter_recurrences(self, incident: Incident) -> Iterator[Occurrence]:
+        conversation = incident.thread_conversation
+        turns = self._runtime.conversations.list_turns_of_any_owner(conversation, max_turns=MAX_TURNS)
+        changes = list_conversation_changes(self._runtime, self._reader, conversation)
+        triaged_by = self._runtime.settings.get_section(AlertsSettings).principal
+        starts = [event.at for event in incident.events if event.kind == "again"]
+        for start, end in reversed(list(pairwise([_EARLIEST, *starts, _LATEST]))):
+            own_turns = [turn for turn in turns if start <= parse_time(turn.at) < end]
+            triages = [turn for turn in own_turns if turn.principal == triaged_by or _is_revision(turn)]
+            occurrence = _build_recurrence(incident, start, end)
+            if not self._admit(occurrence, _list_incident_calls(incident), _build_origins(incident.cluster)):
+                return
+            if incident.conversation and not triages:
+                occurrence.fix = ""  # its readers are unknown without the triage
+            if not triages or self._add_cause(occurrence, triages):
+                self._add_changes(
+                    occurrence, [change for change in changes if start <= change.requested_at < end]
+                )
+                self._add_notes(occurrence, own_turns)
+                yield occurrence
+
+    def _build_chat_fault(self, conversation: str) -> Occurrence | None:
+        columns = tables.turn.c
+        is_indexed = exists().where(tables.turn_subject.c.turn == columns.id)
+        query = select(columns.id, is_indexed).where(columns.conversation == conversation, self._can_open)
+        with self._runtime.store.read() as connection:
+            is_indexed_by_number = dict(connection.execute(query).all())
+        turns = self._runtime.conversations.list_turns_of_any_owner(conversation, max_turns=MAX_TURNS)
+        open_turns = [turn for turn in turns if turn.number in is_indexed_by_number]
+        answers = [turn for turn in open_turns if is_indexed_by_number[turn.number] or _is_revision(turn)]
+        if not answers:
+            return None
+        cluster = read_stored_question(answers[0]).cluster or self._runtime.clusters.default
+        occurrence = Occurrence("", conversation, parse_time(answers[0].at), "reported in chat", cluster)
+        findings = [turn for turn in answers if _is_revision(turn) or not turn.answer.get("note")]
+        if findings and not self._add_cause(occurrence, findings):
+            return None
+        self._add_changes(occurrence, list_conversation_changes(self._runtime, self._reader, conversation))
+        self._add_notes(occurrence, turns)
+        has_symptom = any(_read_finding(turn).symptom or turn.answer.get("offers") for turn in findings)
+        is_fault = occurrence.fix or (findings and (has_symptom or occurrence.has_lesson))
+        return occurrence if is_fault else None
+
+    def _add_cause(self, occurrence: Occurrence, findings: Sequence[Turn]) -> bool:
+        """Add the first finding or its last revision, and the newest finding. Return False if the former is hidden."""
+        revisions = list(filter(_is_revision, findings))
+        main_turn = revisions[-1] if revisions else findings[0]
+        if not self._admit_turn(occurrence, main_turn):
+            return False
+        occurrence.cause = _read_brief(main_turn)
+        if revisions:
+            occurrence.corrections.append("The first finding was revised after a person's reply.")
+        later_brief = _read_brief(findings[-1])
+        if later_brief != occurrence.cause and self._admit_turn(occurrence, findings[-1]):
+            occurrence.cause += f" Later: {later_brief}"
+        return True
+
+    def _add_changes(self, occurrence: Occurrence, changes: Sequence[Change]) -> None:
+        for change in reversed(changes):
+            if (
+                change.outcome is None or change.action == PULL_REQUEST_DRAFT
+            ):  # a draft has its repository's readers
+                continue
+            calls = [build_namespace_call(change.cluster, namespace) for namespace in change.namespaces]
+            if self._admit(occurrence, calls, _build_origins(change.cluster)):
+                milestones = change.follow_up.milestones if change.follow_up else ()
+                verdict = milestones[-1].text if milestones else "none"
+                occurrence.changes.append(
+                    f"{describe_fix_change(change)}, {change.state}; verdict: {verdict}"
+                )
+
+    def _add_notes(self, occurrence: Occurrence, turns: Sequence[Turn]) -> None:
+        """Add what people confirmed in these turns. They agreed that it is seen outside the conversation."""
+        proposals = [JsonView(turn.answer).get_child("note") for turn in turns]
+        for proposal in filter(None, proposals):
+            note = self._notes.find_note(proposal.get_text("id"))
+            if note is None:
+                continue
+            is_unchanged = note.text == proposal.get_text("text")
+            basis = parse_note_basis(note.basis)
+            is_confirmed = is_unchanged or proposal.get_text("action") == "save"
+            if is_confirmed and self._admit(occurrence, basis.calls, basis.origins):
+                author = load_display_names(self._runtime.store, self._runtime.people).format_name(
+                    note.principal
+                )
+                line = f"{note.text} ({author}, {note.id})"
+                if is_unchanged and proposal.get_bool("is_fix"):
+                    occurrence.fix = line
+                else:
+                    occurrence.corrections.append(line)
+
+    def _admit_turn(self, occurrence: Occurrence, turn: Turn) -> bool:
+        origins = OriginTracker(self._runtime, "")
+        origins.add_turn_origins([turn])
+        return self._admit(occurrence, read_call_records(turn.answer), origins.get_origins())
+
+    def _admit(self, occurrence: Occurrence, calls: Sequence[CallRecord], origins: Origins) -> bool:
+        """Return whether a part with these sources may be used. If so, the occurrence inherits them."""
+        if not (
+            can_all_see_call_results(self._runtime, [self._reader], calls) and self._can_use(calls, origins)
+        ):
+            return False
+        occurrence.calls += [replace(call, ref="") for call in calls]
+        occurrence.origins |= origins
+        return True
+
+
+def _build_recurrence(incident: Incident, start: datetime, end: datetime) -> Occurrence:
+    event_by_kind = {event.kind: event for event in incident.events if start < event.at <= end}
+    began_at = max(start, incident.opened_at)
+    occurrence = Occurrence(
+        incident.id, incident.thread_conversation, began_at, incident.title, incident.cluster
+    )
+    if "resolved" in event_by_kind:
+        occurrence.ended_at = event_by_kind["resolved"].at
+    if "earlier_fix" in event_by_kind:
+        occurrence.fix = event_by_kind["earlier_fix"].text
+    elif end == _LATEST and incident.fix and "note" not in incident.fix:
+        occurrence.fix = describe_fix(incident.fix)
+    return occurrence
+
+
+def _list_incident_calls(incident: Incident) -> list[CallRecord]:
+    """State the right to open an incident without its id, so that a later answer outlives it."""
+    calls = []
+    for namespace in incident.namespaces or ("",):
+        permit = AuthzRequest(TOOL, incident.cluster or "*", namespace=namespace)
+        calls.append(replace(build_namespace_call(incident.cluster, namespace), permits=(permit,)))
+    return calls
+
+
+def _build_origins(cluster: str) -> Origins:
+    return Origins(frozenset({cluster} - {""}))
+
+
+def _read_finding(turn: Turn) -> Finding:
+    return read_stored_finding(turn.answer) or Finding()
+
+
+def _is_revision(turn: Turn) -> bool:
+    return _read_finding(turn).is_revision
+
+
+def _read_brief(turn: Turn) -> str:
+    return strip_citations(str(turn.answer.get("brief", "")))
