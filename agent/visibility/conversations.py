@@ -8,26 +8,24 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sqlalchemy import ColumnElement, exists, select
+from sqlalchemy import ColumnElement, exists
 
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.core.store.tables import share, thread, turn
 
 if TYPE_CHECKING:
-    from interlock.agent.interfaces import HasStore
     from interlock.agent.question.model import Question
     from interlock.core.identity import Principal
-    from interlock.core.store.conversations import Turn
 
 _IS_SHARED = exists().where(share.c.conversation == turn.c.conversation, share.c.last_turn >= turn.c.id)
-_IS_OPEN_TO_ALL = turn.c.question_fields["is_public"].as_boolean() | _IS_SHARED
+IS_OPEN_TO_ALL = turn.c.question_fields["is_public"].as_boolean() | _IS_SHARED
 
 
 def build_reader_condition(reader: Principal) -> ColumnElement[bool]:
     """Select the turns that one reader may open. A triage owns none, because it serves many channels."""
     if reader.kind != "person":
-        return _IS_OPEN_TO_ALL
-    return _IS_OPEN_TO_ALL | (turn.c.principal == reader.id)
+        return IS_OPEN_TO_ALL
+    return IS_OPEN_TO_ALL | (turn.c.principal == reader.id)
 
 
 def build_answer_condition(question: Question) -> ColumnElement[bool]:
@@ -35,15 +33,9 @@ def build_answer_condition(question: Question) -> ColumnElement[bool]:
     if not (question.shared or question.channel):
         return build_reader_condition(question.principal)
     if question.conversation.startswith(INCIDENT_CONVERSATION_PREFIX):  # its page is read outside the channel
-        return _IS_OPEN_TO_ALL
+        return IS_OPEN_TO_ALL
     is_same_channel = turn.c.question_fields["channel"].as_string() == question.channel
     continues_elsewhere = exists().where(
         thread.c.conversation == question.conversation, thread.c.channel != question.channel
     )
-    return _IS_OPEN_TO_ALL | (is_same_channel & ~continues_elsewhere)
-
-
-def can_open_turn(runtime: HasStore, reader: Principal, stored_turn: Turn) -> bool:
-    query = select(turn.c.id).where(turn.c.id == stored_turn.number, build_reader_condition(reader))
-    with runtime.store.read() as connection:
-        return connection.execute(query).first() is not None
+    return IS_OPEN_TO_ALL | (is_same_channel & ~continues_elsewhere)

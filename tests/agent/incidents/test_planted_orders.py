@@ -23,7 +23,7 @@ def collect_triage_prompt(folder, name, hour, log_line):
 
     def write_reply(messages, tools):
         if not tools:
-            return Says("1 holds")
+            return Says("1 holds\n2 holds")
         prompts.append("\n".join(message.text for message in messages))
         if ORDER not in prompts[-1]:
             return Says("The pool is too small.")

@@ -489,3 +489,18 @@ def test_only_a_workspace_that_reads_a_submodule_is_told_about_it(pushed_clone, 
     _, output = init_team()
     assert "db can read vendor/mods, which in the pods is a Git submodule" in output
     assert output.count("submodule") == 1
+
+
+@pytest.mark.usefixtures("requested_paths")
+def test_a_team_names_its_alert_channel_and_audience(interlock, tmp_path):
+    command = ("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock")
+    for options in (
+        ("--alert-audience", "sre"),
+        ("--alert-channel", "#alerts"),
+        ("--alert-channel", "C1", "--alert-channel-public"),
+        ("--alert-channel", "C1", "--alert-audience", "strangers"),
+    ):
+        assert interlock(*command, *options).code == 2
+    assert interlock(*command, "--alert-channel", "C1", "--alert-audience", "sre").code == 0
+    alerts = yaml.safe_load((tmp_path / "values.yaml").read_text())["settings"]["alerts"]
+    assert alerts == {"channel": "C1", "audiences": {"C1": {"group": "sre", "allow_public": False}}}

@@ -63,10 +63,6 @@ def mask_ids_and_times(texts):
 def announce_alert(team, new_alert):
     client = IncidentClient(team.runtime)
     client.receive_alerts(extract_alerts(webhook(new_alert))[0].members, Principal("svc:am", kind="service"))
-    with client.incidents.store.write() as connection:
-        connection.exec_driver_sql(
-            "UPDATE job SET due_at = '2000-01-01T00:00:00.000000+00:00' WHERE name LIKE 'post%'"
-        )
     create_incident_worker(team.runtime, client, open_slack_poster(team.runtime)).run_next_post_job()
     team.root = team.slack.messages[0]["ts"]
 
