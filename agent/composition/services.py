@@ -42,6 +42,7 @@ from interlock.tools.hidden_values import HiddenValues
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.settings import KnowledgeSettings
 from interlock.tools.registry import ToolDependencies, ToolRunner
+from interlock.tools.sql.inputs import OwnRecords
 from interlock.tools.tool import Tool
 
 if TYPE_CHECKING:
@@ -56,6 +57,8 @@ if TYPE_CHECKING:
     from interlock.replay.demo.cluster import DemoCluster
     from interlock.tools.logs.sources import LogSources
     from interlock.tools.platforms.sources import Platforms
+    from interlock.tools.sql.tables.table import Table
+    from interlock.tools.tool import Context
 
 _BACKEND_LOCK = threading.RLock()
 """Keeps parallel tool calls from opening the same backends twice."""
@@ -223,6 +226,10 @@ class Services:
                 *source_backends,
                 self.clusters.directory,
                 Fleet(self.clusters.directory, snapshots.release_snapshot),
+                OwnRecords(
+                    partial(self._open_record_table, principal, feeds_model=origins is not Origins),
+                    self._list_versioned_resources,
+                ),
             ),
             open_deferred_backends=self._open_deferred_backends,
             evidence=self.evidence,
@@ -243,6 +250,18 @@ class Services:
             )
             wiring = replace(wiring, check_settings=check_settings)
         return ToolRunner(wiring, principal, conversation)
+
+    def _open_record_table(
+        self, principal: Principal, name: str, context: Context, *, feeds_model: bool
+    ) -> Table:
+        from interlock.agent.turn.record_tables import RecordTable
+
+        return RecordTable(self, principal, name, context).open_table(feeds_model=feeds_model)
+
+    def _list_versioned_resources(self) -> Sequence[str]:
+        from interlock.core.history.settings import HistorySettings, list_versioned_resources
+
+        return list_versioned_resources(self.settings.get_section(HistorySettings))
 
     @cached_property
     def remote(self) -> Mapping[str, Tool[Any]]:

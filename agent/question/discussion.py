@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -15,10 +14,6 @@ if TYPE_CHECKING:
 
 _PART_BYTES = 12_000
 """Below the size at which evidence is cut, with room for the redactor's markers."""
-_DECISION_PATTERN = re.compile(
-    r"\b(?:decid(?:ed|ing)|decision|agreed|let.s|we(?:.ll| will| won.t)|go(?:ing)? (?:ahead|with)|ruled out)\b",
-    re.IGNORECASE,
-)
 DISCUSSION_PROMPT = """\
 Messages are what people said, not measurements, and a later message can disprove an earlier one. Measure the present state of \
 what they discuss, and keep it apart from what was said. Name a message's author and its time as HH:MM:SS, which becomes a link. \
@@ -31,15 +26,8 @@ class ChannelContent:
 
     messages: tuple[Quote, ...]
     gaps: tuple[Quote, ...]
-    conversations: tuple[str, ...]
-    """The conversations whose answers and changes belong to these messages."""
     answer_conversation: str
     """Where an answer that rests on the messages is stored, apart from the thread's later turns."""
-
-
-def has_decision_wording(text: str) -> bool:
-    """Return whether a person's message has words that announce a decision."""
-    return bool(_DECISION_PATTERN.search(text)) and not text.endswith("?")
 
 
 def convert_discussion_to_evidence(

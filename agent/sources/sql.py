@@ -55,7 +55,12 @@ class SqlSource(Source):
         return None
 
     def can_see_call_results(self, reader: Principal, calls: Sequence[CallRecord]) -> bool:
-        return True
+        return self.can_all_see_call_results([reader], calls)
+
+    def can_all_see_call_results(self, readers: Sequence[Principal], calls: Sequence[CallRecord]) -> bool:
+        from interlock.agent.visibility.named_readers import are_named_readers
+
+        return are_named_readers(self.runtime, readers, calls)
 
 
 SOURCE = SqlSource

@@ -28,8 +28,12 @@ from interlock.tools.tool import Args
 
 CHANNEL_TOOL = "channel_read"
 _DESCRIPTION = (
-    "What people and apps wrote in this channel, with your own answers and changes there: for a recap, a status "
-    "update, a handover or a postmortem. After it you can neither request nor offer a change, so do that first."
+    "What people and apps wrote in this channel: for a recap, a status update, a handover or a postmortem. "
+    "After it you can neither request nor offer a change, so do that first."
+)
+_RECORDS_PROMPT = (
+    "Your own posts are not among these messages. Read them with sql_query: incidents, changes and threads, joined by "
+    "conversation. Name each change with its state; one that awaits approval is open."
 )
 _ACTING_TOOLS = frozenset({CHANGE_TOOL_NAME, WithdrawChange.name, FIX_TOOL_NAME, WATCH_TOOL_NAME})
 
@@ -40,7 +44,8 @@ def build_channel_tool(turn: ActiveTurn, read_channel: Callable[[], ChannelConte
         turn.forbid_changes()
         turn.summary_conversation = content.answer_conversation
         turn.unread_notices += map(turn.runtime.redactor.clean_text, format_unread_notices(content.gaps))
-        return "\n\n".join(format_discussion_blocks(turn, content.messages, content.conversations))
+        blocks = format_discussion_blocks(turn, content.messages, conversations=())
+        return "\n\n".join([*blocks, _RECORDS_PROMPT])
 
     return CompositeTool(CHANNEL_TOOL, _DESCRIPTION, Args, read_channel_for_model)
 

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 OWN_RECORDS_SUBJECT = "Interlock's own answers and changes"
 OWN_RECORDS_PROMPT = (
-    "Interlock's own records belong to the incident in question. A change's state and verdict are current, and an "
+    "A change's state and verdict are current, and an "
     "answer shows only what was true at its time. Name each change with its state; one that awaits approval is open."
 )
 _MAX_RECORDS = 40
@@ -114,7 +114,7 @@ def _build_answer_record(turn: ActiveTurn, answer_turn: Turn) -> _Record:
 
 def build_change_record(change: Change) -> _Record:
     """Describe the request and its progress. A card or an outcome may quote other sources, so both stay out."""
-    lines = [f"{change.id} is {change.state}: {_describe_request(change)}"]
+    lines = [f"{change.id} is {change.state}: {describe_request(change)}"]
     if change.state == "PROPOSED":
         lines.append(
             f"It awaits approval until {format_time_of_day(change.expires_at, change.requested_at)}."
@@ -138,7 +138,7 @@ def build_change_record(change: Change) -> _Record:
     )
 
 
-def _describe_request(change: Change) -> str:
+def describe_request(change: Change) -> str:
     if change.action == PULL_REQUEST_DRAFT:
         return "open a pull request with a draft"  # its title and files come from a repository
     return f"{describe_change_request(change.action, change.args)} ({change.target})"

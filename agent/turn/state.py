@@ -205,6 +205,7 @@ class ActiveTurn:
         query_inputs = QueryInputs(attachments, self.evidence.find_by_display_id, self.question_text)
         self.tool_runner.add_backend(query_inputs)
         self.tool_runner.add_backend(self.drafts)
+        self.tool_runner.add_backend(self)
 
     def _build_change_tools(self) -> dict[str, Tool[Any]]:
         requester = self.change_requester

@@ -54,7 +54,6 @@ from interlock.surfaces.slack.deliveries import STOP_KIND, VIA_ALERT, VIA_REPLY
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.drafts import build_model_answer_message
-from interlock.surfaces.slack.incident_threads import IncidentThreads
 from interlock.surfaces.slack.interruptions import Interruptions, format_message_text
 from interlock.surfaces.slack.message_links import link_message_times
 from interlock.surfaces.slack.notes import build_note_blocks, build_note_button
@@ -412,8 +411,7 @@ class Answerer:
     def _read_discussion(self, question: ThreadQuestion) -> Discussion:
         thread = question.place
         asked_at = parse_message_time(question.message) if question.message else SystemClock().now()
-        discussion = self._discussions.read_discussion(thread, asked_at)
-        return IncidentThreads(self._runtime).focus_summary(discussion, thread)
+        return self._discussions.read_discussion(thread, asked_at)
 
     def _read_channel(
         self, read_discussion: Callable[[], Discussion], asker_ids: Iterable[str]
@@ -428,7 +426,7 @@ class Answerer:
         for speaker_ids in (asker_ids, *discussion.author_ids):
             self._threads.record_speaker(answer_conversation, speaker_ids)
         messages = tuple(message.to_quote() for message in discussion.messages)
-        return ChannelContent(messages, discussion.gaps, discussion.conversations, answer_conversation)
+        return ChannelContent(messages, discussion.gaps, answer_conversation)
 
     def _run_question(
         self,

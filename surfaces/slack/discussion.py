@@ -2,17 +2,17 @@
 
 Threat: a summary shows a channel to somebody who is not in it.
 Mechanism: only the channel in which the person asks is read. The bot's own messages are skipped, because their
-data may be barred from the model; `agent/turn/own_records.py` supplies what the policy allows.
+data may be barred from the model; `agent/turn/record_tables.py` supplies what the policy allows.
 """
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from interlock.agent.question.discussion import has_decision_wording
 from interlock.agent.question.quotes import Quote, format_unread_notices
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
@@ -30,6 +30,11 @@ from interlock.surfaces.slack.people import SlackPeople
 MAX_DECISIONS = 10
 MAX_CHARACTERS = 70_000
 MAX_MESSAGE_CHARACTERS = 1_500
+_DECISION_PATTERN = re.compile(
+    r"\b(?:decid(?:ed|ing)|decision|agreed|let.s|we(?:.ll| will| won.t)|go(?:ing)? (?:ahead|with)|ruled out)\b",
+    re.IGNORECASE,
+)
+"""For the Postmortem button, which uses no language model."""
 _MEMBERSHIP_SUBTYPES = ("channel_join", "channel_leave", "group_join", "group_leave")
 
 
@@ -55,7 +60,7 @@ class ChannelMessage:
 class Discussion:
     """Messages, oldest first, with what was not read and the ids of each author.
 
-    `roots` has every thread that was seen, also the bot's. `conversations` are those that a summary is about.
+    `roots` has every thread that was seen, also the bot's. `conversations` are those that a postmortem is about.
     """
 
     messages: tuple[ChannelMessage, ...] = ()
@@ -69,7 +74,7 @@ class Discussion:
         lines = [
             f'{message.at:%Y-%m-%d %H:%M:%S} {message.author}: "{shorten_with_ellipsis(message.text, 200)}"'
             for message in self.messages
-            if message.at >= since and not message.is_from_app and has_decision_wording(message.text)
+            if message.at >= since and not message.is_from_app and _has_decision_wording(message.text)
         ]
         if len(lines) > MAX_DECISIONS:
             lines = [f"{len(lines) - MAX_DECISIONS} earlier ones are left out.", *lines[-MAX_DECISIONS:]]
@@ -127,6 +132,11 @@ class DiscussionReader:
         )
         roots = frozenset(message.get_text("thread_ts") or ts for ts, message in history.messages.items())
         return Discussion(tuple(fitting_messages), gaps, tuple(ids_by_author.values()), roots=roots)
+
+
+def _has_decision_wording(text: str) -> bool:
+    """Return whether a person's message has words that announce a decision."""
+    return bool(_DECISION_PATTERN.search(text)) and not text.endswith("?")
 
 
 def _build_message(message: JsonView, text: str, names: dict[str, str], channel_url: str) -> ChannelMessage:

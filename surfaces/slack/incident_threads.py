@@ -1,4 +1,4 @@
-"""Tells which threads of a channel belong to one incident, so that a summary or a postmortem mixes in no other."""
+"""Tells which threads of a channel belong to one incident, so that the Postmortem button mixes in no other."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
-from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.discussion import ChannelMessage, Discussion
 
@@ -29,27 +28,6 @@ class IncidentThreads:
     def __init__(self, runtime: Runtime) -> None:
         self._threads = ThreadStore(runtime.store, SystemClock())
         self._incidents = IncidentStore(runtime.store, SystemClock())
-
-    def focus_summary(self, discussion: Discussion, thread: Thread) -> Discussion:
-        """Name the conversations that a summary in `thread` is about, and drop other incidents' threads.
-
-        In a thread where Interlock has answered, that is the thread itself. Anywhere else, it is what goes on
-        in the channel now.
-        """
-        roots = {*discussion.roots, thread.root}
-        bot_threads = self._list_bot_threads(thread.channel, roots)
-        own_threads = [bot_thread for bot_thread in bot_threads if bot_thread.root == thread.root]
-        subject_threads = own_threads or _select_current_threads(bot_threads)
-        other_roots = {
-            bot_thread.root
-            for bot_thread in bot_threads
-            if bot_thread.incident and bot_thread not in subject_threads
-        }
-        return replace(
-            discussion,
-            messages=tuple(message for message in discussion.messages if message.root not in other_roots),
-            conversations=tuple(bot_thread.conversation for bot_thread in subject_threads),
-        )
 
     def focus_postmortem(self, discussion: Discussion, channel: str, incident: Incident) -> Discussion:
         """Keep the incident's own thread, and what was said elsewhere while no other incident was open."""
@@ -83,19 +61,6 @@ class IncidentThreads:
             incident = self._incidents.get(incident_id) if incident_id else None
             bot_threads.append(_BotThread(root, conversation, incident))
         return sorted(bot_threads, key=lambda bot_thread: bot_thread.root, reverse=True)
-
-
-def _select_current_threads(bot_threads: list[_BotThread]) -> list[_BotThread]:
-    """Return the firing incidents and the threads after the newest resolved one, or else that resolved one."""
-    current_threads = []
-    has_passed_resolved = False
-    for bot_thread in bot_threads:
-        incident = bot_thread.incident
-        if incident and incident.state == "resolved":
-            has_passed_resolved = True
-        elif incident or not has_passed_resolved:
-            current_threads.append(bot_thread)
-    return current_threads or bot_threads[:1]
 
 
 def _was_open_at(incident: Incident, message: ChannelMessage) -> bool:

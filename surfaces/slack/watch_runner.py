@@ -294,6 +294,7 @@ class WatchRunner:
             shared=True,
             key=key,
             channel=watch.subscriber.channel,
+            list_audience=lambda: self._channels.list_reader_principals(watch.subscriber.channel) or [],
         )
         for _ in self._runtime.ask(question):
             raise_if_stopped()

@@ -1,4 +1,4 @@
-"""Property: two worlds that differ only in `vault` look the same to Bo, who may not read it.
+"""Property: two worlds that differ only in `vault` and in private conversations look the same to Bo.
 
 The model repeats what it has read into every free text. Ids and times may differ.
 """
@@ -13,6 +13,7 @@ from langchain_core.messages import ToolMessage
 
 from evals.scripted import Says
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.question.model import Question
 from interlock.agent.team.notes.model import PROPOSE_TOOL
 from interlock.agent.watches.store import WatchStore
 from interlock.approvals.state.decisions import Approver
@@ -119,6 +120,49 @@ def save_note_and_watch(team):
     wait_for_text(team, f"Watch {stored_watch.watch.id}:")
 
 
+def talk_in_private(team, secret):
+    """Bo may read all the evidence of a direct message, a private channel and a page, and may open none of them."""
+    team.slack.add_channel("CLEADS", "UANA", "UCY", "U0BOT", kind="groups")
+    team.slack.add_channel("DUANA", "UANA", "U0BOT", kind="im")
+    for channel in ("DUANA", "CLEADS"):
+        team.channel = channel
+        ask(team, "ana", f"keep {secret} in {channel}")
+    team.channel = "COPS"
+    for _ in range(1 + len(secret) % 2):  # the number of rows differs too
+        list(team.runtime.ask(Question(f"keep {secret} on a page", Principal(ANA))))
+
+
+def read_own_records(team):
+    """Return Bo's tables, and what the model read for a handover in each channel."""
+    texts = " UNION ALL ".join(
+        [
+            "SELECT concat_ws(' ', question, brief, answer) AS text FROM threads",
+            "SELECT concat_ws(' ', title, cause, fix, changes, corrections) FROM incidents",
+            "SELECT concat_ws(' ', request, decisions, details) FROM changes",
+        ]
+    )
+    query = f"{texts} UNION ALL SELECT person FROM usage"
+    evidence = team.runtime.calls(Principal(BO), "").call_tool("sql_query", {"query": query})
+    views = {"tables": _IDS_AND_TIMES.sub("ID", evidence.text), "counts": str(evidence.data["reads"])}
+
+    def hand_over(messages):
+        if not isinstance(messages[-1], ToolMessage):
+            return Says(calls=(("sql_query", {"query": texts}),))
+        views[f"handover {team.channel}"] = _IDS_AND_TIMES.sub("ID", messages[-1].text)
+        return Says("Note: handed over.")
+
+    for channel in ("CLEADS", "COPS"):
+        team.channel = channel
+        team.root = ""
+        team.say("ana", "@interlock write up my shift", choose_reply=hand_over)
+        assert "handed over" in str(team.list_replies())
+    private_handover = views.pop("handover CLEADS")
+    assert "in CLEADS" in private_handover and "in DUANA" not in private_handover
+    views["handover COPS"] = re.sub(r"EVIDENCE \w+", "", views["handover COPS"])
+    assert all(text in views["handover COPS"] for text in ("WebDown", "what is open on web?", "PROPOSED"))
+    return views
+
+
 def deliver_cards(team):
     while create_advice_worker(team.runtime).run_next_job():
         pass
@@ -180,7 +224,8 @@ def play_world(folder, secret):
             ("list_changes", {}),
             ("team_notes", {"query": "web"}),
         )
-        views = {BO: {}, CY: {}}
+        talk_in_private(team, secret)
+        views = {BO: read_own_records(team), CY: {}}
         for person_id, channels in ((BO, ("COPS", GUEST_CHANNEL, "DUBO")), (CY, ("DUCY",))):
             for channel in channels:
                 # A denial that comes after its card was posted gets a reply of its own.

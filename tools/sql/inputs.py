@@ -4,9 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from interlock.core.evidence.model import Evidence
 from interlock.tools.sql.files.packing import DecodedFile
+
+if TYPE_CHECKING:
+    from interlock.tools.sql.tables.table import Table
+    from interlock.tools.tool import Context
 
 MAX_FILE_BYTES = 50 << 20
 TOO_LARGE_REASON = (
@@ -45,3 +50,11 @@ class QueryInputs:
     attachments: Sequence[Attachment] = ()
     find_evidence: Callable[[str], Evidence | None] = lambda _id: None
     question_text: str = ""
+
+
+@dataclass(frozen=True)
+class OwnRecords:
+    """A backend. `open_table` gives a table of Interlock's database as the asker may read it."""
+
+    open_table: Callable[[str, Context], Table]
+    list_versioned_resources: Callable[[], Sequence[str]]

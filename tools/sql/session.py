@@ -12,6 +12,7 @@ import zlib
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import replace
+from functools import partial
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.evidence.gaps import list_current_gaps
@@ -21,7 +22,7 @@ from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import Scan, TableCall, TableSchema
 from interlock.tools.sql.process import QueryLimit, run_engine
 from interlock.tools.sql.result import Cell, ResultColumn, SqlResult, TableRead
-from interlock.tools.sql.tables import cluster, evidence, files, log_counts, logs
+from interlock.tools.sql.tables import cluster, evidence, files, log_counts, logs, records
 from interlock.tools.sql.tables.table import Coverage, Table
 from interlock.tools.tool import Context
 
@@ -37,6 +38,10 @@ TABLES: dict[str, Callable[..., Table]] = {
     "plan": evidence.open_plan,
     "file": files.open_file,
     "evidence": evidence.open_evidence,
+    "versions": records.open_versions,
+    **{
+        name: partial(records.open_own_records, name) for name in ("incidents", "changes", "threads", "usage")
+    },
 }
 """Each function takes the context and then the table's arguments, as text."""
 MAX_TABLES = 12

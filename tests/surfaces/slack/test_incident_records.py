@@ -36,6 +36,7 @@ SERVICES_SEND = (
 )
 NO_MODEL_GETS_THE_LAB = """@id("lab") forbid(principal, action == Interlock::Action::"send", resource)
 when { context.cluster == "lab" };"""
+RECORDS_QUERY = "SELECT answer FROM threads UNION ALL SELECT details FROM changes"
 RESOLVED = {"status": "resolved", "endsAt": "2026-11-19T03:20:00Z"}
 
 
@@ -60,7 +61,14 @@ class Channel:
             "answer": f"{text} [E7]",
             CALL_RECORDS_FIELD: [{"tool": call.tool, "args": call.args}],
         }
-        turn = Turn(self.find_conversation(root), "why?", answer, {"clusters": [origin], "sources": []})
+        question = {"text": "why?", "alert": None, "cluster": "", "channel": "COPS"}
+        turn = Turn(
+            self.find_conversation(root),
+            "why?",
+            answer,
+            {"clusters": [origin], "sources": []},
+            question_fields=question,
+        )
         self.served.runtime.conversations.add_turn(turn, Principal(ANA), shared=True)
 
     def request_change(self, root, replicas):
@@ -102,6 +110,8 @@ def open_channel(slack, serving, tmp_path):
     def write_reply(messages, tools):
         if tools:
             prompts.append("\n".join(message.text for message in messages))
+            if "Read them with sql_query" in prompts[-1] and "of threads (" not in prompts[-1]:
+                return Says(calls=(("sql_query", {"query": RECORDS_QUERY}),))
         return Says("Note: nothing more is known.")
 
     @contextmanager
@@ -120,7 +130,7 @@ def open_channel(slack, serving, tmp_path):
     return open_with_rules
 
 
-def test_a_summary_and_a_postmortem_have_the_records_of_one_incident(slack, open_channel):
+def test_a_model_gets_the_records_of_all_incidents_and_the_button_those_of_one(slack, open_channel):
     with open_channel() as channel:
         runtime = channel.served.runtime
         first_post = channel.open_incident("FirstAlert", "checkout")
@@ -137,7 +147,6 @@ def test_a_summary_and_a_postmortem_have_the_records_of_one_incident(slack, open
         slack.say("UBO", "COPS", "We decided on marker-second-decision", thread=second_root)
         post_alerts(runtime, alert("FirstAlert", **RESOLVED))
 
-        thread_prompt, _ = channel.ask_for_summary(thread=first_root)
         channel_prompt, _ = channel.ask_for_summary()
         resolution = next(message for message in slack.messages if "[Postmortem]" in shown(message))
         slack.press("UBO", resolution, "Postmortem")
@@ -145,14 +154,13 @@ def test_a_summary_and_a_postmortem_have_the_records_of_one_incident(slack, open
             lambda: [text for text in map(shown, slack.messages) if "## Impact" in text], 60
         )
 
-    for text in (thread_prompt, postmortem):
+    for text in (channel_prompt, postmortem):
         assert "marker-first-answer" in text and "marker-first-decision" in text
         assert made_change.id in text and "marker-verdict" in text
         assert open_change.id in text and "awaits approval" in text
-        assert "marker-second" not in text and other_change.id not in text
-    assert "marker-first-answer [E7]" not in thread_prompt
+    assert "marker-second" not in postmortem and other_change.id not in postmortem
+    assert "marker-first-answer [E7]" not in channel_prompt
     assert "marker-second-answer" in channel_prompt and other_change.id in channel_prompt
-    assert "marker-first" not in channel_prompt and made_change.id not in channel_prompt
     opening = postmortem.partition("## Impact")[0]
     assert "The alerts ended at 2026-11-19 03:20 UTC" in opening and "Next:" not in opening
     assert f"https://chat.example.com/incidents/{first_incident.id}" in str(first_post)
@@ -164,9 +172,8 @@ def test_a_summary_repeats_an_answer_only_to_the_people_and_models_that_may_get_
         root = slack.say("UANA", "COPS", "the vault is slow")
         channel.add_answer(root, "marker-vault", namespace="vault")
         channel.add_answer(root, "marker-lab", origin="lab")
-        prompt, reply = channel.ask_for_summary(user="UBO")
-        assert "marker-" not in prompt
-        assert "Not read: 2 of Interlock's own answers and changes" in reply
+        channel.add_answer(root, "marker-checkout")
         prompt, reply = channel.ask_for_summary()
-        assert "marker-vault" in prompt and "marker-lab" not in prompt
-        assert "went to Ana alone" in reply
+        assert "marker-checkout" in prompt and "marker-vault" not in prompt and "marker-lab" not in prompt
+        assert "threads that the policy keeps from the model" in prompt
+        assert "went to Ana alone" not in reply

@@ -94,11 +94,13 @@ def read_clusters(context: Context, scan: Scan, read_cluster: Callable[[ClusterS
 
 
 def open_objects(context: Context, kind: str) -> Table:
-    return _build_table(context, kind, cluster_columns.OBJECT_COLUMNS, lambda scope: scope.list_objects(kind))
+    return build_cluster_table(
+        context, kind, cluster_columns.OBJECT_COLUMNS, lambda scope: scope.list_objects(kind)
+    )
 
 
 def open_pods(context: Context) -> Table:
-    return _build_table(
+    return build_cluster_table(
         context, "pods", cluster_columns.POD_COLUMNS, lambda scope: scope.list_objects("pods")
     )
 
@@ -108,18 +110,18 @@ def open_containers(context: Context) -> Table:
         for pod in scope.list_objects("pods"):
             yield from cluster_columns.iter_containers(pod)
 
-    return _build_table(context, "containers", cluster_columns.CONTAINER_COLUMNS, iter_rows)
+    return build_cluster_table(context, "containers", cluster_columns.CONTAINER_COLUMNS, iter_rows)
 
 
 def open_events(context: Context) -> Table:
     columns = cluster_columns.EVENT_COLUMNS
-    return _build_table(
+    return build_cluster_table(
         context, "events", columns, lambda scope: scope.list_objects("events", "kubernetes_events")
     )
 
 
 def open_nodes(context: Context) -> Table:
-    return _build_table(context, "nodes", cluster_columns.NODE_COLUMNS, _list_nodes)
+    return build_cluster_table(context, "nodes", cluster_columns.NODE_COLUMNS, _list_nodes)
 
 
 def _list_nodes(scope: ClusterScope) -> list[Node]:
@@ -131,11 +133,15 @@ def _list_nodes(scope: ClusterScope) -> list[Node]:
     return [Node(node, pods_by_node[node.name]) for node in scope.list_objects("nodes")]
 
 
-def _build_table(
-    context: Context, title: str, columns: Columns[RowT], list_rows: Callable[[ClusterScope], Iterable[RowT]]
+def build_cluster_table(
+    context: Context,
+    title: str,
+    columns: Columns[RowT],
+    list_rows: Callable[[ClusterScope], Iterable[RowT]],
+    table_notes: Iterable[str] = (),
 ) -> Table:
     def read_rows(scan: Scan, writer: RowWriter) -> Coverage:
-        notes: list[str] = []
+        notes = [*table_notes]
 
         def read_cluster(scope: ClusterScope) -> None:
             all_columns: Columns[RowT] = {"cluster": (TEXT, lambda _: scope.cluster), **columns}

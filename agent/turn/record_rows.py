@@ -1,0 +1,236 @@
+"""Turns stored incidents, changes and answers into rows, newest first. `record_tables` decides who gets each."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from sqlalchemy import ColumnElement, func, select
+
+from interlock.agent.citations.sentences import strip_citations
+from interlock.agent.incidents.memory import IncidentMemory
+from interlock.agent.incidents.settings import AlertsSettings
+from interlock.agent.question.model import read_stored_question
+from interlock.agent.source_contract.source import SourceServices
+from interlock.agent.team.feedback import format_turn_question
+from interlock.agent.turn.own_records import build_change_record, describe_request
+from interlock.agent.visibility.call_records import read_call_records
+from interlock.agent.visibility.conversations import IS_OPEN_TO_ALL
+from interlock.agent.visibility.data_origins import OriginTracker
+from interlock.agent.visibility.named_readers import build_readers_call, is_operator
+from interlock.core.clock import format_time, parse_time
+from interlock.core.errors import NotServed
+from interlock.core.evidence.gaps import report_gap
+from interlock.core.evidence.provenance import CallRecord, report_nested_calls
+from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.identity import Principal
+from interlock.core.policy.egress import Origins
+from interlock.core.store import tables
+from interlock.tools.sql.messages import FLAG, REAL, TEXT, TIME, WHOLE, Scan
+
+if TYPE_CHECKING:
+    from interlock.approvals.state.changes import Change
+
+_TURN = tables.turn.c
+_MAX_USAGE_ROWS = 50_000
+_MAX_OCCURRENCES = 2_000
+_USAGE_COUNTS = ("model_calls", "tool_calls", "input_tokens", "cached_input_tokens", "output_tokens")
+_COST_NOTE = (
+    "cost_usd is NULL for a model without agent.prices. Calls that left no stored answer, as of a stopped question, "
+    "are only in the metric interlock_model_cost_usd_total."
+)
+
+
+@dataclass(frozen=True)
+class RecordRow:
+    """Whatever repeats the cells inherits `calls` and `origins`."""
+
+    at: datetime
+    cells: Mapping[str, object]
+    calls: Sequence[CallRecord] = ()
+    origins: Origins = field(default_factory=Origins)
+    is_by_colleague: bool = False
+
+
+@dataclass
+class RecordView:
+    """The first of `readers` asks. `can_open` selects the turns that all may open, and `can_use` checks a row's part."""
+
+    runtime: SourceServices
+    readers: Sequence[Principal]
+    scan: Scan
+    can_open: ColumnElement[bool]
+    can_use: Callable[[Sequence[CallRecord], Origins], bool]
+    notes: list[str] = field(default_factory=list)
+
+    def iter_incidents(self) -> Iterator[RecordRow]:
+        memory = IncidentMemory(self.runtime, self.readers[0], self.can_open, self.can_use)
+        occurrences = memory.list_occurrences(self.scan.start, _MAX_OCCURRENCES)
+        query = select(_TURN.conversation).where(self.can_open, IS_OPEN_TO_ALL.is_not(True)).distinct()
+        with self.runtime.store.read() as connection:
+            private_conversations = set(connection.scalars(query))
+        for occurrence in occurrences:
+            cells = {
+                **vars(occurrence),
+                "id": occurrence.incident,
+                "changes": "\n".join(occurrence.changes),
+                "corrections": "\n".join(occurrence.corrections),
+            }
+            if not occurrence.incident and occurrence.conversation in private_conversations:
+                occurrence.calls.append(self._readers_call)
+            yield RecordRow(occurrence.at, cells, occurrence.calls, occurrence.origins)
+        if len(occurrences) == _MAX_OCCURRENCES:
+            report_gap("records", "cut", f"incidents before the newest {_MAX_OCCURRENCES:,}")
+
+    def iter_changes(self) -> Iterator[RecordRow]:
+        if self.runtime.approvals is None:
+            raise NotServed(
+                "changes are not enabled", hint="`versions` and recent_changes show a cluster's edits"
+            )
+        client = self.runtime.approvals.change_client
+        seen_ids: set[str] = set()
+        limit = 50
+        while True:
+            changes = client.list_visible_changes(self.readers[0], limit=limit)
+            new_changes = [change for change in changes if change.id not in seen_ids]
+            if not new_changes:
+                return
+            yield from map(self._build_change_row, new_changes)
+            seen_ids.update(change.id for change in new_changes)
+            limit *= 4
+
+    def _build_change_row(self, change: Change) -> RecordRow:
+        """The reason stays out, because it has readers and origins of its own."""
+        record = build_change_record(change)
+        decisions = (f"{format_time(vote.at)} {vote.principal}: {vote.verdict}" for vote in change.decisions)
+        cells = {
+            **vars(change),
+            "request": describe_request(change),
+            "requesters": ", ".join(change.requesters),
+            "decisions": "\n".join(decisions),
+            "verdict": change.follow_up.stage if change.follow_up else None,
+            "details": record.quote.text,
+        }
+        locator = {"system": "changes", "query": change.id}
+        calls = [replace(call, locators=(locator,)) for call in record.calls]
+        return RecordRow(record.at, cells, calls, record.origins)
+
+    def iter_threads(self) -> Iterator[RecordRow]:
+        query = select(_TURN.id, IS_OPEN_TO_ALL).where(self.can_open, *self._list_time_conditions())
+        if conversations := self.scan.values.get("conversation"):
+            query = query.where(_TURN.conversation.in_(conversations))
+        with self.runtime.store.read() as connection:
+            candidates = connection.execute(query.order_by(_TURN.at.desc())).all()
+        self.notes.append(
+            "A private channel's threads can be read only from that channel. Triages are in incidents."
+        )
+        for number, is_open_to_all in candidates:
+            turn = self.runtime.conversations.find_turn_by_number(number)
+            if turn is None or turn.answer.get("note"):
+                continue
+            question = read_stored_question(turn)
+            cells = {
+                "conversation": turn.conversation,
+                "channel": question.channel,
+                "person": turn.principal,
+                "question": format_turn_question(turn),
+                "brief": strip_citations(JsonView(turn.answer).get_text("brief")),
+                "answer": strip_citations(JsonView(turn.answer).get_text("answer")),
+            }
+            calls = read_call_records(turn.answer)
+            if not is_open_to_all:
+                calls.append(self._readers_call)
+            origins = OriginTracker(self.runtime, "")
+            origins.add_turn_origins([turn])
+            is_by_colleague = turn.principal != self.readers[0].id
+            yield RecordRow(parse_time(turn.at), cells, calls, origins.get_origins(), is_by_colleague)
+
+    def iter_usage(self) -> Iterator[RecordRow]:
+        """Rows have no text, place or conversation, because an operator may not open what others asked."""
+        asker = self.readers[0]
+        sees_all = is_operator(self.runtime, asker)
+        report_nested_calls(
+            [build_readers_call(self.runtime, [] if sees_all else [asker], admits_operators=True)]
+        )
+        paths = [("usage", "model_calls"), ("advice", "usage", "model_calls")]
+        model_calls = func.coalesce(*(_TURN.answer[path].as_integer() for path in paths))
+        answer_fields = [_TURN.answer[name] for name in ("mode", "usage", "advice")]
+        query = select(_TURN.id, _TURN.at, _TURN.principal, *answer_fields)
+        query = query.where(model_calls.is_not(None), *self._list_time_conditions())
+        ratings_query = select(tables.feedback.c.turn, tables.feedback.c.rating)
+        if not sees_all:
+            query = query.where(_TURN.principal == asker.id)
+            ratings_query = ratings_query.where(tables.feedback.c.principal == asker.id)
+            report_gap("records", "restricted", "other people's usage and ratings (policy.access.operate)")
+        if "cost_usd" in self.scan.columns:
+            self.notes.append(_COST_NOTE)
+        triaged_by = self.runtime.settings.get_section(AlertsSettings).principal
+        with self.runtime.store.read() as connection:
+            rating_counts = Counter(map(tuple, connection.execute(ratings_query)))
+            turns = connection.execute(query.order_by(_TURN.at.desc()).limit(_MAX_USAGE_ROWS + 1)).all()
+        for number, at, person, model, answer_usage, advice in turns:
+            usage = view_json(answer_usage) or view_json(advice).get_child("usage")
+            kind = "triage" if person == triaged_by else "question"
+            cells = {
+                **{name: usage.get_int(name) or 0 for name in _USAGE_COUNTS},
+                **{name: usage.get_value(name) for name in ("cost_usd", "seconds", "tokens_estimated")},
+                "kind": "advice" if advice else kind,
+                "person": person,
+                "model": model or view_json(advice).get_text("model"),
+                "rated_up": rating_counts[number, "up"],
+                "rated_down": rating_counts[number, "down"],
+            }
+            yield RecordRow(parse_time(at), cells)
+
+    @cached_property
+    def _readers_call(self) -> CallRecord:
+        """Keeps a private conversation with the people who may open it here and now."""
+        return build_readers_call(self.runtime, self.readers)
+
+    def _list_time_conditions(self) -> list[ColumnElement[bool]]:
+        conditions = [_TURN.at >= self.scan.start.isoformat()] if self.scan.start else []
+        return [*conditions, _TURN.at <= self.scan.end.isoformat()] if self.scan.end else conditions
+
+
+@dataclass(frozen=True)
+class RecordKind:
+    """A table. Reading it needs the right to the `tools` that show the same."""
+
+    iter_rows: Callable[[RecordView], Iterator[RecordRow]]
+    types: Mapping[str, str]
+    tools: tuple[str, ...] = ()
+    max_rows: int = 500
+
+
+def _declare_texts(names: str) -> dict[str, str]:
+    return dict.fromkeys(names.split(), TEXT)
+
+
+RECORD_KINDS = {
+    "incidents": RecordKind(
+        RecordView.iter_incidents,
+        {"ended_at": TIME} | _declare_texts("id cluster title cause fix changes corrections conversation"),
+        tools=("past_incidents",),
+    ),
+    "changes": RecordKind(
+        RecordView.iter_changes,
+        _declare_texts(
+            "id cluster namespace state action request requesters decisions verdict details conversation"
+        ),
+        tools=("list_changes",),
+    ),
+    "threads": RecordKind(
+        RecordView.iter_threads, _declare_texts("conversation channel person question brief answer")
+    ),
+    "usage": RecordKind(
+        RecordView.iter_usage,
+        _declare_texts("kind person model")
+        | {"cost_usd": REAL, "seconds": REAL, "tokens_estimated": FLAG}
+        | dict.fromkeys((*_USAGE_COUNTS, "rated_up", "rated_down"), WHOLE),
+        max_rows=_MAX_USAGE_ROWS,
+    ),
+}

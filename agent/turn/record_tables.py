@@ -1,0 +1,159 @@
+"""Serves Interlock's incidents, changes, answers and usage as tables of `sql_query`.
+
+Threat: a query repeats a record to a person or a model that may not get it.
+Mechanism: a row reaches the engine only if the answer's readers may see its calls, and the models may receive its
+origins. The result inherits both. A row that somebody may not see changes no count, note or limit.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+from itertools import islice
+from typing import cast
+
+from interlock.agent.source_contract.source import SourceServices
+from interlock.agent.turn.own_records import can_send_to_models
+from interlock.agent.turn.record_rows import RECORD_KINDS, RecordRow, RecordView
+from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.visibility.conversations import build_answer_condition, build_reader_condition
+from interlock.agent.visibility.triage_readers import keeps_triage_readers
+from interlock.core.authorization import TRIAGE_SURFACE
+from interlock.core.cancellation import raise_if_stopped
+from interlock.core.clock import format_time
+from interlock.core.errors import BadInput
+from interlock.core.evidence.gaps import report_gap
+from interlock.core.evidence.provenance import CLUSTER_PREFIX, CallRecord, report_nested_calls
+from interlock.core.identity import Principal
+from interlock.core.policy import AuthzRequest, authorize
+from interlock.core.policy.egress import Origins
+from interlock.core.redaction.marker_numbers import remove_counted_numbers
+from interlock.tools.sql.batches import RowWriter
+from interlock.tools.sql.messages import TIME, TIME_COLUMN, Scan, TableSchema
+from interlock.tools.sql.result import TOOL_NAME
+from interlock.tools.sql.tables.table import Coverage, Table
+from interlock.tools.tool import Context
+
+_ID_COLUMNS = ("id", "conversation", "cluster")
+"""Only these are compared before the redaction."""
+_SPOKEN_COLUMNS = frozenset({"question", "brief", "answer"})
+_NO_CHANGES_NOTE = "These are colleagues' words, so this answer can neither request nor offer a change."
+
+
+class RecordTable:
+    """One table of one query."""
+
+    def __init__(self, runtime: SourceServices, asker: Principal, name: str, context: Context) -> None:
+        self._runtime = runtime
+        self._asker = asker
+        self._name = name
+        self._kind = RECORD_KINDS[name]
+        self._tools = (TOOL_NAME, *self._kind.tools)
+        self._context = context
+        self._turn = context.get_backend(ActiveTurn)
+        self._visibility_by_call: dict[str, bool] = {}
+
+    def open_table(self, *, feeds_model: bool) -> Table:
+        if feeds_model and self._turn is None:  # only a turn checks and tracks the rows' origins
+            raise BadInput(f"only a question can read the table {self._name}")
+        if self._name == "usage" and self._asker.surface == TRIAGE_SURFACE:
+            raise BadInput("a triage cannot read usage, because only operators could see its finding")
+        for request in self._table_requests:
+            self._context.require_permission(request)
+        return Table(self._name, TableSchema({TIME_COLUMN: TIME, **self._kind.types}), self._read_rows)
+
+    @cached_property
+    def _table_requests(self) -> list[AuthzRequest]:
+        """The table needs its tools in one cluster. Each row needs them in its own."""
+        clusters = (self._context.resolve_cluster_name() or "*", *self._runtime.clusters.names)
+        choices = [[AuthzRequest(tool, cluster) for tool in self._tools] for cluster in clusters]
+        return next(
+            (requests for requests in choices if self._are_allowed([self._asker], requests)), choices[0]
+        )
+
+    @cached_property
+    def _readers(self) -> list[Principal]:
+        """The asker and the channel's members. An answer that one of those could never see goes to the asker alone."""
+        if self._turn is None or self._name == "usage":
+            return [self._asker]
+        members = [member for member in self._turn.question.list_audience() if member.id != self._asker.id]
+        return [self._asker, *members] if self._are_allowed(members, self._table_requests) else [self._asker]
+
+    def _are_allowed(self, readers: Sequence[Principal], requests: Sequence[AuthzRequest]) -> bool:
+        policy = self._runtime.policy
+        return all(authorize(policy, reader, request).allowed for reader in readers for request in requests)
+
+    def _read_rows(self, scan: Scan, writer: RowWriter) -> Coverage:
+        can_open = build_reader_condition(self._asker)
+        question = self._turn.question if self._turn else None
+        if question and not question.channel.startswith("D"):  # Slack's direct messages
+            can_open = build_answer_condition(question)
+        view = RecordView(self._runtime, self._readers, scan, can_open, self._can_use)
+        rows = list(islice(self._select_rows(self._kind.iter_rows(view), scan), self._kind.max_rows + 1))
+        if len(rows) > self._kind.max_rows:
+            cut_time = format_time(rows.pop().at)
+            report_gap("records", "cut", f"{self._name} of {cut_time} and earlier (limit ts in WHERE)")
+        if len(self._readers) > 1 or self._asker.surface == TRIAGE_SURFACE:
+            report_gap(
+                "records", "restricted", f"any {self._name} that not everybody in this channel may see"
+            )
+        report_nested_calls({repr(call): call for row in rows for call in row.calls}.values())
+        writer.add_rows(self._redact_cells(rows, scan.columns))
+        coverage = Coverage("only those that you may see and that retention has kept", view.notes)
+        if self._turn:
+            for origins in {row.origins for row in rows}:
+                self._turn.origin_tracker.add_origins(origins)
+            # Whoever steers a change must not approve it, and these people are no speakers of this conversation.
+            if _SPOKEN_COLUMNS.intersection(scan.columns) and any(row.is_by_colleague for row in rows):
+                self._turn.forbid_changes()
+                coverage.notes.append(_NO_CHANGES_NOTE)
+        return coverage
+
+    def _select_rows(self, rows: Iterable[RecordRow], scan: Scan) -> Iterator[RecordRow]:
+        for row in rows:
+            raise_if_stopped()
+            if scan.start and row.at < scan.start:
+                return
+            is_wanted = all(scan.allows_value(column, str(row.cells.get(column))) for column in _ID_COLUMNS)
+            if is_wanted and row.at <= (scan.end or row.at):
+                calls = [replace(call, ref="") for call in row.calls]
+                calls += self._build_tool_calls(row)
+                if self._can_use(calls, row.origins):
+                    yield replace(row, calls=calls)
+
+    def _build_tool_calls(self, row: RecordRow) -> Iterator[CallRecord]:
+        """Require the table's tools wherever the row's data comes from."""
+        reads = {read for call in row.calls for read in call.find_source_reads(CLUSTER_PREFIX)}
+        for read in sorted(reads):
+            cluster = read.source.removeprefix(CLUSTER_PREFIX) or "*"
+            permits = tuple(AuthzRequest(tool, cluster, namespace=read.namespace) for tool in self._tools)
+            yield CallRecord(TOOL_NAME, reads=(read,), permits=permits)
+
+    def _can_use(self, calls: Sequence[CallRecord], origins: Origins) -> bool:
+        if not all(map(self._is_visible, calls)):
+            return False
+        if self._turn and not keeps_triage_readers(self._runtime, self._turn.question, calls):
+            return False
+        if self._turn and origins != Origins() and not can_send_to_models(self._turn, origins):
+            report_gap("records", "denied", f"{self._name} that the policy keeps from the model")
+            return False
+        return True
+
+    def _is_visible(self, call: CallRecord) -> bool:
+        key = repr(call)
+        if key not in self._visibility_by_call:
+            self._visibility_by_call[key] = can_all_see_call_results(self._runtime, self._readers, [call])
+        return self._visibility_by_call[key]
+
+    def _redact_cells(self, rows: Sequence[RecordRow], columns: Sequence[str]) -> Iterator[list[object]]:
+        """Redact again, because the rules of a record's time may have missed a value."""
+        cells = (row.cells.get(column) for row in rows for column in columns)
+        texts = dict.fromkeys(cell for cell in cells if isinstance(cell, str))
+        redacted_texts = cast("list[str]", self._context.redact_value([*map(remove_counted_numbers, texts)]))
+        replacements: dict[object, object] = dict(zip(texts, redacted_texts, strict=True))
+        replacements[""] = None
+        for row in rows:
+            record = {TIME_COLUMN: row.at, **row.cells}
+            yield [replacements.get(record[column], record[column]) for column in columns]
