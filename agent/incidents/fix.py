@@ -144,10 +144,19 @@ def _build_fix_from_changes(changes: Sequence[Change], source: Literal["change",
 def _select_possible_fixes(
     runtime: IncidentServices, incident: Incident, changes: Sequence[Change]
 ) -> list[Change]:
+    changes = [change for change in changes if not _ran_before_recurrence(runtime, incident, change)]
     if incident.resolved_at is None:
         return [change for change in changes if change.follow_up and change.follow_up.stage == "held"]
     possible_fixes = filter(_is_possible_fix, changes)
     return [change for change in possible_fixes if not _find_late_write(runtime, incident, change)]
+
+
+def _ran_before_recurrence(runtime: IncidentServices, incident: Incident, change: Change) -> bool:
+    if incident.recurred_at is None:
+        return False
+    written_at = FollowUpStore(runtime.store, runtime.clock).find_write_time(change.id)
+    merged_at = change.follow_up.find_stage_time("merged", "synced") if change.follow_up else None
+    return (merged_at or written_at or change.requested_at) < incident.recurred_at
 
 
 def _find_late_write(runtime: IncidentServices, incident: Incident, change: Change) -> datetime | None:
@@ -226,7 +235,8 @@ def _find_cluster_fix(
     for change in changes:  # The cluster shows Interlock's own late write too.
         if written_at := _find_late_write(runtime, incident, change):
             ended_at = min(ended_at, written_at - _CLOCK_TOLERANCE)
-    window = runtime.clock.now() - incident.began_at
+    began_at = incident.recurred_at or incident.began_at
+    window = runtime.clock.now() - began_at
     minutes = min(max(int(window / timedelta(minutes=1)) + 1, 1), MAX_LOOKBACK_MINUTES)
     try:
         evidence = runtime.calls(principal, incident.conversation, cluster=incident.cluster).call_tool(
@@ -237,7 +247,7 @@ def _find_cluster_fix(
     data = view_json(evidence.data)
     known_times = frozenset(moment.get_text("at") for moment in answer.get_children("verdict", "timeline"))
     change_text = find_last_change_in_window(
-        data.get_string_list("lines"), incident.began_at, ended_at, subject_names, known_times
+        data.get_string_list("lines"), began_at, ended_at, subject_names, known_times
     )
     return Fix(change_text, "cluster") if change_text else None
 

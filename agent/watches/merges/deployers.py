@@ -158,6 +158,11 @@ class DeployerFinder:
         changes = find_changes_in_window(reader, self._since - lead_time, self._now)
         return [change for change in changes if not change.automatic]
 
+    def list_all_rollouts(self, ref: ObjectRef) -> list[Change]:
+        """Return a workload's rollouts since the merge. `list_changes` may have only the newest."""
+        reader = ChangeReader(self._site.cluster, ref.namespace, [], target_refs=frozenset({ref}))
+        return find_changes_in_window(reader, self._since, self._now, ("rollout",))
+
     def _read_workloads(self, namespace: str) -> list[KubeObject]:
         listings = (self._site.cluster.list_objects(kind, namespace) for kind in WORKLOAD_RESOURCES)
         return [workload for listing in listings for workload in listing.objects]

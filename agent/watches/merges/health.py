@@ -81,7 +81,7 @@ def _check_cause(remark: Remark, problem: Problem, status: MergeStatus) -> Remar
     change = cause.change if cause and cause.certainty != "coincident" else None
     if remark.kind != "harm" or remark.symptom not in ("", problem.symptom.value):
         return remark
-    if not (cause and change and change.at) or (change.subject, change.at) not in status.foreign_changes:
+    if not (cause and change and change.at) or not status.is_foreign_change(change):
         return remark
     if remark.since and remark.since < change.at - CLOCK_SKEW:
         return remark

@@ -67,8 +67,16 @@ class MergeStatus(ToolData):
     failed_releases: tuple[ObjectRef, ...] = ()
     other_changed_refs: tuple[ObjectRef, ...] = ()
     """What else has changed in the subjects' namespaces since shortly before the merge."""
-    foreign_changes: tuple[tuple[ObjectRef, datetime], ...] = ()
-    """The object and time of each change in that period that is not the merge's, also of its own subjects."""
+    foreign_changes: tuple[tuple[ObjectRef, int | None, datetime], ...] = ()
+    """The object, revision and time of each change in that period that is not the merge's."""
+
+    def is_foreign_change(self, change: Change) -> bool:
+        """Compare by revision, because a history and the cluster can date a rollout differently."""
+        return any(
+            revision == change.revision if revision else change.at and abs(at - change.at) <= CLOCK_SKEW
+            for subject, revision, at in self.foreign_changes
+            if subject == change.subject
+        )
 
     def name_deployers(self, *states: DeployState) -> list[str]:
         return sorted({title for title, state in self.deployers if state in states})
@@ -142,25 +150,33 @@ def _read_deployment(finder: DeployerFinder, merge: Merge) -> MergeStatus:
 
 def _iter_foreign_changes(
     finder: DeployerFinder, deployers: Sequence[Deployer], merge: Merge, changes: Sequence[Change]
-) -> Iterator[tuple[ObjectRef, datetime]]:
+) -> Iterator[tuple[ObjectRef, int | None, datetime]]:
     """The merge owns a change with one of its values, and the first change of each object that it deploys.
 
     A restart may only have brought the merge's settings into effect.
     """
     own_refs = {ref for deployer in deployers for ref in finder.select_changed_objects(deployer, merge.files)}
-    seen_kinds = set()
-    for change in sorted(changes, key=lambda change: change.at or merge.merged_at):
+    for change in changes:
         if change.at is None or is_only_restart(change):
             continue
-        is_own = False
         if change.at >= merge.merged_at - CLOCK_SKEW:
-            is_first = change.subject in own_refs and (change.subject, change.kind) not in seen_kinds
-            seen_kinds.add((change.subject, change.kind))
-            is_own = is_first or any(
-                any(map(file.contains_field_change, change.fields)) for file in merge.files
-            )
-        if not is_own:
-            yield change.subject, change.at
+            has_own_value = any(any(map(file.contains_field_change, change.fields)) for file in merge.files)
+            if has_own_value or (change.subject in own_refs and _is_first_since_merge(finder, change)):
+                continue
+        yield change.subject, change.revision, change.at
+
+
+def _is_first_since_merge(finder: DeployerFinder, change: Change) -> bool:
+    if change.revision:
+        rollouts = [
+            rollout for rollout in finder.list_all_rollouts(change.subject) if not is_only_restart(rollout)
+        ]
+        return not any(rollout.revision and rollout.revision < change.revision for rollout in rollouts)
+    return not any(
+        other.at and change.at and other.at < change.at - CLOCK_SKEW
+        for other in finder.list_changes(change.subject.namespace)
+        if other.subject == change.subject
+    )
 
 
 def _iter_failed_releases(deployers: Sequence[Deployer], merge: Merge) -> Iterator[ObjectRef]:

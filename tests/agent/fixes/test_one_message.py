@@ -14,7 +14,7 @@ from interlock.approvals.state.decisions import Decision, SignedDecision
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress
 from interlock.approvals.state.night_approvals import NightApproval, insert_night_approval
 from interlock.approvals.state.store import ChangeStore
-from interlock.core.clock import SystemClock
+from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.outbox import Outbox
@@ -180,7 +180,7 @@ def test_a_symptom_that_ended_before_the_fix_gets_no_reply(thread):
     thread.shop.backlog = 2
     for _ in range(3):
         clock.passes(1, change.id)
-    record_execution(thread.shop.runtime, change.id, inverse=STEP)
+    record_execution(thread.shop.runtime, change.id, FixedClock(clock.now), inverse=STEP)
     for _ in range(3):
         clock.passes(4, change.id)
     (message,) = thread.read_replies()

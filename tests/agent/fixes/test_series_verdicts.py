@@ -16,6 +16,7 @@ from interlock.agent.follow_up.present_state import load_present_state
 from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import infer_incident_fix
+from interlock.agent.incidents.incident import IncidentEvent
 from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
@@ -240,6 +241,8 @@ def test_a_change_that_ran_after_the_incident_is_not_its_fix(open_thread, second
     write_change(thread, change_id, second)
     fix = infer_incident_fix(thread.runtime, incident, Principal(ANA), JsonView({}))
     assert (fix is not None) is is_fix
+    recurrence = replace(incident, events=(IncidentEvent(convert_to_time(10), "again", "fires again"),))
+    assert infer_incident_fix(thread.runtime, recurrence, Principal(ANA), JsonView({})) is None
 
 
 def test_a_record_is_retracted_when_the_series_shows_an_earlier_recovery(open_thread):

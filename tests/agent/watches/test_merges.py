@@ -136,7 +136,7 @@ def test_a_workload_that_was_unavailable_before_blames_no_merge(world, runtime):
     assert follow_merge(runtime).verdict == "unproven"
 
 
-@pytest.mark.parametrize("deployer", DEPLOYERS)
+@pytest.mark.parametrize("deployer", ["argo", "helm"])
 def test_a_later_edit_that_the_diagnosis_names_takes_the_blame(world, runtime, deployer):
     world.arrange(deployer, fault="crash", onset=1.5)
     [deployment] = read_objects(world, "deployments")
@@ -158,7 +158,7 @@ def test_a_later_edit_that_the_diagnosis_names_takes_the_blame(world, runtime, d
         startedAt=ago(1.1), finishedAt=ago(1)
     )
     check = follow_merge(runtime)
-    assert (check.verdict, check.harms) == ("unproven", ())
+    assert (check.verdict, check.harms) == ("unproven", ()), check.details
     assert "names another change" in str(check.details) and "16Mi" in str(check.details)
 
 

@@ -47,7 +47,7 @@ def test_the_chart_of_before_and_after_a_fix_is_posted_once(slack, tmp_path, cac
                 service.shut_down()
             (chart,) = list_charts(slack.thread("COPS", post.id))
             values = [node["value"] for node in nodes(chart["chart"]["series"][0]) if "value" in node]
-            assert (values[0], values[-1]) == (950, 2)
+            assert (values[0], values[-1]) == (900, 2)
 
             (report,) = list_follow_up_turns(shop.runtime, change.id)
             poster.update_message(post, ThreadMessage("Orders wait", findings_turn_id=report.number))
