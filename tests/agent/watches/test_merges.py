@@ -10,7 +10,7 @@ from interlock.agent.watches.merges.commits import find_pull_request
 from interlock.agent.watches.merges.status import ReadMergeStatus
 from interlock.agent.watches.merges.verdict import check_merge
 from interlock.core.errors import BadInput
-from tests.fakes.memory_kube import ANA, open_runtime_with
+from tests.fakes.memory_kube import ANA, open_runtime_with, shift_times_to_now
 from tests.fakes.small_cluster import ago
 from tests.support.merges import DEPLOYERS, LINK, REPOSITORY, open_merge_world
 
@@ -152,10 +152,10 @@ def test_a_later_edit_that_the_diagnosis_names_takes_the_blame(world, runtime, d
         owner["metadata"]["annotations"]["deployment.kubernetes.io/revision"] = "3"
     for holder in (deployment["spec"]["template"], edited_set["spec"]["template"], pod):
         holder["spec"]["containers"][0]["resources"] = {"limits": {"memory": "16Mi"}}
-    edited_set["metadata"]["creationTimestamp"] = ago(2)
-    pod["metadata"]["creationTimestamp"] = pod["status"]["startTime"] = ago(2)
+    edited_set["metadata"]["creationTimestamp"] = shift_times_to_now(ago(2))
+    pod["metadata"]["creationTimestamp"] = pod["status"]["startTime"] = shift_times_to_now(ago(2))
     pod["status"]["containerStatuses"][0]["lastState"]["terminated"].update(
-        startedAt=ago(1.1), finishedAt=ago(1)
+        startedAt=shift_times_to_now(ago(1.1)), finishedAt=shift_times_to_now(ago(1))
     )
     check = follow_merge(runtime)
     assert (check.verdict, check.harms) == ("unproven", ()), check.details
