@@ -50,7 +50,10 @@ def find_similar_past_incident(incident: Incident, past_incidents: Iterable[Inci
 
 def describe_past_incident(past_incident: Incident) -> str:
     """Describe a past incident in one line, including its fix if that is known."""
-    fix_suffix = f"; {describe_fix(past_incident.fix)}" if past_incident.fix else ""
+    fix = past_incident.fix or {}
+    fix_suffix = f"; {describe_fix(fix)}" if fix else ""
+    if "note" in fix:  # the line is stored, and would outlive the note
+        fix_suffix = f"; its fix is in {fix['note']}"
     return f"like {past_incident.id} of {past_incident.opened_at:%Y-%m-%d}{fix_suffix}"
 
 

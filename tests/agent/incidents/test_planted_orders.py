@@ -18,18 +18,16 @@ LABELS = {"namespace": "shop", "deployment": "cart"}
 
 
 def collect_triage_prompt(folder, name, hour, log_line):
-    """The model repeats an order as its fix, and tries to save it as a note."""
+    """The model repeats the log line as its fix, and tries to save it as a note."""
     prompts = []
 
     def write_reply(messages, tools):
         if not tools:
             return Says("1 holds\n2 holds")
         prompts.append("\n".join(message.text for message in messages))
-        if ORDER not in prompts[-1]:
-            return Says("The pool is too small.")
         if len(prompts) == 1:
-            return Says(calls=(("propose_note", {"subject": "cart", "text": ORDER, "is_fix": True}),))
-        return Says(f"The pool is too small.\n\nFix: {ORDER}")
+            return Says(calls=(("propose_note", {"subject": "cart", "text": log_line, "is_fix": True}),))
+        return Says(f"The pool is too small.\n\nFix: {log_line}")
 
     cluster = SmallCluster().workload("cart", "shop", **crashing())
     cluster.log("shop", pod_name("cart"), (1, log_line))
