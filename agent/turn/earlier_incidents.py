@@ -12,17 +12,17 @@ from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
 from interlock.agent.incidents.intake import format_incident_title
-from interlock.agent.incidents.memory import IncidentMemory, Occurrence
 from interlock.agent.incidents.memory_index import (
     build_subject_key,
     find_conversations,
     find_titled_conversations,
 )
 from interlock.agent.team.access import INCIDENTS_SYSTEM
+from interlock.agent.team.conversation_access import build_answer_condition
+from interlock.agent.team.memory import IncidentMemory, Occurrence
+from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.agent.turn.own_records import can_send_to_models
 from interlock.agent.turn.state import ActiveTurn
-from interlock.agent.visibility.conversations import build_answer_condition
-from interlock.agent.visibility.triage_readers import keeps_triage_readers
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef

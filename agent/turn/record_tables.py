@@ -14,12 +14,12 @@ from itertools import islice
 from typing import cast
 
 from interlock.agent.source_contract.source import SourceServices
+from interlock.agent.team.conversation_access import build_answer_condition, build_reader_condition
+from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.agent.turn.own_records import can_send_to_models
 from interlock.agent.turn.record_rows import RECORD_KINDS, RecordRow, RecordView
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.conversations import build_answer_condition, build_reader_condition
-from interlock.agent.visibility.triage_readers import keeps_triage_readers
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import format_time

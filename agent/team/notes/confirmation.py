@@ -10,28 +10,29 @@ from typing import TYPE_CHECKING
 from sqlalchemy import Connection, delete, insert, select, update
 
 from interlock.agent.answers.answer import parse_stored_answer
-from interlock.agent.follow_up.incident_link import schedule_incident_update
 from interlock.agent.incidents.answers import load_triage_answer
 from interlock.agent.incidents.fix import Fix
+from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.team.access import can_read_incident
 from interlock.agent.team.notes.model import PROPOSE_TOOL, NoteBasis, parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
+from interlock.agent.team.triage_readers import keeps_namespace_readers
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
-from interlock.agent.visibility.triage_readers import keeps_namespace_readers
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
+from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.erasure import clear_outdated_note_fixes
 from interlock.core.store.retention import ALL_SUBJECTS, Retention
 from interlock.core.store.tables import team_note
 
 if TYPE_CHECKING:
     from interlock.agent.answers.notes import NoteProposal
-    from interlock.agent.incidents.memory import MemoryServices
     from interlock.agent.team.feedback import FeedbackServices
+    from interlock.agent.team.memory import MemoryServices
     from interlock.agent.team.notes.model import Note
     from interlock.core.identity import Principal
     from interlock.core.store.conversations import Turn
@@ -109,7 +110,8 @@ def _save_note(runtime: MemoryServices, person: Principal, proposal: NoteProposa
         if fixed_incident_id:
             fix = {**Fix(proposal.text, "person", person.id).to_json(), "note": proposal.id}
             incidents.update_fields(connection, fixed_incident_id, fix=fix)
-            schedule_incident_update(connection, incidents, fixed_incident_id)
+            jobs = JobQueue(runtime.store, incidents.clock, "")
+            jobs.schedule_job(connection, f"{INCIDENT_JOB_KIND}:{fixed_incident_id}", now)
 
     audit_fields = {
         "principal": person.id,

@@ -12,7 +12,7 @@ from interlock.agent.team.notes.model import PROPOSE_TOOL, Note, parse_note_basi
 from interlock.agent.team.notes.proposal import build_note_proposal
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.team.notes.tools import MAX_SHOWN_NOTES, ProposeNote, TeamNotes
-from interlock.agent.visibility.triage_readers import keeps_triage_readers
+from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.errors import PolicyDenied, StoreFailed
 from interlock.core.policy.egress import can_send_to_provider

@@ -10,8 +10,8 @@ from sqlalchemy import select
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.incidents.memory import IncidentMemory
 from interlock.agent.incidents.triage import MAX_HOURLY_TRIAGES
+from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.team.notes.confirmation import confirm_note, delete_note
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal

@@ -26,12 +26,12 @@ from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import read_stored_question
+from interlock.agent.team.conversation_access import build_reader_condition
 from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
-from interlock.agent.visibility.conversations import build_reader_condition
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.formats.json_view import JsonView

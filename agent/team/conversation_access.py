@@ -1,4 +1,4 @@
-"""Decides who may open a stored turn from outside its conversation. `audience` still decides about its evidence.
+"""Decides who may open a stored turn from outside its conversation. Its evidence has readers of its own.
 
 Threat: memory carries a direct message, a private channel or an unshared page to other people.
 Mechanism: a turn stays where it was asked, unless its channel was public or its owner has shared it.
