@@ -86,6 +86,13 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-memory",
+        "In the lab, faults that recur, look alike or leave no evidence, beside a shell that keeps notes",
+        "evals.lab.memory.proof",
+        servers=True,
+    ),
+    Entry(
+        "proof",
         "lab-tasks",
         "In the lab, the shipped tasks and several steps through the whole gate, and the tasks' admission policy",
         "evals.lab.tasks_proof",

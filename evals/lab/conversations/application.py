@@ -64,10 +64,26 @@ class Application:
                 manifest = _read_app_file("workloads.yaml").replace("@ENVIRONMENT@", environment)
                 namespace = f"payments-{environment}"
                 self.cluster.kubectl("-n", namespace, "apply", "-f-", "-l", selector, stdin=manifest)
-            self.run_kubectl("wait deployment --all -A --for=condition=Available --timeout=400s")
+            for namespace in self.list_namespaces():
+                self.run_kubectl(f"-n {namespace} rollout status deployment --timeout=400s")
         port = free_port()
         self._run_kit_script("forward.sh", "monitoring/prometheus:9090", str(port))
         self.prometheus_url = f"http://127.0.0.1:{port}"
+
+    def list_namespaces(self) -> list[str]:
+        return ["monitoring", *(f"payments-{environment}" for environment in _ENVIRONMENTS)]
+
+    def require_free_namespaces(self) -> None:
+        names = self.cluster.kubectl(
+            "get", "namespace", "--ignore-not-found", "-oname", *self.list_namespaces()
+        )
+        if names.strip():
+            raise LabError(f"the node already has {', '.join(names.split())}: end the run that uses them")
+
+    def remove_namespaces(self) -> None:
+        self.cluster.kubectl(
+            "delete", "namespace", "--ignore-not-found", "--wait=false", *self.list_namespaces()
+        )
 
     def start_fault(self, name: str) -> str:
         """Switch a fault on."""

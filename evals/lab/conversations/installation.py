@@ -26,6 +26,7 @@ from tests.fakes.slack_server import Slack
 _INIT_OPTIONS = (
     "--yes --team ops.example.com --image registry.example.com/interlock:1 --slack "
     "--postgres postgresql://interlock@db.example.com/interlock?sslmode=require "
+    f"--alert-channel {CHANNEL} --alert-audience sre --alert-channel-public "
     f"--issuer https://id.example.com --approvers sre --model {MODEL} --model-url https://models.example.com/v1"
 )
 _CLUSTER = "main"
@@ -66,7 +67,8 @@ class Installation:
     def write_settings(self, endpoints: Endpoints) -> None:
         """Run `init`, apply the chart's roles, and adapt its settings. `chart-settings.yaml` keeps the original."""
         self._run_init()
-        self.cluster.kubectl("create", "namespace", "interlock")
+        namespace = self.cluster.kubectl("create", "namespace", "interlock", "--dry-run=client", "-oyaml")
+        self.cluster.kubectl("apply", "-f-", stdin=namespace)
         self.cluster.kubectl("-n", "interlock", "apply", "-f-", stdin=self._render_templates("rbac", "edits"))
         settings_texts = {
             document["metadata"]["name"]: document["data"]["interlock.yaml"]
@@ -83,7 +85,6 @@ class Installation:
         settings["agent"] |= {"max_seconds": LONGEST_SECONDS, "context_seconds": 120, "source_seconds": 30}
         runbooks = shutil.copytree(APP_FOLDER / "runbooks", self.home / "runbooks")
         settings["knowledge"] = {"folders": [str(runbooks)]}
-        settings["alerts"] = {"channel": CHANNEL}
         self._write_yaml("interlock.yaml", settings)
 
     def restart_service(self) -> str:
@@ -144,7 +145,8 @@ class Installation:
             "api_url": self.slack.api_url,
         }
         settings["agent"]["models"][MODEL] = {"url": endpoints.model_url}
-        prometheus = settings["metrics"]["sources"]["prometheus"]
+        prometheus = next(iter(settings["metrics"]["sources"].values()))
+        settings["metrics"]["sources"] = {"prometheus": prometheus}  # a shared node may have several
         prometheus["url"] = endpoints.prometheus_url
         settings["metrics"]["alertmanagers"] = {
             "alertmanager": prometheus | {"url": endpoints.alertmanager_url}

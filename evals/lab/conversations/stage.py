@@ -21,10 +21,12 @@ from evals.lab.conversations.model import ModelQueue
 from evals.lab.conversations.pages import Pages
 from evals.lab.conversations.timeline import Timeline
 from evals.lab.conversations.workspace import PEOPLE, Workspace
+from evals.lab.gitops import running_node
 from evals.lab.programs import interruptible
 from evals.prove.alerting import alertmanager
+from evals.relay.seat import Json
 from tests.fakes.identity_provider import running_provider
-from tests.fakes.openai_server import serving
+from tests.fakes.openai_server import Reply, serving
 from tests.fakes.slack_server import running_slack
 
 _POLL_SECONDS = 0.5
@@ -133,8 +135,15 @@ class Stage:
 
 
 @contextmanager
-def open_stage(folder: Path, player_folder: Path, cache: Path | None) -> Iterator[Stage]:
-    """Start the node, the application and Interlock, and remove them after the block."""
+def open_stage(
+    folder: Path,
+    player_folder: Path,
+    cache: Path | None,
+    *,
+    application_type: type[Application] = Application,
+    ask_model: Callable[[Json], Reply] | None = None,
+) -> Iterator[Stage]:
+    """Start the node, the application and Interlock, and remove them after the block. A running node is used."""
     home = folder / "service"
     home.mkdir(parents=True)
     timeline = Timeline(folder / "timeline.txt")
@@ -148,17 +157,22 @@ def open_stage(folder: Path, player_folder: Path, cache: Path | None) -> Iterato
         stack.enter_context(serve_commands(player_commands, player_folder / "model"))
         scratch = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="lab-")))
         node_folder = cache.resolve() if cache else scratch / "kit"
-        cluster = stack.enter_context(start_own_node(node_folder, scratch))
+        if (node_folder / "run/kubeconfig").exists():
+            cluster = running_node(node_folder, scratch)
+        else:
+            cluster = stack.enter_context(start_own_node(node_folder, scratch))
         slack = stack.enter_context(running_slack())
         provider = stack.enter_context(running_provider())
-        model_server = stack.enter_context(serving(model.ask_player))
+        model_server = stack.enter_context(serving(ask_model or model.ask_player))
         stack.callback(model.close_queue)
         workspace = Workspace(slack, timeline)
         installation = Installation(cluster, home, slack)
         alert_token = secrets.token_hex(24)
         alertmanager_url = stack.enter_context(alertmanager(home, installation.port, alert_token))
         report("deploying the application")
-        application = Application(cluster, node_folder)
+        application = application_type(cluster, node_folder)
+        application.require_free_namespaces()
+        stack.callback(application.remove_namespaces)
         application.deploy_workloads(alertmanager_port=alertmanager_url.rpartition(":")[2])
         report("starting Interlock")
         endpoints = Endpoints(

@@ -17,6 +17,8 @@ from tests.fakes.slack_server import Slack
 
 CHANNEL = "CPAYMENTS"
 PEOPLE = {"ana": "U0ANA", "ben": "U0BEN", "cy": "U0CY"}
+_UNKNOWN_MEMBER = "U0DEE"
+"""A member of the channel who never signed in."""
 _USERS = PEOPLE | {"interlock": "U0BOT"}
 _NAMES = {user: name for name, user in _USERS.items()}
 
@@ -50,7 +52,8 @@ class Workspace:
         self._last_press: Json = {"channel": CHANNEL}
         self.last_change_time = time.monotonic()
         slack.create_app(build_app_manifest())
-        slack.add_channel(CHANNEL, *_USERS.values(), name="payments-ops")
+        slack.add_user(_UNKNOWN_MEMBER, name="dee", email="dee@example.com")
+        slack.add_channel(CHANNEL, *_USERS.values(), _UNKNOWN_MEMBER, name="payments-ops")
         for person, user in PEOPLE.items():
             slack.add_user(user, name=person, email=f"{person}@example.com")
             slack.add_channel(f"D{user}", user, _USERS["interlock"], kind="im")
