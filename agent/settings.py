@@ -205,7 +205,11 @@ class AgentSettings(LazyModel):
         "limit. Each model then needs an entry in `prices`.",
     )
     max_seconds: float = Field(
-        default=600, gt=0, le=3600, description="The time limit of one whole question, in seconds."
+        default=600,
+        gt=0,
+        le=3600,
+        description="The time limit of one whole question, in seconds. If you do not set it, a service that lacks CPU "
+        "gets up to twice as long.",
     )
     call_seconds: float = Field(
         default=120,

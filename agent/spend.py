@@ -9,6 +9,7 @@ from collections.abc import Callable
 from pydantic import Field
 
 from interlock.agent.settings import AgentSettings, Price
+from interlock.core.stall_clock import STALL_CLOCK, StallClock
 from interlock.core.strict_model import StrictModel
 
 RESERVED_TIME_SHARE, MAX_RESERVED_SECONDS = 0.2, 15.0
@@ -36,8 +37,16 @@ class Spend:
     `stop_reason` is set once a limit is reached. The class is thread-safe.
     """
 
-    def __init__(self, limits: AgentSettings, *, timer: Callable[[], float] = time.monotonic) -> None:
+    def __init__(
+        self,
+        limits: AgentSettings,
+        *,
+        timer: Callable[[], float] = time.monotonic,
+        stall_clock: StallClock = STALL_CLOCK,
+    ) -> None:
         self._limits = limits
+        self._stall_clock = stall_clock
+        self._earlier_stalled_seconds = stall_clock.stalled_seconds
         self._timer = timer
         self._started_at = timer()
         self._lock = threading.Lock()
@@ -70,17 +79,21 @@ class Spend:
         return self._limits
 
     def get_remaining_seconds(self) -> float:
-        """Return the number of seconds until the question's time limit."""
-        return self._limits.max_seconds - self.get_elapsed_seconds()
+        """Return the number of seconds until the question's time limit.
+
+        The default limit leaves out the replica's wait for the processor. Otherwise a starved replica would do all
+        the reading, and then give no answer.
+        """
+        remaining_seconds = self._limits.max_seconds - self.get_elapsed_seconds()
+        if "max_seconds" in self._limits.model_fields_set:
+            return remaining_seconds
+        stalled_seconds = self._stall_clock.stalled_seconds - self._earlier_stalled_seconds
+        return remaining_seconds + min(stalled_seconds, self._limits.max_seconds)
 
     def get_remaining_model_seconds(self) -> float:
         """Return the number of seconds that remain for language model calls."""
-        max_seconds = self._limits.max_seconds
-        return (
-            max_seconds
-            - min(max_seconds * RESERVED_TIME_SHARE, MAX_RESERVED_SECONDS)
-            - self.get_elapsed_seconds()
-        )
+        reserved_seconds = min(self._limits.max_seconds * RESERVED_TIME_SHARE, MAX_RESERVED_SECONDS)
+        return self.get_remaining_seconds() - reserved_seconds
 
     def find_exhaustion_reason(self) -> str:
         """Return the reason why the budget does not allow even a final model call, or '' if it allows one."""
@@ -184,7 +197,7 @@ class Spend:
             return f"{limits.max_tokens} tokens were used up"
         if limits.max_cost_usd is not None and (usage.cost_usd or 0) >= limits.max_cost_usd:
             return f"{limits.max_cost_usd:g} US dollars were used up"
-        if usage.seconds >= limits.max_seconds:
+        if self.get_remaining_seconds() <= 0:
             return f"{limits.max_seconds:g} seconds were used up"
         return ""
 

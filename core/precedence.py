@@ -14,6 +14,7 @@ from contextvars import ContextVar
 
 from interlock.core.cancellation import sleep_unless_stopped
 from interlock.core.context_variables import set_for_block
+from interlock.core.stall_clock import STALL_CLOCK
 
 MAX_WAIT_SECONDS = 10.0
 MAX_FIRST_WAIT_SECONDS = 40.0
@@ -62,7 +63,7 @@ class WaitingPeriod:
         self, max_seconds: float = MAX_WAIT_SECONDS, max_first_seconds: float = MAX_FIRST_WAIT_SECONDS
     ) -> None:
         self._max_seconds = max_seconds
-        self._max_first_seconds = max_first_seconds
+        self._first_deadline = STALL_CLOCK.read_seconds() + max_first_seconds
         self._started_at = time.monotonic()
         self._first_blocks = _RUNNING_BLOCKS.copy()
         self.waited_seconds = 0.0
@@ -74,5 +75,6 @@ class WaitingPeriod:
             self.waited_seconds = time.monotonic() - self._started_at
 
     def _has_ended(self) -> bool:
-        max_seconds = self._max_first_seconds if self._first_blocks & _RUNNING_BLOCKS else self._max_seconds
-        return time.monotonic() - self._started_at >= max_seconds
+        if self._first_blocks & _RUNNING_BLOCKS:
+            return STALL_CLOCK.read_seconds() >= self._first_deadline
+        return time.monotonic() - self._started_at >= self._max_seconds

@@ -19,16 +19,16 @@ class StallClock:
 
     def __init__(self, timer: Callable[[], float] = time.monotonic) -> None:
         self._timer = timer
-        self._stalled_seconds = 0.0
+        self.stalled_seconds = 0.0
         self._ticked_at: float | None = None
 
     def read_seconds(self) -> float:
-        return self._timer() - self._stalled_seconds
+        return self._timer() - self.stalled_seconds
 
     def count_tick(self) -> None:
         now = self._timer()
         if self._ticked_at is not None:
-            self._stalled_seconds += max(now - self._ticked_at - TICK_SECONDS, 0)
+            self.stalled_seconds += max(now - self._ticked_at - TICK_SECONDS, 0)
         self._ticked_at = now
 
     @contextmanager
