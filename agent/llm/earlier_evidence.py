@@ -19,7 +19,7 @@ from interlock.agent.visibility.audience import VisibilityServices, can_all_see_
 from interlock.core.clock import format_time
 from interlock.core.errors import Forbidden, NotFound, StoreFailed
 from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.redaction.marker_numbers import remove_counted_numbers
 from interlock.core.store.conversations import Turn
@@ -94,6 +94,8 @@ def _iter_readable_evidence(
     for ref, owner in list(owners_by_ref.items())[:MAX_ITEMS]:
         with suppress(Forbidden, NotFound, StoreFailed):
             evidence = runtime.evidence.get(ref, owner)
+            if evidence.tool == "sql_query" and _has_remembered_words(evidence):
+                continue
             is_own = owner.id == question.principal.id
             # The text may quote the error of a failed call, which only its owner has seen.
             calls = [call for call in evidence.list_call_records() if not (is_own and call.has_failed)]
@@ -109,3 +111,9 @@ def _iter_readable_evidence(
                 evidence = runtime.evidence.save_copy(evidence, full_text or None, question.principal)
             text = CleanText(remove_counted_numbers(evidence.text))
             yield replace(evidence, text=text, uncut=remove_counted_numbers(full_text))
+
+
+def _has_remembered_words(query_result: Evidence) -> bool:
+    """Like notes, these tables hold colleagues' words, which may be erased and must not steer a later request."""
+    reads = view_json(query_result.data).get_children("reads")
+    return any(read.get_text("table") in ("threads", "incidents") for read in reads)

@@ -26,7 +26,7 @@ from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import read_stored_question
-from interlock.agent.team.conversation_access import build_reader_condition
+from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL, build_reader_condition
 from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
@@ -34,6 +34,7 @@ from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clock import SystemClock, parse_time
+from interlock.core.evidence.gaps import report_gap
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.policy import AuthzRequest
@@ -73,6 +74,8 @@ class Occurrence:
     corrections: list[str] = field(default_factory=list)
     calls: list[CallRecord] = field(default_factory=list)
     origins: Origins = field(default_factory=Origins)
+    is_private: bool = False
+    """Whether it comes from turns that not everybody may open. `calls` do not say that."""
 
     @property
     def has_lesson(self) -> bool:
@@ -99,6 +102,8 @@ class IncidentMemory:
     def list_occurrences(self, since: datetime | None = None, limit: int = 200) -> list[Occurrence]:
         """Return the newest occurrences, including those that have not ended."""
         incidents = self._incidents.list(since=since, limit=_MAX_LISTED_INCIDENTS)
+        if len(incidents) == _MAX_LISTED_INCIDENTS:
+            report_gap("records", "cut", f"incidents before the newest {_MAX_LISTED_INCIDENTS:,}")
         incident_conversations = dict.fromkeys(incident.thread_conversation for incident in incidents)
         with self._runtime.store.read() as connection:
             conversations = list_chat_conversations(connection, self._can_open, since)
@@ -142,6 +147,7 @@ class IncidentMemory:
         query = select(columns.id, is_indexed).where(columns.conversation == conversation, self._can_open)
         with self._runtime.store.read() as connection:
             is_indexed_by_number = dict(connection.execute(query).all())
+            private_turn = connection.execute(query.where(IS_OPEN_TO_ALL.is_not(True))).first()
         turns = self._runtime.conversations.list_turns_of_any_owner(conversation, max_turns=MAX_TURNS)
         open_turns = [turn for turn in turns if turn.number in is_indexed_by_number]
         answers = [turn for turn in open_turns if is_indexed_by_number[turn.number] or _is_revision(turn)]
@@ -149,6 +155,7 @@ class IncidentMemory:
             return None
         cluster = read_stored_question(answers[0]).cluster or self._runtime.clusters.default
         occurrence = Occurrence("", conversation, parse_time(answers[0].at), "reported in chat", cluster)
+        occurrence.is_private = private_turn is not None
         findings = [turn for turn in answers if _is_revision(turn) or not turn.answer.get("note")]
         if findings and not self._add_cause(occurrence, findings):
             return None

@@ -23,6 +23,7 @@ from interlock.agent.team.memory import IncidentMemory, Occurrence
 from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.agent.turn.own_records import can_send_to_models
 from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.visibility.named_readers import build_readers_call
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
@@ -78,6 +79,9 @@ def recall_earlier_incidents(
         occurrences = _select_occurrences(turn, cluster, subject_keys)
         if not occurrences:
             return []
+        for occurrence in occurrences:
+            if occurrence.is_private and not turn.question.shared:  # its owner can share this page later
+                occurrence.calls.append(build_readers_call(turn.runtime, [turn.question.principal]))
         tools = {PAST_INCIDENTS_TOOL: RecalledIncidents(occurrences)}
         runner = turn.runtime.calls(turn.question.principal, turn.conversation, cluster=cluster, more=tools)
         evidence = runner.call_tool(PAST_INCIDENTS_TOOL, {})

@@ -70,9 +70,6 @@ class RecordView:
     def iter_incidents(self) -> Iterator[RecordRow]:
         memory = IncidentMemory(self.runtime, self.readers[0], self.can_open, self.can_use)
         occurrences = memory.list_occurrences(self.scan.start, _MAX_OCCURRENCES)
-        query = select(_TURN.conversation).where(self.can_open, IS_OPEN_TO_ALL.is_not(True)).distinct()
-        with self.runtime.store.read() as connection:
-            private_conversations = set(connection.scalars(query))
         for occurrence in occurrences:
             cells = {
                 **vars(occurrence),
@@ -80,7 +77,7 @@ class RecordView:
                 "changes": "\n".join(occurrence.changes),
                 "corrections": "\n".join(occurrence.corrections),
             }
-            if not occurrence.incident and occurrence.conversation in private_conversations:
+            if occurrence.is_private:
                 occurrence.calls.append(self._readers_call)
             yield RecordRow(occurrence.at, cells, occurrence.calls, occurrence.origins)
         if len(occurrences) == _MAX_OCCURRENCES:

@@ -13,6 +13,7 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.triage import MAX_HOURLY_TRIAGES
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.team.notes.confirmation import confirm_note, delete_note
+from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
@@ -184,3 +185,23 @@ def test_new_names_get_turns_until_the_budget_of_the_incident_is_used(product):
         incident = run_incident(app, "", f"Name{number}", ends=False)
     assert incident.triages == MAX_HOURLY_TRIAGES
     assert "ask in its thread" in incident.problem
+
+
+def test_a_page_that_repeats_a_private_fault_has_no_other_reader(product):
+    app = product()
+    app.says = "The zebra deal floods cart."
+    app.ask("why is cart failing?", ANA, conversation="cv_private")
+    confirm_fix(app, "cv_private")
+    app.says = "It was the zebra deal."
+    app.ask("why is cart failing?", ANA, conversation="cv_page")
+    answer = app.runtime.conversations.find_latest_turn("cv_page").answer
+    assert [can_see_answer(app.runtime, reader, answer) for reader in (ANA, BO)] == [True, False]
+
+
+def test_a_triage_queries_incidents_and_stays_visible(product):
+    app = product(policy=ACCESS)
+    run_incident(app, "The import floods the ledger.", "Slow", "vault", "ledger")
+    app.calls = (("sql_query", {"query": "SELECT upper(cause) FROM incidents"}),)
+    incident = run_incident(app, "A cause.", ends=False)
+    assert any("FLOODS THE LEDGER" in messages[-1].text for messages, *_ in app.heard)
+    assert IncidentClient(app.runtime).get(BO, incident.id).brief

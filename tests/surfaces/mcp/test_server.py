@@ -158,7 +158,7 @@ def test_every_result_holds_to_the_schema_that_was_listed(serve: Any, wire: Any)
         "kubernetes_list": PODS,
         "kubernetes_get": {"kind": "deployment", "name": "checkout-api"},
         "kubernetes_events": {},
-        "sql_query": {"query": "SELECT count(*) FROM pods"},
+        "sql_query": {"query": "SELECT count(*) FROM pods, threads"},
         "runbook_search": {"query": "OOMKilled"},
         "request_change": {"action": "rollout-restart", "reason": "test", "args": {
             "cluster": "replay", "namespace": "checkout", "name": "checkout-api", "kind": "Deployment"}},
