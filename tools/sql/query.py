@@ -35,12 +35,8 @@ metrics('PromQL, or a question of metrics_measure', minutes := N (required; 0: n
 plan('workspace or attached file'): address, module, type, action (no-op, read, create, update, replace, delete); a \
 file also has before, after
 file('NAME'): an attached CSV, Excel, JSON (all typed) or log. evidence('E3'): an earlier result
-Interlock's own records, each with ts (limit it):
-incidents: id, title, ended_at, cause, fix, changes, corrections, conversation
-changes: id, state, namespace, request, requesters, verdict, details, conversation
-threads (each answer): conversation, channel, person, question, brief, answer
-versions, versions('KIND'): kind, namespace, name, change, program, diff, doc, outcome (of a deleted Job)
-usage (each answer): kind (question, triage, advice), person, model, cost_usd, input_tokens, seconds, rated_up, rated_down
+Own records (limit ts): incidents (title, cause, fix), changes (state, details), threads (person, question, answer), \
+versions (namespace, name, diff, doc), usage (kind, cost_usd, rated_down)
 Use the column cluster to read all clusters. Also: labels->>'team', quantity('2Gi'), quantile_cont(x, 0.95), now() in UTC"""
 
 
@@ -57,7 +53,7 @@ class SqlQuery(TypedTool[SqlArgs, SqlResult]):
     title = "Compute with SQL"
     description = (
         "Counts, adds up, ranks and joins exactly, in DuckDB's SQL. Use it for every calculation over many rows. "
-        "It reads objects, logs, metrics, plans, attached files, and Interlock's own records for a handover, a postmortem or its cost. An unknown column or key is answered with the known ones."
+        "It reads objects, logs, metrics, plans, attached files, and Interlock's own records: for a handover, a postmortem or its cost. An unknown column or key is answered with the known ones."
     )
     systems = ("sql",)
     argument_uses = (("query", "redacted"),)

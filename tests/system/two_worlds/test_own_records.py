@@ -29,7 +29,11 @@ TEXT_BY_TABLE = {
 
 def enable_changes(stage):
     approvals = {"enabled": True, "url": "https://approvals.example.com"}
-    return {"approvals": approvals, "policy": {"bundle": str(bundle(stage.folder / "policy"))}}
+    return {
+        "identity": {"people": {ANA: ["ana@example.com"]}},
+        "approvals": approvals,
+        "policy": {"bundle": str(bundle(stage.folder / "policy"))},
+    }
 
 
 def plant_records(world):
