@@ -45,7 +45,12 @@ from interlock.approvals.policy.source_readers import (
 )
 from interlock.approvals.reader import ChangeReader, build_displayable_change
 from interlock.approvals.registry import find_action
-from interlock.approvals.state.changes import HIDDEN_REASON_NOTICE, Change, list_shown_namespaces
+from interlock.approvals.state.changes import (
+    HIDDEN_REASON_NOTICE,
+    REPLACEMENT_NOTE_PREFIX,
+    Change,
+    list_shown_namespaces,
+)
 from interlock.approvals.state.holds import RELEASE_EVENT, read_holding_messages
 from interlock.approvals.state.prediction import Prediction
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
@@ -418,6 +423,20 @@ class ChangeClient(ChangeViewer):
     def is_change_withdrawn(self, change: Change) -> bool:
         """Return whether a requester has withdrawn the change, even if its state is still open."""
         return any(entry.event == WITHDRAW_EVENT for entry in self._change_store.read_history(change.id))
+
+    def read_replacements(self, conversation: str) -> dict[str, str]:
+        """Return the id of the request that corrects each withdrawn one of a conversation, oldest first."""
+        if not conversation:
+            return {}
+        rows = self._change_store.list_changes_in_states(
+            ("REQUESTED", "PROPOSED", "REVOKED"), conversation=conversation
+        )
+        return {
+            row.id: entry.note.removeprefix(REPLACEMENT_NOTE_PREFIX)
+            for row in sorted(rows, key=lambda row: row.requested_at)
+            for entry in self._change_store.read_history(row.id)
+            if entry.event == WITHDRAW_EVENT and entry.note.startswith(REPLACEMENT_NOTE_PREFIX)
+        }
 
     def can_request_change(self, principal: Principal, scope: ActionScope) -> bool:
         """Return whether the policy lets the principal request this. Raises PolicyDenied if it cannot decide."""

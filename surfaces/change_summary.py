@@ -203,7 +203,8 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
         for finding in summary.findings[1:]
     ]
     opening_lines += _list_first_lines(other_findings, limit=_MAX_FINDINGS, noun="finding")
-    opening_lines.append(_fit_line(summary.sentence if summary.lead else summary.request_line))
+    is_detail_listed = summary.lead or change.action in _ACTIONS_THAT_SET_VALUES
+    opening_lines.append(_fit_line(summary.sentence if is_detail_listed else summary.request_line))
     closing_lines = _list_first_lines(
         [format_team_note(note, names) for note in notes], limit=_MAX_NOTES, noun="team note"
     )
@@ -211,7 +212,7 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
         closing_lines.append(HIDDEN_REASON_NOTICE)
     elif summary.reason:
         reason = shorten_with_ellipsis(" ".join(summary.reason.split()), _MAX_LINE_LENGTH)
-        closing_lines.append(f"Reason given, which nobody checked: “{reason}”")
+        closing_lines.append(f"Unchecked reason: “{reason}”")
     if card is None:
         return [*opening_lines, *closing_lines]
     if card.break_glass:
@@ -239,15 +240,21 @@ def format_team_note(note: Note, names: DisplayNames) -> str:
 
 
 def format_request_conditions(change: Change, names: DisplayNames) -> list[str]:
-    """Return the small print of a request: its risk, and who approves. The page has the ids and what it touches."""
+    """Return the small print of a request: its risk, its target, and who approves. The page has the whole rule."""
     if not (card := change.card):
         return []
     # Anybody can choose a display name, so the person who asked keeps their id.
-    requesters = "".join(map(names.format_name_with_id, change.requesters[:1]))
+    requester_id = "".join(change.requesters[:1])
     lines = [
-        f"Risk {card.risk}; needs {card.quorum}; expires {change.expires_at:%Y-%m-%d %H:%M} UTC",
-        f"Requested by {requesters}{' (automation)' if card.automated else ''}",
+        f"Risk {card.risk}",
+        card.target,
+        f"From {requester_id}{' (automation)' if card.automated else ''}",
     ]
+    need = JsonView(card.need)
+    lines += [f"Needs one of {group}" for group in need.get_string_list("groups")]
+    channels = need.get_string_list("channels")
+    if channels and "web" not in channels:
+        lines.append(f"Decide over {' or '.join(channels)}")
     if card.owner_groups:
         lines.append(f"Owners: {card.owner_names}")
     if change.approvers and change.approvers.known_ids:

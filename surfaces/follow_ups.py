@@ -23,7 +23,7 @@ def create_follow_up_worker(runtime: Runtime) -> FollowUpWorker | None:
 
     change_client = runtime.approvals.change_client
     approvers = _open_slack_approvers(runtime, change_client)
-    update_approvers = approvers.add_advice if approvers else None
+    update_approvers = approvers.refresh_requests if approvers else None
     return FollowUpWorker(runtime, change_client, SystemClock(), approvers, update_approvers)
 
 

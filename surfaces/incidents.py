@@ -74,12 +74,9 @@ def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> st
     time_text = f"{event.at:%H:%M} UTC"
     if event.kind == "resolved":
         time_text = f"{incident.ended_at or event.at:%H:%M} UTC"
-        return "\n".join(
-            [
-                f"Resolved at {time_text}, {format_short_age(incident.ended_at or event.at, incident.began_at)} after it began.",
-                *_describe_current_or_past_fix(incident),
-            ]
-        )
+        duration = format_short_age(incident.ended_at or event.at, incident.began_at)
+        # The first message names the fix, and is edited when the verdict comes.
+        return f"Resolved at {time_text}, {duration} after it began."
     return f"Firing again since {time_text}."
 
 

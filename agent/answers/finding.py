@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 
-from pydantic import JsonValue
+from pydantic import Field, JsonValue
 
 from interlock.agent.answers.charts import ChartMark
 from interlock.core.clusters.objects import ObjectRef
@@ -18,6 +18,15 @@ If you find that this thread's fault has another cause than an earlier answer ga
 incident, cite systems and no chat, and end with the line `Revised: cause` (in English). That corrects the incident's record.
 """
 REVISION_LINE_PATTERN = re.compile(r"(?m)^[*`]{0,2}Revised:\*{0,2} cause[*`. ]{0,4}$\n?")
+
+
+class QuotedLine(StrictModel):
+    """A line of a file with its indentation. `evidence` is a display id."""
+
+    path: str
+    number: int
+    text: str
+    evidence: str
 
 
 class Finding(StrictModel):
@@ -36,6 +45,8 @@ class Finding(StrictModel):
     """What is left to do after `origin` was mended in the cluster only."""
     is_revision: bool = False
     """Whether its answer replaces the earlier findings of the conversation."""
+    quoted_lines: dict[str, list[QuotedLine]] = Field(default_factory=dict)
+    """The lines of code and of the runbook that the answer quotes, by the title of their section."""
 
 
 def read_stored_finding(answer: Mapping[str, JsonValue]) -> Finding | None:

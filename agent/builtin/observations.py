@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import datetime
 
-from interlock.agent.builtin.intents.knowledge import fetch_runbook_section
+from interlock.agent.builtin.intents.knowledge import fetch_matching_code_section, fetch_runbook_section
 from interlock.agent.builtin.model import ParsedQuestion, Reply, Section, Statement, drop_none_statements
 from interlock.agent.builtin.situation import Situation, Sources
 from interlock.agent.builtin.wording import describe_problem, describe_unrelated_problems
@@ -14,7 +14,7 @@ from interlock.agent.context.comparison import SubjectComparison
 from interlock.agent.context.ended_harm import find_ending_change
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
-from interlock.agent.context.suspect_change import read_suspect_sources, suggest_rollback
+from interlock.agent.context.suspect_change import get_value_in_code, read_suspect_sources, suggest_rollback
 from interlock.agent.context.suspects import is_only_logged_warning, parse_symptom_start_time
 from interlock.core.text.wording import format_name_list, format_time_of_day, truncate_words_with_ellipsis
 from interlock.tools.compare.headline import describe_difference, list_derived_values
@@ -81,11 +81,17 @@ def name_suspect_of_alert(reply: Reply, situation: Situation, reader: Reader) ->
 
 
 def _cite_suspect_sources(reply: Reply, comparison: SubjectComparison) -> Reply:
-    sources = read_suspect_sources(comparison.find_suspect(), comparison)
+    suspect = comparison.find_suspect()
+    sources = read_suspect_sources(suspect, comparison)
     runbook = fetch_runbook_section(comparison.reader, sources.runbook_query)
-    # The runbook of the checks is about failing pods, not about this difference.
-    other_sections = (section for section in reply.sections if not section.quoted_markdown)
-    sections = (*other_sections, runbook, Section("Sources", sources.facts))
+    new_value = get_value_in_code(suspect.change) if suspect and suspect.change else ""
+    code_query = suspect.subject.name if suspect and new_value else ""
+    code = fetch_matching_code_section(comparison.reader, code_query, [new_value], needs_value=True)
+    # The runbook and the code of the checks are about the failing pods, not about the suspect.
+    other_sections = (
+        section for section in reply.sections if not section.quoted_markdown and section.title != code.title
+    )
+    sections = (*other_sections, runbook, code, Section("Sources", sources.facts))
     return replace(reply, parts=sources.build_parts(), sections=sections)
 
 

@@ -444,7 +444,11 @@ class ChangeFollower:
                 progress, symptom, change.namespace, tool_runner, self._clock
             )
             if has_ended and not (state and state.has_ended):
-                state = PresentState(at=now, reading=describe_symptom_recovery(symptom, change.namespace))
+                state = PresentState(
+                    at=now,
+                    reading=describe_symptom_recovery(symptom, change.namespace),
+                    is_for_all_askers=True,
+                )
         targets = list(filter(None, list_step_targets(change)))
         if has_ended and find_stop_doubt(tool_runner, symptom, targets, change.namespace).reason:
             has_ended = False

@@ -9,6 +9,7 @@ from interlock.agent.follow_up.measurement import describe_value
 from interlock.agent.follow_up.report import ReportServices
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_answer
 from interlock.agent.visibility.call_records import add_call_records
+from interlock.agent.visibility.restricted_text import can_all_askers_see
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress
 from interlock.approvals.state.symptoms import SymptomProbe
@@ -42,13 +43,17 @@ def build_measured_state(
     """Describe the sample that was just taken, or say that there is none."""
     calls = [call for result in evidence for call in result.list_call_records()]
     call_records = add_call_records({}, (), calls, ObjectNames(), runtime.sources)
+    state = PresentState(
+        at=now,
+        reading=f"{probe.title}: not read",
+        call_records=call_records,
+        is_for_all_askers=can_all_askers_see(runtime, calls),
+    )
     if not progress.samples or progress.samples[-1].at != now:
-        return PresentState(at=now, reading=f"{probe.title}: not read", call_records=call_records)
+        return state
     value = progress.samples[-1].value
     has_ended = not probe.compute_excess(value)
-    return PresentState(
-        at=now, reading=describe_value(probe, value), has_ended=has_ended, call_records=call_records
-    )
+    return state.model_copy(update={"reading": describe_value(probe, value), "has_ended": has_ended})
 
 
 def record_present_state(progress: Progress, state: PresentState | None) -> Progress:

@@ -35,6 +35,7 @@ from interlock.agent.question.model import read_stored_question
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
+from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.state.targets import RECORD_PERIOD
@@ -196,7 +197,7 @@ def submit_request(
     corrected_changes = [earlier for earlier in record.changes if is_correction(change, earlier)]
     corrected_changes += old_drafts
     replaced_ids = []
-    note = f"replaced by {change.id}" if change.is_open else "a requester asked for another value"
+    note = REPLACEMENT_NOTE_PREFIX + change.id if change.is_open else "a requester asked for another value"
     for earlier in corrected_changes:
         if withdraw_own_request(
             runtime, record.reader, earlier, record.conversation, note=note, stops_run=True

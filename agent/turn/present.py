@@ -32,6 +32,7 @@ from interlock.agent.charts.results import build_named_tables, iter_result_notic
 from interlock.agent.charts.selection import ChartSources, build_answer_charts
 from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.incidents.finding import derive_finding
+from interlock.agent.incidents.quoted_files import collect_quoted_lines
 from interlock.agent.offers.drafts import offer_draft
 from interlock.agent.offers.fix_tool import build_checked_offers
 from interlock.agent.offers.followed_runbook import is_team_runbook
@@ -48,7 +49,7 @@ from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.evidence.model import Evidence, FileLocator
 from interlock.core.evidence.provenance import CLUSTER_PREFIX
-from interlock.core.formats.json_view import view_json
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.source_outages import limit_source_wait
 
 NO_MODEL_MESSAGE = "no language model is configured: fixed checks ran and sources are quoted"
@@ -313,7 +314,13 @@ def _derive_turn_finding(
     new_evidence = [evidence for evidence in cited_evidence if evidence.id not in turn.evidence.earlier_ids]
     answer = parse_stored_answer({"mode": turn.mode, "brief": reply.brief, "answer": reply.text})
     answer = answer.model_copy(update={"claims": reply.claims, "verdict": verdict, "evidence": new_evidence})
-    return derive_finding(answer, lambda evidence: view_json(data_by_id[evidence.id]), turn.prompt_time)
+
+    def load_data(evidence: Shown) -> JsonView:
+        return view_json(data_by_id[evidence.id])
+
+    finding = derive_finding(answer, load_data, turn.prompt_time)
+    answer = answer.model_copy(update={"sections": reply.sections, "evidence": cited_evidence})
+    return finding.model_copy(update={"quoted_lines": collect_quoted_lines(answer, load_data)})
 
 
 def _build_charts(

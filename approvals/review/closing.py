@@ -14,6 +14,7 @@ from interlock.approvals.policy.checks import (
 )
 from interlock.approvals.policy.effective_policy import EffectivePolicy, PolicyLoader
 from interlock.approvals.registry import find_action
+from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX
 from interlock.approvals.state.proposal import (
     Proposal,
     parse_stored_request,
@@ -81,7 +82,9 @@ def revoke_replaced_proposals(change_store: ChangeStore, proposal: Proposal) -> 
                 suppress(TransitionNotAllowed),
                 change_store.open_transaction(row.id) as transaction,
             ):
-                transaction.apply_transition("revoke", actor=SYSTEM_ACTOR, note=f"replaced by {proposal.id}")
+                transaction.apply_transition(
+                    "revoke", actor=SYSTEM_ACTOR, note=REPLACEMENT_NOTE_PREFIX + proposal.id
+                )
 
 
 def _close_matching_changes(

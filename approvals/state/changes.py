@@ -23,6 +23,8 @@ from interlock.core.policy.restricted_text import RestrictedText
 
 NOT_WORKING_NOTE = "made and not working"
 """The note on a change that was applied but whose pods do not run."""
+REPLACEMENT_NOTE_PREFIX = "replaced by "
+"""The stored note of a corrected request is this prefix and the id of the new one."""
 HIDDEN_REASON_NOTICE = "The reason is hidden here, because it may repeat data that not every reader may see."
 
 

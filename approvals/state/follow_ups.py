@@ -144,6 +144,8 @@ class PresentState(StrictModel):
     reading: str
     has_ended: bool = False
     call_records: dict[str, JsonValue] = Field(default_factory=dict)
+    is_for_all_askers: bool = False
+    """As in `RestrictedText`, for a service that has no sources to ask."""
 
     @property
     def text(self) -> str:

@@ -20,6 +20,8 @@ class AuditSelection:
     principal: str = ""
     first_day: date | None = None
     last_day: date | None = None
+    kind_prefix: str = ""
+    before_seq: int | None = None
 
 
 def find_audit_records(audit_log: AuditLog, selection: AuditSelection, limit: int) -> list[Record]:
@@ -30,6 +32,10 @@ def find_audit_records(audit_log: AuditLog, selection: AuditSelection, limit: in
         query = query.where(record_day >= selection.first_day.isoformat())
     if selection.last_day:
         query = query.where(record_day <= selection.last_day.isoformat())
+    if selection.kind_prefix:
+        query = query.where(audit.c.kind.startswith(selection.kind_prefix, autoescape=True))
+    if selection.before_seq is not None:
+        query = query.where(audit.c.seq < selection.before_seq)
     if selection.principal:
         pseudonyms_by_name = {name: pseudonym for pseudonym, name in audit_log.names().items()}
         if selection.principal not in pseudonyms_by_name:

@@ -175,6 +175,15 @@ class ThreadStore:
         with self._store.read() as connection:
             return {row.key: Thread(row.channel, row.root) for row in connection.execute(query)}
 
+    def transfer_post(self, old_key: str, new_key: str) -> None:
+        """Give a sent message another key, unless that key is in use."""
+        with self._store.write() as connection:
+            if connection.execute(select(posted).where(posted.c.key == new_key)).first() is None:
+                sent_post_update = update(posted).where(
+                    posted.c.key == old_key, posted.c.message.is_not(None)
+                )
+                connection.execute(sent_post_update.values(key=new_key))
+
     def mark_post_sent(self, key: str, message_id: str) -> None:
         """Record that the post was sent, and store its message id."""
         with self._store.write() as connection:

@@ -79,6 +79,8 @@ class RequestChangeTool(McpTool):
 
     def call(self, caller: McpCaller, args: Args, report_progress: ProgressCallback) -> CallToolResult:
         """Request the change as the caller, and return its state and approval link."""
+        from interlock.surfaces.git_warning import load_git_warning, store_git_warning
+
         change_request = validate_tool_arguments(self.descriptor.name, ChangeRequestArgs, args)
         change_client = require_change_client(self._get_change_client)
         runtime = self._get_runtime()
@@ -92,9 +94,10 @@ class RequestChangeTool(McpTool):
         )
         self._on_requested(change)
         url = build_decision_url(change, change_client, runtime, caller)
-        return build_sized_result(
-            _build_change_reply(change, url, is_demo=bool(runtime.demo)), runtime, caller
-        )
+        store_git_warning(runtime, change, caller.principal)
+        git_warning = load_git_warning(runtime, [caller.principal], change)
+        reply = _build_change_reply(change, url, git_warning, is_demo=bool(runtime.demo))
+        return build_sized_result(reply, runtime, caller)
 
 
 def build_decision_url(change: Change, client: ChangeClient, runtime: Runtime, caller: McpCaller) -> str:
@@ -128,12 +131,14 @@ def _complete_action_args(request: ChangeRequestArgs, runtime: Runtime) -> dict[
     return args
 
 
-def _build_change_reply(change: Change, url: str, *, is_demo: bool) -> Reply:
+def _build_change_reply(change: Change, url: str, git_warning: str, *, is_demo: bool) -> Reply:
     status = replace(change, card=None).render_text(url, is_demo=is_demo)
     if is_demo and change.state == "PROPOSED":
         command = " ".join(["interlock", *list_approval_arguments(change.id, change.digest)])
         status += f"\n{RECORDING_NOTICE} The user approves it in a terminal: {command}"
     card = change.card.render_text() if change.card else ""
+    if git_warning:
+        card += f"\n{git_warning}"
     fields: dict[str, JsonValue] = {
         "id": change.id,
         "state": change.state,

@@ -17,6 +17,7 @@ from starlette.concurrency import run_in_threadpool
 
 from interlock import __version__
 from interlock.agent.composition.cluster_watches import ClusterWatches
+from interlock.agent.follow_up.present_state import load_present_state
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.worker import IncidentWorker
 from interlock.agent.runtime import Runtime
@@ -264,6 +265,7 @@ def _add_page_routes(
         list_notes,
         after_decision=after_decision,
         render_finding=render_finding,
+        load_present_state=partial(load_present_state, chat.runtime),
         render_advice=partial(render_change_advice, chat.runtime),
     )
     app.include_router(change_pages.build_router())

@@ -8,7 +8,7 @@ error responses are the same as those of `interlock serve`.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
 from pathlib import Path
@@ -19,9 +19,11 @@ from starlette.concurrency import run_in_threadpool
 from interlock import __version__
 from interlock.approvals.bootstrap import Approvals, resolve_signing_key_path
 from interlock.approvals.settings import ApprovalsSettings
+from interlock.approvals.state.changes import Change
+from interlock.approvals.state.follow_ups import FollowUpStore, PresentState
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
-from interlock.core.identity import local_principal
+from interlock.core.identity import Principal, local_principal
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.key_files import read_key_file
 from interlock.core.policy.active_policy import build_scim_directory
@@ -46,6 +48,17 @@ from interlock.surfaces.http.pages.sign_in import SignInPages
 from interlock.surfaces.http.probes import build_probe_router
 from interlock.surfaces.http.request_log import RequestLog
 from interlock.surfaces.serve_settings import ServeSettings
+
+
+def load_unrestricted_state(
+    store: Store, policy: PolicySettings, _readers: Sequence[Principal], change: Change
+) -> PresentState | None:
+    """Return the last check of an open change, if every asker may see it. This service cannot ask its source."""
+    if not change.is_open or policy.bundle:
+        return None
+    progress, _ = FollowUpStore(store, SystemClock()).get(change.id)
+    state = progress.present_state
+    return state if state and state.is_for_all_askers else None
 
 
 def create_approvals_app(
@@ -99,7 +112,14 @@ def create_approvals_app(
     backends = ChangeBackends(approvals.change_client, approvals.workflow)
     app.include_router(ChangesApi(backends, auth).build_router())
     render_advice = partial(render_advice_link, serve_settings.advice_url)
-    change_pages = ChangePages(backends, auth, Site(APPROVALS_NAV_ITEMS), render_advice=render_advice)
+    load_present_state = partial(load_unrestricted_state, store, settings.get_section(PolicySettings))
+    change_pages = ChangePages(
+        backends,
+        auth,
+        Site(APPROVALS_NAV_ITEMS),
+        render_advice=render_advice,
+        load_present_state=load_present_state,
+    )
     app.include_router(change_pages.build_router())
     if auth.login_router:
         app.include_router(auth.login_router)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from interlock.agent.advice.model import Advice
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.decisions import Decision
+from interlock.core.text.wording import join_first_names
 from interlock.surfaces.slack.blocks import build_footnote_block, build_text_block
 from interlock.surfaces.slack.rich_text import Block
 
@@ -14,12 +15,20 @@ def build_advice_blocks(advice: Advice | None) -> list[Block]:
     if advice is None:
         return []
     if not advice.concerns:
-        return [build_footnote_block(f"{advice.heading}. {advice.footnote}".strip())]
+        return [build_footnote_block(_summarize_advice(advice))]
     blocks = [build_text_block(advice.heading, bold=True)]
     for number, concern in enumerate(advice.concerns, start=1):
         blocks.append(build_text_block(f"Concern {number}: {concern.consequence}"))
         blocks.append(build_footnote_block(f"{concern.source_note}\n{concern.memory_note}".strip()))
     return [*blocks, build_footnote_block(advice.footnote)]
+
+
+def _summarize_advice(advice: Advice) -> str:
+    if advice.state != "finished":
+        return f"{advice.heading}."
+    written_at = f", {advice.written_at:%Y-%m-%d %H:%M} UTC" if advice.written_at else ""
+    summary = f"{advice.heading} (a model{written_at})."
+    return f"{summary} Not read: {join_first_names(advice.unread)}." if advice.unread else summary
 
 
 def list_unwarned_approvals(change: Change, advice: Advice | None) -> list[Decision]:

@@ -18,6 +18,7 @@ from pydantic import JsonValue
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, parse_stored_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
 from interlock.agent.incidents.question_context import add_incident_context
+from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.discussion import ChannelContent
 from interlock.agent.question.model import Question
@@ -42,6 +43,7 @@ from interlock.surfaces.answers import format_answer_notices, split_brief_into_l
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import (
     Button,
+    build_footnote_block,
     build_text_message,
     insert_answer_parts,
     insert_before_buttons,
@@ -72,6 +74,7 @@ from interlock.surfaces.slack.thread_reader import ThreadReader
 ANSWERED_PRIVATELY_MESSAGE = (
     "The answer went to {name} alone: not everybody in this channel may see what it rests on."
 )
+PRIVATE_ANSWER_NOTE = "Not everybody in the channel may see this."
 EMPTY_QUESTION_MESSAGE = "Ask me what is wrong, for example: why does checkout fail?"
 NOTHING_TO_STOP_MESSAGE = "No question of yours is running here."
 MOVED_TO_DM_MESSAGE = "I cannot look at the conversation in which you asked, so I answer here."
@@ -551,16 +554,22 @@ class Answerer:
         """Post the answer in the thread.
 
         If some readers of the channel may not see it, or the readers are unknown, send it only to the
-        requester and say so in the thread.
+        requester and say so in the thread. A channel with a declared audience expects that, and gets no notice.
         """
         content = build_answer_message(self._runtime, turn)
         if is_summary and question.read_discussion:
             link_message_times(content, question.read_discussion().messages)
         if question.via != "direct" and not self._can_all_readers_see(thread.channel, person, turn):
             direct_thread = Thread(self._poster.open_direct_channel(question.user))
-            posted = self._poster.post_content_once(direct_thread, content, key=f"{question.key}:alone")
+            is_expected = thread.channel in self._runtime.settings.get_section(AlertsSettings).audiences
+            if is_expected:
+                content = insert_before_buttons(content, [build_footnote_block(PRIVATE_ANSWER_NOTE)])
+            key = f"{question.key}:answer" if is_expected else f"{question.key}:alone"
+            posted = self._poster.post_content_once(direct_thread, content, key=key)
             if not is_summary:
                 self._threads.get_or_create_conversation(posted.thread, turn.conversation)
+            if is_expected:
+                return
             content = build_text_message(
                 ANSWERED_PRIVATELY_MESSAGE.format(name=self._people.get_display_name(question.user)),
                 bold=False,

@@ -15,6 +15,7 @@ from itertools import islice
 from pydantic import JsonValue
 
 from interlock.agent.advice.stored import has_stored_advice, load_advice
+from interlock.agent.follow_up.present_state import load_present_state
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
@@ -32,6 +33,7 @@ from interlock.core.identity.settings import IdentitySettings
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.text.wording import format_time_of_day
+from interlock.surfaces.git_warning import load_git_warning, store_git_warning
 from interlock.surfaces.slack.advice import (
     build_advice_blocks,
     describe_late_concern,
@@ -43,6 +45,7 @@ from interlock.surfaces.slack.changes import build_change_message, build_change_
 from interlock.surfaces.slack.channels import MAX_READERS
 from interlock.surfaces.slack.people import SlackPeople
 from interlock.surfaces.slack.poster import SlackPoster
+from interlock.surfaces.slack.replaced_requests import find_replacement, list_replaced_ids
 from interlock.surfaces.slack.service import build_slack_user_resolver
 from interlock.surfaces.slack.settings import SlackSettings
 
@@ -68,23 +71,46 @@ class SlackApprovers:
         Its owners come first, and are asked alone if they are enough. Then come the members of the channel in
         which the change was requested.
         """
+        if find_replacement(self._client, change):
+            return
+        self._take_over_requests(change)
+        self.refresh_requests(change)
         self._send_approval_requests(change, prefers_owners=True)
+        if store_git_warning(self._runtime, change):
+            self.refresh_requests(change)
 
     def add_advice(self, change: Change) -> None:
         """Add the advice to the requests that were sent before it was ready, and warn those who have voted."""
-        prefix = _build_approver_post_prefix(change)
+        self.refresh_requests(change)
+        self._warn_voters(self._load_shown_change(change))
+
+    def refresh_requests(self, change: Change) -> None:
+        """Show the present state of a waiting change in the requests that were sent."""
+        users = self._list_asked_users(change.id)
+        if not users:
+            return
         shown_change = self._load_shown_change(change)
-        for key in (
-            self._threads.find_post_threads_by_prefix(prefix) if shown_change.state == "PROPOSED" else ()
-        ):
-            user = key.removeprefix(prefix)
+        for user in users if shown_change.state == "PROPOSED" else ():
             with suppress(BadInput):
-                posted = self._poster.find_posted_message(key)
-                if posted and self._resolve_eligible_approver_id(user, _omit_votes(change)):
-                    self._poster.replace_message_content(posted, self._build_request(shown_change, user))
-        self._warn_voters(shown_change)
+                content = self._build_closed_request(change)
+                if self._resolve_eligible_approver_id(user, _omit_votes(change)):
+                    content = self._build_request(shown_change, user)
+                if posted := self._poster.find_posted_message(_build_approver_post_prefix(change.id) + user):
+                    self._poster.replace_message_content(posted, content)
         if self._client.get_redacted_change(change.id).state != shown_change.state:  # decided meanwhile
             self.close_approval_request(change)
+
+    def _list_asked_users(self, change_id: str) -> list[str]:
+        prefix = _build_approver_post_prefix(change_id)
+        return [key.removeprefix(prefix) for key in self._threads.find_post_threads_by_prefix(prefix)]
+
+    def _take_over_requests(self, change: Change) -> None:
+        """Reuse the direct messages of the requests that this change corrects, and close any that are left."""
+        for replaced_id in list_replaced_ids(self._client, change):
+            old_prefix = _build_approver_post_prefix(replaced_id)
+            for user in self._list_asked_users(replaced_id):
+                self._threads.transfer_post(old_prefix + user, _build_approver_post_prefix(change.id) + user)
+            self._close_messages(self._client.get_redacted_change(replaced_id))
 
     def _warn_voters(self, change: Change) -> None:
         """Send a late concern as a new message, because Slack notifies nobody of an edit."""
@@ -116,7 +142,7 @@ class SlackApprovers:
                     self._poster.post_content_once(
                         Thread(self._poster.open_direct_channel(user)),
                         content,
-                        key=_build_approver_post_prefix(change) + user,
+                        key=_build_approver_post_prefix(change.id) + user,
                     )
         if not had_advice and has_stored_advice(self._runtime, change):
             self.add_advice(change)
@@ -133,6 +159,8 @@ class SlackApprovers:
             names=load_display_names(self._runtime.store, self._runtime.people),
             notes=list_notes_about_change(self._runtime, [approver], change),
             advice=load_advice(self._runtime, [approver], change),
+            present_state=load_present_state(self._runtime, [approver], change),
+            git_warning=load_git_warning(self._runtime, [approver], change),
         )
 
     def send_expiry_reminder(self, change: Change) -> None:
@@ -142,9 +170,9 @@ class SlackApprovers:
             text, build_change_page_buttons(change, self._client.build_approval_page_url(change))
         )
         for key, thread in self._threads.find_post_threads_by_prefix(
-            _build_approver_post_prefix(change)
+            _build_approver_post_prefix(change.id)
         ).items():
-            user = key.removeprefix(_build_approver_post_prefix(change))
+            user = key.removeprefix(_build_approver_post_prefix(change.id))
             with suppress(BadInput):
                 if self._resolve_eligible_approver_id(user, change):
                     self._poster.post_content_once(thread, content, key=f"remind:{change.id}:{user}")
@@ -156,11 +184,23 @@ class SlackApprovers:
 
         That line has no details, because a recipient may have lost access since.
         """
-        text = f"{change.id} no longer waits for your decision."
-        content = build_text_message(
-            text, build_change_page_buttons(change, self._client.build_approval_page_url(change)), bold=False
-        )
-        for prefix in (_build_approver_post_prefix(change), f"remind:{change.id}:"):
+        replacement = find_replacement(self._client, change)
+        if (
+            replacement
+            and replacement.state in ("REQUESTED", "PROPOSED")
+            and not self._list_asked_users(replacement.id)
+        ):
+            return  # The replacement is about to take these messages over.
+        self._take_over_requests(change)
+        self._close_messages(change)
+
+    def _build_closed_request(self, change: Change) -> Mapping[str, JsonValue]:
+        buttons = build_change_page_buttons(change, self._client.build_approval_page_url(change))
+        return build_text_message(f"{change.id} no longer waits for your decision.", buttons, bold=False)
+
+    def _close_messages(self, change: Change) -> None:
+        content = self._build_closed_request(change)
+        for prefix in (_build_approver_post_prefix(change.id), f"remind:{change.id}:"):
             for key, thread in self._threads.find_post_threads_by_prefix(prefix).items():
                 with suppress(BadInput):
                     self._poster.replace_message_content(
@@ -304,5 +344,5 @@ def _can_owners_decide(card: Card, owner_count: int) -> bool:
     return owner_count >= (need.get_int("quorum") or 1) and not other_groups
 
 
-def _build_approver_post_prefix(change: Change) -> str:
-    return f"approver:{change.id}:"
+def _build_approver_post_prefix(change_id: str) -> str:
+    return f"approver:{change_id}:"

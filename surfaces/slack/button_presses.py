@@ -11,6 +11,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from pydantic import JsonValue
+
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
@@ -34,7 +36,12 @@ from interlock.surfaces.slack.details import PART_ACTION_PREFIX, build_part_mess
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.feedback import RATE_ACTION_PREFIX, store_rating_and_build_reply
 from interlock.surfaces.slack.incident_threads import IncidentThreads
-from interlock.surfaces.slack.notes import NOTE_ACTION_PREFIX, handle_note_press
+from interlock.surfaces.slack.notes import (
+    NOTE_ACTION_PREFIX,
+    NOTE_PART,
+    build_note_message,
+    handle_note_press,
+)
 from interlock.surfaces.slack.people import SlackPeople, SlackPerson
 from interlock.surfaces.slack.poster import POSTMORTEM_ACTION, SlackPoster
 from interlock.surfaces.slack.progress import STOP_ACTION
@@ -217,7 +224,11 @@ class ButtonPressHandler:
         self, thread: Thread, user: str, person: SlackPerson, turn_id: int, part: str
     ) -> None:
         turn = self._runtime.conversations.find_turn_by_number(turn_id)
-        content = build_part_message(parse_stored_answer(turn.answer), part) if turn else None
+        answer = parse_stored_answer(turn.answer if turn else {})
+        if part == NOTE_PART and answer.note:
+            content: dict[str, JsonValue] | None = build_note_message(answer.brief, answer.note, turn_id)
+        else:
+            content = build_part_message(answer, part)
         if turn is None or content is None:
             self._poster.post_ephemeral_message(thread, user, build_text_message(EXPIRED_MESSAGE, bold=False))
         elif turn.principal != person.principal.id and not can_see_answer(

@@ -51,7 +51,7 @@ def describe_setback(change: Change, *, hidden: bool) -> str:
         setback = ""
     if not setback and change.follow_up:
         setback = _describe_bad_verdict(change.follow_up)
-    return f"The change {change.id} {setback}. {_point_to_details(hidden=hidden)}" if setback else ""
+    return f"The change {change.id} {setback}.{_point_to_details(hidden=hidden)}" if setback else ""
 
 
 def describe_request_outcome(change: Change, *, hidden: bool) -> str:
@@ -64,14 +64,16 @@ def describe_request_outcome(change: Change, *, hidden: bool) -> str:
             outcome = (
                 f"The result of the attempt that {change.id} started was not read. A later attempt {verb}."
             )
-        return f"{outcome} {_point_to_details(hidden=hidden)}"
+        return f"{outcome}{_point_to_details(hidden=hidden)}"
     if change.follow_up.request_outcome == "unknown":
-        return f"I cannot tell the outcome of {change.id}, and no longer look. {_point_to_details(hidden=hidden)}"
+        return (
+            f"I cannot tell the outcome of {change.id}, and no longer look.{_point_to_details(hidden=hidden)}"
+        )
     return ""
 
 
 def _point_to_details(*, hidden: bool) -> str:
-    return "Its page says more." if hidden else "Its message above says more."
+    return " Its page says more." if hidden else ""
 
 
 def _describe_bad_verdict(follow_up: FollowUp) -> str:
@@ -89,7 +91,7 @@ def _describe_bad_verdict(follow_up: FollowUp) -> str:
 def _format_approval_count(change: Change) -> str:
     quorum = JsonView(change.card.need).get_int("quorum") if change.card else None
     approval_count = len(change.decisions)
-    if not quorum or approval_count >= quorum:  # a required group may still be missing
+    if not quorum or quorum == 1 or approval_count >= quorum:  # a required group may still be missing
         return ""
     return f" ({approval_count} of {quorum} given)"
 

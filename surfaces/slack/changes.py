@@ -2,7 +2,7 @@
 
 An open change shows what it does, its differences, and then the reason given. The page has the whole card.
 The same message says what the change waits for, and later shows its recovery. Only a setback, and the outcome of
-a declared request, get a reply.
+a declared request, get a reply. A quick correction takes over the message of the request that it replaces.
 
 Threat: a change is applied because someone pressed a button in a chat, where a name is not backed by a login.
 
@@ -22,6 +22,7 @@ from interlock.agent.advice.model import Advice
 from interlock.agent.advice.stored import load_advice
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.offers import describe_change_request
+from interlock.agent.follow_up.present_state import load_present_state
 from interlock.agent.follow_up.report import LESSON, SECOND_LOOK, build_turn_key, list_follow_up_turns
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
@@ -30,8 +31,8 @@ from interlock.agent.team.notes.model import Note
 from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.agent.visibility.changes import can_all_see_change
 from interlock.approvals.client import ChangeClient
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import FollowUp, RequestOutcome, Stage
+from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX, Change
+from interlock.approvals.state.follow_ups import FollowUp, PresentState, RequestOutcome, Stage
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names
@@ -46,6 +47,7 @@ from interlock.surfaces.change_summary import (
     format_request_lines,
     summarize_request,
 )
+from interlock.surfaces.git_warning import load_git_warning, store_git_warning
 from interlock.surfaces.slack.advice import (
     build_advice_blocks,
     describe_late_concern,
@@ -72,8 +74,9 @@ from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.charts import build_chart_blocks
 from interlock.surfaces.slack.deliveries import AGAIN_ACTION, RELEASE_ACTION, UNDO_ACTION
 from interlock.surfaces.slack.details import build_evidence_buttons
-from interlock.surfaces.slack.notes import build_note_blocks, build_note_button
+from interlock.surfaces.slack.notes import build_note_preview_button
 from interlock.surfaces.slack.poster import SlackPoster
+from interlock.surfaces.slack.replaced_requests import find_replacement, list_replaced_ids
 from interlock.surfaces.slack.rich_text import Block
 
 OPEN_PAGE_ACTION = "open"
@@ -140,6 +143,8 @@ class SlackChangeNotifier:
             return
         if thread:
             self._show_change(thread, change, conversation)
+            if store_git_warning(self._runtime, change):  # The card does not wait for this search.
+                self._show_change(thread, change, conversation)
         self._announce_overdue_review(thread, change)
         if event.state == "CLAIMED":
             self._warn_capped_proposals(change.cluster)
@@ -166,13 +171,16 @@ class SlackChangeNotifier:
     def _warn_capped_proposals(self, cluster: str) -> None:
         """Update the changes that await approval, because one more execution may have used up a cap."""
         for change in self._client.list_capped_proposals(cluster):
-            if posted := self._poster.find_posted_message(_build_message_key(change)):
+            if posted := self._poster.find_posted_message(_build_message_key(change.id)):
                 self._show_change(posted.thread, change, change.conversation)
 
     def _show_change(self, thread: Thread, change: Change, conversation: str) -> None:
         """A conversation that joined the change gets its own messages, but no turn of the other conversation."""
         has_joined = conversation != change.conversation
         key_suffix = f":{conversation}" if has_joined else ""
+        key = _build_message_key(change.id) + key_suffix
+        if not has_joined and not self._claim_card(change):
+            return
         readers = self._channels.list_reader_principals(thread.channel)
         is_visible = readers is not None and can_all_see_change(self._runtime, readers, change)
         change = self._client.add_waiting_details(change, shows_names=is_visible)
@@ -192,10 +200,11 @@ class SlackChangeNotifier:
             names=load_display_names(self._runtime.store, self._runtime.people),
             notes=list_notes_about_change(self._runtime, readers or (), change) if is_visible else (),
             advice=advice,
+            present_state=load_present_state(self._runtime, readers, change) if readers else None,
+            git_warning=load_git_warning(self._runtime, readers or (), change),
             recovery_turns=[turn for turn in turns if turn.key in good_news_keys],
         )
         setback_turns = [turn for turn in turns if turn.key not in good_news_keys]
-        key = _build_message_key(change) + key_suffix
         # BadInput: the app was removed from the channel or the message was deleted, so nobody can be notified.
         with suppress(BadInput):
             if posted := self._poster.find_posted_message(key):
@@ -209,9 +218,29 @@ class SlackChangeNotifier:
                 self._post_reply(thread, describe_late_concern(change), f"concern:{change.id}{key_suffix}")
             if outcome_text := describe_request_outcome(change, hidden=not is_visible):
                 self._post_reply(thread, outcome_text, f"outcome:{change.id}{key_suffix}")
-            self._post_setback(thread, change, setback_turns, hidden=not is_visible, key_suffix=key_suffix)
+            if has_joined or not self._is_cancelled_on_request(change):
+                self._post_setback(
+                    thread, change, setback_turns, hidden=not is_visible, key_suffix=key_suffix
+                )
             if not has_joined:
                 self._send_hidden_explanation(thread, change, turns)
+
+    def _claim_card(self, change: Change) -> bool:
+        """Take over the card of a corrected request. Return False if this change's own card went to a later one."""
+        key = _build_message_key(change.id)
+        if self._poster.find_posted_message(key):
+            return True
+        if find_replacement(self._client, change):
+            return False
+        for replaced_id in list_replaced_ids(self._client, change):
+            self._threads.transfer_post(_build_message_key(replaced_id), key)
+        return True
+
+    def _is_cancelled_on_request(self, change: Change) -> bool:
+        """The answer to the requester, or the new card, tells the thread of this."""
+        if change.state != "REVOKED":
+            return False
+        return change.note.startswith(REPLACEMENT_NOTE_PREFIX) or self._client.is_change_withdrawn(change)
 
     def _list_visible_turns(self, change: Change, readers: Sequence[Principal] | None) -> list[Turn]:
         if change.follow_up is None or readers is None:
@@ -271,8 +300,8 @@ def _list_good_news_occasions(change: Change) -> tuple[str, ...]:
     return _GOOD_NEWS_OCCASIONS
 
 
-def _build_message_key(change: Change) -> str:
-    return f"change:{change.id}"
+def _build_message_key(change_id: str) -> str:
+    return f"change:{change_id}"
 
 
 def build_change_message(
@@ -285,6 +314,8 @@ def build_change_message(
     notes: Sequence[Note] = (),
     recovery_turns: Sequence[Turn] = (),
     advice: Advice | None = None,
+    present_state: PresentState | None = None,
+    git_warning: str = "",
 ) -> Mapping[str, JsonValue]:
     """Build the message for a change: its state, decisions and follow-up, and a button for its page.
 
@@ -319,14 +350,24 @@ def build_change_message(
         text = "\n".join(filter(None, [intro, *waiting_lines, *lines]))
         content = build_text_message(text, [*buttons, *recovery_buttons])
         return insert_before_buttons(content, [*build_advice_blocks(advice), *recovery_blocks])
-    request_text = "\n".join(format_request_lines(change, names, notes))
-    footnote = build_footnote_block("\n".join([*format_request_conditions(change, names), *lines]))
-    status_block = build_text_block("\n".join(waiting_lines), bold=True)
-    blocks = [*build_advice_blocks(advice), status_block, footnote]
-    content = insert_before_buttons(build_text_message(request_text, buttons), blocks)
+    request_lines = format_request_lines(change, names, notes)
     headline = shorten_middle(summarize_request(change, names).headline, _MAX_NOTIFICATION_LENGTH)
+    fact_lines = [git_warning]
+    if present_state and present_state.has_ended:
+        request_lines.insert(0, present_state.text)
+        intro = present_state.text
+    elif present_state:
+        fact_lines.insert(0, present_state.text)
+    conditions = " · ".join([*format_request_conditions(change, names), change.id])
+    blocks = [
+        *map(build_text_block, filter(None, fact_lines)),
+        *build_advice_blocks(advice),
+        build_text_block("\n".join(waiting_lines), bold=True),
+        build_footnote_block("\n".join([conditions, *lines])),
+    ]
+    content = insert_before_buttons(build_text_message("\n".join(request_lines), buttons), blocks)
     content["text"] = escape_slack_markup(f"{intro or f'{change.id} is {change.state}:'} {headline}")
-    return add_heading(content, intro) if intro else content
+    return content
 
 
 def _build_hidden_message(change: Change, link: str) -> Mapping[str, JsonValue]:
@@ -344,18 +385,19 @@ def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Butt
     buttons: list[Button] = []
     for turn in turns:
         answer = parse_stored_answer(turn.answer)
-        blocks.append(build_text_block(answer.brief))
-        if answer.charts:
-            blocks += build_chart_blocks(answer.charts[0])
         if answer.note:
-            blocks += build_note_blocks(answer.note)
-            buttons.append(build_note_button(answer.note, turn.number))
+            buttons.append(build_note_preview_button(turn.number))
+            continue
+        blocks.append(build_text_block(answer.brief))
+        if answer.charts:  # The brief has the values that the chart's summary would repeat.
+            blocks += build_chart_blocks(answer.charts[0].model_copy(update={"summary": ""}))
         buttons += build_evidence_buttons(answer, turn.number)
     return blocks, buttons
 
 
 def _format_change_status_lines(change: Change, names: DisplayNames) -> list[str]:
-    lines = [f"{change.id} is {change.state}: {change.action} {change.target}"]
+    is_card_shown = change.card and change.is_open
+    lines = [] if is_card_shown else [f"{change.id} is {change.state}: {change.action} {change.target}"]
     # The waiting lines have the note of these states.
     if change.note and change.state not in ("APPROVED", "CLAIMED"):
         lines.append(change.note)
@@ -378,10 +420,15 @@ def _format_follow_up_lines(change: Change, follow_up: FollowUp, names: DisplayN
         follow_up.request_outcome != "succeeded" or follow_up.stage == "applied"
     ):
         headline = _HEADLINE_BY_REQUEST_OUTCOME[follow_up.request_outcome]
+    if follow_up.ran_after_recovery:
+        headline = "Not the fix, because the trouble had ended"
     if follow_up.stage == "unknown" and follow_up.has_failing_workload:
         headline = "A workload fails since this change"
     if follow_up.together_with:
         headline += f", together with {', '.join(follow_up.together_with)}"
+    if follow_up.stage in ("gone", "held") and follow_up.milestones[0].stage == "applied":
+        # The verdict implies that the change was made. The page has every milestone.
+        follow_up = follow_up.model_copy(update={"milestones": follow_up.milestones[1:]})
     approvals = (
         f"{format_time_of_day(decision.at, change.requested_at)}  Approved by {names.format_name_with_id(decision.principal)}{f': {decision.reason}' if decision.reason else '.'}"
         for decision in change.decisions

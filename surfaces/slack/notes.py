@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pydantic import JsonValue
+
 from interlock.agent.answers.notes import NoteProposal
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.confirmation import confirm_note
@@ -12,11 +14,15 @@ from interlock.surfaces.slack.blocks import (
     build_footnote_block,
     build_preformatted_block,
     build_text_block,
+    build_text_message,
+    insert_before_buttons,
 )
+from interlock.surfaces.slack.details import PART_ACTION_PREFIX
 from interlock.surfaces.slack.rich_text import Block
 
 NOTE_ACTION_PREFIX = "note:"
 """The action id ends with the proposal's digest. The button's value is the turn's number."""
+NOTE_PART = "note"
 
 
 def build_note_blocks(proposal: NoteProposal) -> list[Block]:
@@ -29,6 +35,15 @@ def build_note_blocks(proposal: NoteProposal) -> list[Block]:
 
 def build_note_button(proposal: NoteProposal, turn_number: int) -> Button:
     return Button(proposal.button_label, NOTE_ACTION_PREFIX + proposal.digest, str(turn_number))
+
+
+def build_note_preview_button(turn_number: int) -> Button:
+    return Button("Remember this fix", PART_ACTION_PREFIX + NOTE_PART, str(turn_number))
+
+
+def build_note_message(question: str, proposal: NoteProposal, turn_number: int) -> dict[str, JsonValue]:
+    content = build_text_message(question, [build_note_button(proposal, turn_number)])
+    return insert_before_buttons(content, build_note_blocks(proposal))
 
 
 def handle_note_press(runtime: Runtime, person: Principal, action: str, turn_number: int) -> str:

@@ -125,6 +125,9 @@ def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, 
         for step in play_story(tab, url, width):
             assert fact_by_step.pop(step) in tab.text(), step
             assert "recorded cluster" in tab.text()
+            if step == "answer":
+                code = tab.script("document.querySelector('#newest .code').textContent")
+                assert "acquirer.yaml" in code and "  tag: 3.6.0" in code
             assert tab.script("document.documentElement.scrollWidth") <= width, step
         tab.open(f"{url}/incidents")
         assert "Firing\n\nNone" in tab.text()

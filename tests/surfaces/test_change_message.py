@@ -174,7 +174,7 @@ def test_the_card_has_the_arguments_of_each_step(gate):
         (build_step("rollout-restart", kind="Deployment", name="web"), "asks to restart web"),
         (build_step("delete-object", kind="ConfigMap", name="web"), "asks to delete ConfigMap web"),
         (build_step("delete-object", kind="netpol", name="web"), "asks to delete NetworkPolicy web"),
-        (build_scale_step(6), "asks to scale web: replicas 3 → 6"),
+        (build_scale_step(6), "asks to scale web"),
     ],
 )
 def test_without_a_finding_the_first_line_is_plain(gate, step, expected_line):
@@ -219,7 +219,7 @@ def test_every_surface_leads_with_the_worst_finding_and_shows_it_once(change):
     lines = format_request_lines(change, NAMES)
     assert lines[0] == LOSS_SENTENCE
     assert "And 24 more findings, which the page shows." in lines
-    assert lines[-1].startswith("Reason given, which nobody checked: “harmless")
+    assert lines[-1].startswith("Unchecked reason: “harmless")
     assert len("\n".join(lines)) <= MAX_MESSAGE_LENGTH
     assert summarize_request(change, NAMES).headline.startswith(f"{LOSS_SENTENCE} 30 more warnings.")
     assert json.dumps(build_change_message(change, "")["blocks"]).count(LOSS_SENTENCE) == 1

@@ -17,6 +17,8 @@ from interlock.approvals.framework.action import CODE_NOT_CHECKED_NOTE
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.card_findings import format_finding
 from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change, Outcome
+from interlock.core.text.excerpts import shorten_middle
+from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
 from interlock.surfaces.change_summary import RequestSummary, summarize_request
@@ -43,6 +45,7 @@ from interlock.surfaces.http.pages.rehearsal import render_rehearsed_approval
 
 REFRESH_SECONDS = 3
 _TRANSIENT_STATES = ("REQUESTED", "APPROVED", "CLAIMED")
+_MAX_STATE_LENGTH = 400
 _ARROW = " -> "
 STATE_DESCRIPTIONS: Mapping[str, str] = {
     "REQUESTED": "requested, not previewed yet",
@@ -98,6 +101,7 @@ def render_change_page(
     )
     return render_page(
         summary.lead or summary.sentence,
+        _render_present_state(view),
         render_tag(
             "p", f"{summary.sentence} · " if summary.lead else None, summary.target, class_="requester"
         ),
@@ -138,7 +142,19 @@ def render_advice_link(chat_url: str, _viewer: object, change: Change) -> Html:
         return EMPTY_HTML
     url = f"{chat_url.rstrip('/')}/changes/{quote(change.id)}"
     subject = "the reason, the second opinion" if change.is_reason_hidden else "the second opinion"
-    return render_tag("p", render_tag("a", f"Read {subject} and the whole objects", href=url), class_="note")
+    return render_tag(
+        "p", render_tag("a", f"Read {subject}, the evidence and the whole objects", href=url), class_="note"
+    )
+
+
+def _render_present_state(view: ChangePageView) -> Html:
+    """The chat side writes this text, so it stands apart from the sealed card."""
+    state = view.present_state
+    if state is None:
+        return EMPTY_HTML
+    origin = render_tag("small", " Measured by the chat service; not part of what you sign.")
+    text = shorten_middle(escape_invisible_chars(state.text), _MAX_STATE_LENGTH)
+    return render_tag("p", text, origin, class_="note warning" if state.has_ended else "note")
 
 
 def _render_remaining_approvers(change: Change, view: ChangePageView) -> Html:
@@ -256,6 +272,7 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
         ("Owners", card.owner_names),
         ("Undone by", card.undone_by),
         ("Managed by", manager),
+        ("Proposal", render_tag("code", card.short_digest)),
     )
     request_details = render_definition_list(
         ("Action", card.title),
@@ -263,7 +280,6 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
         ("Preview", card.source),
         ("Requested by", ", ".join(map(view.site.names.format_name_with_id, card.requesters))),
         ("Expires", view.render_local_time(card.expires_at)),
-        ("Proposal", render_tag("code", card.short_digest)),
     )
     folded_details = render_tag("details", render_tag("summary", "The whole request"), request_details)
     details = render_section("What it touches", conditions + render_bullet_list(card.radius)) + folded_details

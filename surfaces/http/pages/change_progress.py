@@ -56,6 +56,8 @@ def render_change_progress(change: Change) -> Html:
         steps.append((get_state_label(change), "stopped"))
     elif has_ended_symptom(change):
         steps.append(("Symptom gone", "done"))
+    elif follow_up and follow_up.ran_after_recovery:
+        steps.append(("Not the fix", "stopped"))
     elif follow_up and follow_up.stage in _LABEL_BY_BAD_STAGE:
         steps.append((_LABEL_BY_BAD_STAGE[follow_up.stage], "stopped"))
     elif follow_up and follow_up.waiting:

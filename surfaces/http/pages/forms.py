@@ -12,10 +12,10 @@ from datetime import datetime
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
-from interlock.approvals.state.card import DIGEST_DISPLAY_LENGTH
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
-from interlock.surfaces.change_summary import summarize_impact
+from interlock.core.text.wording import truncate_words_with_ellipsis
+from interlock.surfaces.change_summary import describe_requested_action, summarize_impact
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import render_demo_role_switch, render_section
 from interlock.surfaces.http.pages.navigation import Site
@@ -24,7 +24,9 @@ from interlock.surfaces.http.pages.times import format_utc_time, render_time_ele
 
 if TYPE_CHECKING:
     from interlock.agent.team.notes.model import Note
+    from interlock.approvals.state.follow_ups import PresentState
 
+_MAX_BUTTON_ACTION_LENGTH = 48
 _NIGHT_RULE_NOTICE = "You may approve this alone, under the night rule. Another person reviews it afterwards."
 
 
@@ -55,6 +57,7 @@ class ChangePageView:
     can_rehearse: bool = False
     """Whether the change is from a recording, in a service where nobody can sign in to decide."""
     is_rehearsed: bool = False
+    present_state: PresentState | None = None
 
     def render_local_time(self, timestamp: datetime | str, time_format: str = "%H:%M") -> Html:
         """Render a time so that the browser can also show it in the reader's time zone."""
@@ -98,8 +101,10 @@ def _iter_decision_elements(change: Change, view: ChangePageView) -> Iterator[Ht
     if view.external_decision_url:
         yield render_tag("p", render_tag("a", "Decide this change", href=view.external_decision_url))
         return
+    action = truncate_words_with_ellipsis(describe_requested_action(change), _MAX_BUTTON_ACTION_LENGTH)
+    approve_label = f"Approve: {action}"
     if view.can_rehearse and change.card:
-        yield render_rehearsal_form(change.id, change.card)
+        yield render_rehearsal_form(change.id, approve_label)
         yield render_tag(
             "details", render_tag("summary", "How to decide for real"), render_tag("p", view.no_form_reason)
         )
@@ -111,7 +116,6 @@ def _iter_decision_elements(change: Change, view: ChangePageView) -> Iterator[Ht
         if view.sign_in_url:
             yield render_tag("p", render_tag("a", "Sign in to decide", href=view.sign_in_url))
         return
-    short_digest = change.digest[:DIGEST_DISPLAY_LENGTH]
     if view.viewer_id in change.requesters and change.card and not change.card.solo:
         yield render_tag("p", _NIGHT_RULE_NOTICE, class_="hint")
     yield _render_expected_refusal_warning(view)
@@ -130,12 +134,8 @@ def _iter_decision_elements(change: Change, view: ChangePageView) -> Iterator[Ht
             maxlength="2000",
             required=True,
         ),
-        render_tag(
-            "button", f"Approve {short_digest}", type="submit", name="verdict", value="approve", class_="yes"
-        ),
-        render_tag(
-            "button", f"Deny {short_digest}", type="submit", name="verdict", value="deny", class_="no"
-        ),
+        render_tag("button", approve_label, type="submit", name="verdict", value="approve", class_="yes"),
+        render_tag("button", "Deny", type="submit", name="verdict", value="deny", class_="no"),
         method="post",
         action=f"/changes/{quote(change.id)}/decisions",
     )

@@ -12,13 +12,13 @@ from interlock.approvals.state.card import Card
 from interlock.surfaces.http.pages.html import Html, render_tag
 
 
-def render_rehearsal_form(change_id: str, card: Card) -> Html:
+def render_rehearsal_form(change_id: str, label: str) -> Html:
     note = render_tag(
         "p", "This is a recording, so you can rehearse the approval. Nothing is signed or executed."
     )
     button = render_tag(
         "button",
-        f"Approve {card.short_digest} (rehearsal)",
+        f"{label} (rehearsal)",
         type="submit",
         name="rehearse",
         value="true",

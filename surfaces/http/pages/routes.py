@@ -42,6 +42,7 @@ from interlock.surfaces.http.pages.style import TIMES_SCRIPT_HEADERS
 if TYPE_CHECKING:
     from interlock.agent.team.notes.model import Note
     from interlock.approvals.state.changes import Change
+    from interlock.approvals.state.follow_ups import PresentState
     from interlock.core.identity import Principal
 
 MAX_LISTED_CHANGES, MAX_SEARCHED_CHANGES = 100, 500
@@ -71,7 +72,9 @@ class ChangePages:
         after_decision: Callable[[str], None] | None = None,
         render_finding: Callable[[Principal, Change], Html] | None = None,
         render_advice: Callable[[Principal, Change], Html] | None = None,
+        load_present_state: Callable[[Sequence[Principal], Change], PresentState | None] = lambda *_: None,
     ) -> None:
+        self._load_present_state = load_present_state
         self._render_advice = render_advice
         self._render_finding = render_finding
         self._list_notes = list_notes
@@ -251,6 +254,7 @@ class ChangePages:
             notes=tuple(self._list_notes([caller.principal], change)) if self._list_notes else (),
             finding=self._render_finding(caller.principal, change) if self._render_finding else None,
             advice=self._render_advice(caller.principal, change) if self._render_advice else None,
+            present_state=self._load_present_state([caller.principal], change),
             can_rehearse=can_rehearse,
             is_rehearsed=can_rehearse and "rehearse" in request.query_params,
         )

@@ -101,7 +101,7 @@ def test_a_fix_that_holds_has_one_message_with_its_chart_and_its_proposed_note(t
     assert message.count("The symptom is gone") == 1
     assert "900 before, 3 after 4 minutes" in message
     assert f"{change.id} in effect" in str(thread.slack.messages[-1])
-    assert "Should I remember this fix?" in message and "[Evidence]" in message
+    assert "[Remember this fix]" in message and "[Evidence]" in message
 
 
 def test_a_fix_that_does_not_help_gets_one_reply(thread):

@@ -43,7 +43,7 @@ def test_a_cap_is_announced_with_its_start_time_before_anybody_approves(gate):
     change = gate.scale(replicas=6)
     assert (change.state, change.cap_delay.starts_at) == ("PROPOSED", starts_at)
     message = show_in_slack(gate, change)
-    assert f"Waits for approval until {change.expires_at:%H:%M} UTC (0 of 1 given)." in message
+    assert f"Waits for approval until {change.expires_at:%H:%M} UTC." in message
     assert "Even if approved, it must wait: cap calm allows 2 executions an hour" in message
     assert f"it can start at {starts_at:%H:%M} UTC." in message
     hidden_message = show_in_slack(gate, change, hidden=True)

@@ -82,7 +82,7 @@ def play_story(tab: Tab, url: str, width: int) -> Iterator[str]:
     tab.script("scrollTo(0, 0)")
     yield "approval"
 
-    focus_control(tab, "Approve ", within="main")
+    focus_control(tab, "Approve: roll back acquirer", within="main")
     tab.submit()
     yield "outcome"
 

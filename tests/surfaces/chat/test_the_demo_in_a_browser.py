@@ -65,7 +65,8 @@ def test_from_the_chart_to_a_request_and_its_rehearsed_approval(visit, service):
     assert change.surface == "web"
 
     approval = visit(f"/changes/{change.id}")
-    approval.tab_to(f"Approve {change.digest[:12]} (rehearsal)")
+    assert approval.script("!!document.querySelector('.plot')")
+    approval.tab_to("Approve: roll back acquirer (rehearsal)")
     approval.submit()
     assert "None of this happened" in approval.text()
     assert change_client.get_redacted_change(change.id).decisions == ()

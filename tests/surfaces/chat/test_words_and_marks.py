@@ -11,6 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from interlock.agent.answers.answer import Shown
+from interlock.agent.answers.finding import QuotedLine
 from interlock.surfaces.answers import split_sentences
 from interlock.surfaces.cited_lines import find_cited_line_indexes
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
@@ -125,20 +126,19 @@ def test_a_quotation_is_not_taken_apart() -> None:
 
 def test_lines_of_a_runbook_are_put_together_again() -> None:
     lines = [
-        'oom.md:3 "## Mitigation" [E4]',
-        'oom.md:5 "1. Raise the `limit`, or" [E4]',
-        'oom.md:6 "roll back." [E4]',
-        'oom.md:8 "kubectl -n $NS rollout undo <b>" [E4]',
+        QuotedLine(path="oom.md", number=3, text="## Mitigation", evidence="E4"),
+        QuotedLine(path="oom.md", number=5, text="1. Raise the `limit`, or", evidence="E4"),
+        QuotedLine(path="oom.md", number=6, text="roll back.", evidence="E4"),
+        QuotedLine(path="oom.md", number=8, text="kubectl -n $NS rollout undo <b>", evidence="E4"),
     ]
-    page = render_runbook_excerpt(lines, WORDING)
-    assert page is not None and page.markup.count('href="/at/E4"') == 1
+    page = render_runbook_excerpt(lines, WORDING, {})
+    assert page.markup.count('href="/at/E4"') == 1
     for part in (
         "<p><b>Mitigation</b></p>",
         "<p>1. Raise the <code>limit</code>, or roll back.</p>",
         '<pre tabindex="0">kubectl -n $NS rollout undo &lt;b&gt;</pre>',
     ):
         assert part in page.markup
-    assert render_runbook_excerpt([*lines, "no line of a page"], WORDING) is None
 
 
 def test_of_many_citations_the_first_leads_to_the_others() -> None:
@@ -178,9 +178,8 @@ def test_the_link_to_a_page_says_where_it_leads(url: str, said: str) -> None:
 
 
 def test_a_runbook_command_gets_the_names_that_are_known() -> None:
-    lines = ['oom.md:8 "kubectl -n $NS logs ${POD} -c $NSX" [E4]']
+    lines = [QuotedLine(path="oom.md", number=8, text="kubectl -n $NS logs ${POD} -c $NSX", evidence="E4")]
     page = render_runbook_excerpt(lines, WORDING, {"NS": "shop", "POD": "web-1"})
-    assert page is not None
     assert (
         'kubectl -n <var title="$NS">shop</var> logs <var title="${POD}">web-1</var> -c $NSX' in page.markup
     )

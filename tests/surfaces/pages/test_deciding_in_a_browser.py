@@ -18,7 +18,7 @@ Person = Any
 def approve(tab: Any, change: Any, reason: str = "I read the card") -> None:
     tab.tab_to("Your reason (saved in the audit log)")
     tab.type(reason)
-    tab.tab_to(f"Approve {change.digest[:12]}")
+    tab.tab_to(f"Approve: annotate {change.args['name']}")
     tab.submit()
 
 
@@ -60,7 +60,7 @@ def test_one_deny_ends_it_by_keyboard(house: Any, person: Person) -> None:
     bo.open(f"{house.url}/changes/{change.id}")
     bo.tab_to("Your reason (saved in the audit log)")
     bo.type("not today")
-    bo.tab_to(f"Deny {change.digest[:12]}")
+    bo.tab_to("Deny")
     bo.submit()
     assert "DENIED" in bo.text() and "not today" in bo.text()
 
@@ -75,7 +75,7 @@ def test_of_two_tabs_that_decide_at_once_one_counts(house: Any, person: Person) 
         tab.send("Emulation.setFocusEmulationEnabled", enabled=True)
         tab.tab_to("Your reason (saved in the audit log)")
         tab.type(f"to {verdict}")
-        tab.tab_to(f"{verdict} {change.digest[:12]}")
+        tab.tab_to("Approve: annotate web" if verdict == "Approve" else verdict)
     before = [tab.loads for tab in (one, other)]
     for tab in (one, other):
         tab.press("Enter")
@@ -102,7 +102,7 @@ def test_what_has_expired_is_decided_no_more(house: Any, person: Person) -> None
     bo.type("in time, I thought")
     cy.until(f"Date.now() > {change.expires_at.timestamp() * 1000}")
     until(cy, page, "EXPIRED")
-    bo.tab_to(f"Approve {change.digest[:12]}")
+    bo.tab_to("Approve: annotate web")
     bo.submit()
     bo.complaints.clear()
     assert "EXPIRED" in bo.text() and bo.script("document.querySelectorAll('main form').length") == 0
@@ -155,7 +155,7 @@ def test_a_form_without_a_reason_is_not_sent(house: Any, person: Person) -> None
     bo = person("bo")
     bo.open(f"{house.url}/changes/{change.id}")
     loads = bo.loads
-    bo.tab_to(f"Approve {change.digest[:12]}")
+    bo.tab_to("Approve: annotate web")
     bo.press("Enter")
     assert bo.focused() == "Your reason (saved in the audit log)"
     assert bo.loads == loads

@@ -54,7 +54,9 @@ def test_one_card_is_posted_and_the_one_that_lives_rewrites_it(
         change = approvals.change_client.request_change(
             page.principal, "annotate", ARGS, reason="as asked", conversation=conversation
         )
-        (card,) = slack.until(lambda: [m for m in slack.thread("COPS", root) if "PROPOSED" in shown(m)], 60)
+        (card,) = slack.until(
+            lambda: [m for m in slack.thread("COPS", root) if "Waits for approval" in shown(m)], 60
+        )
         slack.until(lambda: [m for m in slack.messages if m["channel"] == "DUBO"], 60)
         one.kill()
         one.communicate()  # the preloaded command ends a moment after its program

@@ -109,7 +109,7 @@ def test_the_card_reads_as_a_request_and_has_a_way_to_the_page_and_no_button_dec
     _, card, change = asked(served, "UANA")
     headline, difference, reason, *_ = shown(card).split("\n")
     assert headline.startswith("person:ana asks to annotate web")
-    assert reason.startswith("Reason given, which nobody checked: “") and "as asked" in reason
+    assert reason.startswith("Unchecked reason: “") and "as asked" in reason
     assert difference.endswith("→ after")
     names = DisplayNames({"person:ana": "Ana"})
     forged = replace(change, is_reason_hidden=False, reason="<!channel>\n• replicas 3 → 4" + "x" * 50_000)

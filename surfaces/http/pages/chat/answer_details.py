@@ -10,6 +10,7 @@ from urllib.parse import quote
 
 from interlock.agent.answers.parts import Sentences
 from interlock.agent.citations.sentences import extract_cited_ids
+from interlock.agent.incidents.quoted_files import CODE_TITLE, RUNBOOK_TITLE
 from interlock.surfaces.evidence_sources import describe_evidence_source
 from interlock.surfaces.http.pages.chat.answer import TurnView, list_citable_statements, strip_citations
 from interlock.surfaces.http.pages.chat.diffs import render_change_heading, render_field_diff
@@ -18,7 +19,7 @@ from interlock.surfaces.http.pages.chat.runbook import render_code_excerpt, rend
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import render_backticks_as_code
 
-CHANGES_TITLE, CODE_TITLE, RUNBOOK_TITLE = "What changed", "Code", "Runbook"
+CHANGES_TITLE = "What changed"
 _ACTION_TITLES = (CHANGES_TITLE, CODE_TITLE, RUNBOOK_TITLE)
 _MAX_SEPARATE_SECTIONS = 2
 
@@ -47,13 +48,11 @@ def render_section_content(incident: IncidentData, section: Sentences) -> Html:
         statement_indexes.get(strip_citations(lines[0])) if lines else None
     )
     content = None
-    if section.title == RUNBOOK_TITLE:
-        content = render_runbook_excerpt(lines, renderer, incident.build_runbook_variables())
-    elif section.title == CODE_TITLE:
-        claims = [claim.text for claim in turn_view.answer.claims]
-        content = render_code_excerpt(
-            lines, claims, renderer, incident.list_changed_values(), turn_view.links
-        )
+    quoted_lines = incident.quoted_lines.get(section.title)
+    if quoted_lines and section.title == RUNBOOK_TITLE:
+        content = render_runbook_excerpt(quoted_lines, renderer, incident.build_runbook_variables(), lines[0])
+    elif quoted_lines:
+        content = render_code_excerpt(quoted_lines, renderer, incident.list_changed_values(), turn_view.links)
     elif section.title == CHANGES_TITLE and turn_view.answer.verdict:
         content = _render_rollout_diffs(incident, section)
     rows = (

@@ -5,11 +5,15 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.next_step import remove_next_step
 from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
 from interlock.core.errors import NotFound, PolicyDenied
+from interlock.core.store.conversations import Turn
+from interlock.surfaces.git_warning import load_git_warning, store_git_warning
+from interlock.surfaces.http.pages.chat.plot import render_plots
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import render_section
 
@@ -20,13 +24,13 @@ if TYPE_CHECKING:
 
 
 def render_change_finding(runtime: Runtime, viewer: Principal, change: Change) -> Html:
-    if not change.conversation:
-        return EMPTY_HTML
-    finding, _ = load_incident_record(runtime, viewer, change.conversation).find_change_finding(change)
-    texts = [finding.symptom, *finding.causes[:3], describe_remaining_work(finding, change)]
+    finding, turn = load_incident_record(runtime, viewer, change.conversation).find_change_finding(change)
+    texts = [finding.symptom, *finding.causes[:3]]
     paragraphs = [render_tag("p", strip_citations(text)) for text in texts if text]
+    if turn:
+        paragraphs += _render_evidence(turn, change)
     client = IncidentClient(runtime)
-    if incident_id := client.incidents.find_id_by_conversation(change.conversation):
+    if change.conversation and (incident_id := client.incidents.find_id_by_conversation(change.conversation)):
         with suppress(NotFound, PolicyDenied):
             incident = client.get(viewer, incident_id)
             revision_times = [event.at for event in incident.events if event.kind == "revised"]
@@ -39,4 +43,21 @@ def render_change_finding(runtime: Runtime, viewer: Principal, change: Change) -
                 paragraphs.append(render_tag("p", remove_next_step(incident.brief)))
             link = render_tag("a", "Open the incident and its evidence", href=f"/incidents/{incident.id}")
             paragraphs.append(render_tag("p", link))
+    store_git_warning(runtime, change)
+    if git_warning := describe_remaining_work(finding, change) or load_git_warning(runtime, [viewer], change):
+        paragraphs.append(render_tag("p", git_warning, class_="note warning"))
     return render_section("What was found", *paragraphs) if paragraphs else EMPTY_HTML
+
+
+def _render_evidence(turn: Turn, change: Change) -> list[Html]:
+    """Render the answer's chart. Its conversation may be private, so the button reads with the viewer's rights."""
+    question = f"What is wrong in {change.namespace or 'the cluster'}?"
+    form = render_tag(
+        "form",
+        render_tag("input", type="hidden", name="question", value=question),
+        render_tag("input", type="hidden", name="cluster", value=change.cluster),
+        render_tag("button", "Look into it myself", type="submit"),
+        method="post",
+        action="/ask",
+    )
+    return [render_plots(parse_stored_answer(turn.answer).charts[:1]), form]

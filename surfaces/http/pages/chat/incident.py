@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from interlock.agent.answers.charts import ChartMark
+from interlock.agent.incidents.quoted_files import CODE_TITLE, RUNBOOK_TITLE
 from interlock.core.clock import format_time
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import parse_time_or_none
@@ -14,11 +15,7 @@ from interlock.surfaces.http.pages.chat.answer import (
     list_citable_statements,
     render_brief,
 )
-from interlock.surfaces.http.pages.chat.answer_details import (
-    CODE_TITLE,
-    RUNBOOK_TITLE,
-    render_section_content,
-)
+from interlock.surfaces.http.pages.chat.answer_details import render_section_content
 from interlock.surfaces.http.pages.chat.answer_plots import render_answer_plots
 from interlock.surfaces.http.pages.chat.cause_chain import (
     build_chain_station,

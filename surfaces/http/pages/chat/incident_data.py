@@ -6,9 +6,11 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
-from interlock.agent.answers.finding import Finding, read_stored_finding
+from interlock.agent.answers.finding import Finding, QuotedLine, read_stored_finding
 from interlock.agent.charts.marks import is_marked_activity
+from interlock.agent.context.suspect_change import get_value_in_code
 from interlock.agent.incidents.finding import derive_finding
+from interlock.agent.incidents.quoted_files import collect_quoted_lines
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import contains_whole_name
@@ -46,6 +48,13 @@ class IncidentData:
     def finding(self) -> Finding:
         view = self.turn_view
         return read_stored_finding(view.turn.answer) or derive_finding(view.answer, view.load_data, view.now)
+
+    @cached_property
+    def quoted_lines(self) -> dict[str, list[QuotedLine]]:
+        """The stored lines. An answer of an earlier release has them only in its evidence."""
+        view = self.turn_view
+        finding = read_stored_finding(view.turn.answer) or Finding()
+        return finding.quoted_lines or collect_quoted_lines(view.answer, view.load_data)
 
     @cached_property
     def diagnosis(self) -> JsonView:
@@ -105,7 +114,9 @@ class IncidentData:
         return changes
 
     def list_changed_values(self) -> list[str]:
-        """Return the values that the causing change set."""
+        """Return the values that the causing or the suspect change set."""
+        if self.suspect and self.suspect.change and (value := get_value_in_code(self.suspect.change)):
+            return [value]
         change = self.problem.cause.change if self.problem and self.problem.cause else None
         return [field.new for field in change.fields if field.new] if change else []
 

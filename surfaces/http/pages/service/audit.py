@@ -76,12 +76,14 @@ _HIDDEN_FIELD_PREFIXES = (
     "alias_known",
     "dropped",  # the hidden hits of a log search would confirm the reader's own guess
 )
-_MAX_DETAIL_LENGTH = 240
+_MAX_DETAIL_LENGTH = 320
 _HASH_PATTERN = re.compile(r"\b([0-9a-f]{12})[0-9a-f]{20,116}\b")
 
 
 def list_record_categories(records: Sequence[Record]) -> list[str]:
-    return sorted({_get_record_category(record) for record in records})
+    """Include the usual categories, which older records may have."""
+    kinds = {"tool", *_LABEL_BY_KIND, *(record.kind for record in records)}
+    return sorted(set(map(_get_category, kinds)))
 
 
 def filter_audit_records(
@@ -94,18 +96,18 @@ def filter_audit_records(
         if list_filter.matches(
             record.kind,
             _LABEL_BY_KIND.get(record.kind, ""),
-            str(record.body.get("digest", "")),
+            *(str(record.body.get(name, "")) for name in ("digest", "change", "target")),
             _describe_tool_call(record)
             if record.kind.startswith("tool.")
             else _format_record_details(record.body),
             *map(names.format_name_with_id, _list_record_actors(record)),
-            category=_get_record_category(record),
+            category=_get_category(record.kind),
         )
     ]
 
 
-def _get_record_category(record: Record) -> str:
-    return record.kind.partition(".")[0].removesuffix("s")
+def _get_category(kind: str) -> str:
+    return kind.partition(".")[0].removesuffix("s")
 
 
 def render_audit_records(records: Sequence[Record], names: DisplayNames, now: datetime, reader: str) -> Html:

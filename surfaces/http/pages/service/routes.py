@@ -10,11 +10,13 @@ the policy allows, and the reader's own questions.
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
+from functools import lru_cache, partial
 
 from fastapi import APIRouter, Request
 from fastapi.responses import Response
 from starlette.concurrency import run_in_threadpool
 
+from interlock.core.audit import Record
 from interlock.core.audit.review import read_latest_audit_records, verify_audit_log
 from interlock.core.audit.search import AuditSelection
 from interlock.core.audit.settings import AuditSettings
@@ -39,6 +41,7 @@ from interlock.surfaces.http.pages.service.audit import (
     render_audit_records,
     render_verification_result,
 )
+from interlock.surfaces.http.pages.service.audit_changes import add_changes_to_records, find_visible_change
 from interlock.surfaces.http.pages.service.audit_questions import add_questions_to_records
 from interlock.surfaces.http.pages.service.health import render_health_findings
 from interlock.surfaces.http.pages.service.knowledge import (
@@ -144,10 +147,22 @@ class ServicePages:
             principal=list_filter.parameters.get("person", ""),
             first_day=list_filter.parse_day("from"),
             last_day=list_filter.parse_day("to"),
+            kind_prefix=list_filter.parameters.get("category", "").replace("\0", ""),
         )
-        records = read_latest_audit_records(runtime.audit, MAX_RECORDS, reader=reader, selection=selection)
-        records = add_questions_to_records(
-            records, runtime.conversations, reader, shows_all=audit_settings.show_questions
+        names = self._context.auth.load_names()
+        find_change = lru_cache(MAX_RECORDS)(
+            partial(find_visible_change, self._context.change_client, caller.principal)
+        )
+
+        def filter_records(page: list[Record]) -> list[Record]:
+            page = add_questions_to_records(
+                page, runtime.conversations, reader, shows_all=audit_settings.show_questions
+            )
+            page = add_changes_to_records(page, find_change)
+            return filter_audit_records(page, list_filter, names)
+
+        records = read_latest_audit_records(
+            runtime.audit, MAX_RECORDS, reader=reader, selection=selection, filter_records=filter_records
         )
         button = render_tag(
             "button", "Verify the whole audit log", type="submit", name="verify", value="true"
@@ -155,8 +170,6 @@ class ServicePages:
         export_hint = (
             f"The newest {format_count(len(records), 'record')}. `interlock audit export` writes all of them."
         )
-        names = self._context.auth.load_names()
-        matches = filter_audit_records(records, list_filter, names)
         return (
             note
             + list_filter.render_form(
@@ -172,8 +185,8 @@ class ServicePages:
             )
             + render_tag("form", button, method="get", action=AUDIT_NAV.path)
             + (
-                render_audit_records(matches, names, SystemClock().now(), reader)
-                if matches or not (records or list_filter.is_active)
+                render_audit_records(records, names, SystemClock().now(), reader)
+                if records or not list_filter.is_active
                 else render_no_match_note(len(records), AUDIT_NAV.path)
             )
             + render_tag("p", export_hint, class_="soft")

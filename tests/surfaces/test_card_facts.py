@@ -1,0 +1,76 @@
+"""Every action's card has each fact that an approver decides by, in Slack, on the page and over MCP."""
+
+import html
+import re
+from contextlib import ExitStack, closing
+from dataclasses import replace
+
+import pytest
+
+from interlock.approvals.registry import load_all_actions
+from interlock.approvals.state.card_findings import format_finding, merge_equal_findings
+from interlock.approvals.state.follow_ups import PresentState
+from interlock.surfaces.change_differences import drop_repeated_names, parse_card_differences
+from interlock.surfaces.change_summary import describe_requested_action
+from interlock.surfaces.http.pages.change import render_change_page
+from interlock.surfaces.http.pages.forms import ChangePageView
+from interlock.surfaces.http.pages.navigation import APPROVALS_NAV_ITEMS, Site
+from interlock.surfaces.mcp.changes import _build_change_reply
+from interlock.surfaces.slack.changes import build_change_message
+from tests.approvals.gate.action_cases import CLUSTER_REQUESTS, FORGE_REQUESTS, FORGE_SETTINGS, FurnishedGate
+from tests.approvals.gate.in_git import FILE, MANIFEST, GitWorld
+from tests.fakes.forges import forge_server
+from tests.fakes.slack_rules import shown
+from tests.support.change_routes import open_store
+
+URL = "https://approvals.example.com"
+
+
+def request_action(action):
+    with ExitStack() as stack:
+        place = stack.enter_context(open_store())
+        if action not in FORGE_REQUESTS:
+            return FurnishedGate(*place).request_action(CLUSTER_REQUESTS[action])
+        forge = stack.enter_context(forge_server("gitea", {FILE: MANIFEST}))
+        gate = stack.enter_context(closing(GitWorld(*place, forge.settings(**FORGE_SETTINGS))))
+        return FORGE_REQUESTS[action](gate, forge)
+
+
+def read_page(change, present_state):
+    view = ChangePageView(
+        Site(APPROVALS_NAV_ITEMS), change.requested_at, csrf="token", present_state=present_state
+    )
+    markup = render_change_page(change, [], view).partition("</h1>")
+    return html.unescape(re.sub("<[^>]*>", "", markup[2] + markup[0].rpartition("<h1")[2]))
+
+
+def list_facts(change):
+    card = change.card
+    facts = [card.target, card.risk, change.requesters[0], f"{change.expires_at:%H:%M}", *card.need["groups"]]
+    facts += [*map(format_finding, merge_equal_findings(card.findings)), *card.other_warnings, *card.related]
+    if card.preview:
+        return [*facts, *(file.path for file in card.preview.files)]
+    for difference in drop_repeated_names(parse_card_differences(card)):
+        # Of a whole Job, Slack lists the programs and counts the other fields.
+        is_counted = change.action in ("cronjob-run", "delete-job") and not difference.path.endswith(".image")
+        if not is_counted and not difference.format_exactly(100).startswith("removes"):
+            facts += [value for value in (difference.old, difference.new) if value in difference.line]
+    return facts
+
+
+@pytest.mark.parametrize("action", load_all_actions())
+def test_every_route_shows_each_fact_and_says_first_that_the_trouble_has_ended(action):
+    change = request_action(action)
+    need = {**change.card.need, "groups": ["treasury"], "quorum": 3}
+    change = replace(change, card=replace(change.card, need=need, quorum="3 people, with one of treasury"))
+    for has_ended in (False, True):
+        state = PresentState(at=change.requested_at, reading="waiting jobs: 7", has_ended=has_ended)
+        message = shown(build_change_message(change, URL, present_state=state))
+        page = read_page(change, state)
+        for text in (message, page, _build_change_reply(change, URL, "", is_demo=False).text):
+            assert [fact for fact in list_facts(change) if fact not in text] == []
+        assert "(0 of 3 given)" in message and change.reason in message
+        assert message.count(state.text) == message.count(f"{change.expires_at:%H:%M} UTC (") == 1
+        assert message.startswith(state.text) == has_ended
+        assert page.startswith(state.text)
+        assert f"Approve: {describe_requested_action(change)[:12]}" in page
