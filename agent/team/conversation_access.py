@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from interlock.core.identity import Principal
 
 _IS_SHARED = exists().where(share.c.conversation == turn.c.conversation, share.c.last_turn >= turn.c.id)
-IS_OPEN_TO_ALL = turn.c.question_fields["is_public"].as_boolean() | _IS_SHARED
+IS_OPEN_TO_ALL: ColumnElement[bool] = turn.c.question_fields["is_public"].as_boolean() | _IS_SHARED
 
 
 def build_reader_condition(reader: Principal) -> ColumnElement[bool]:
@@ -34,7 +34,7 @@ def build_answer_condition(question: Question) -> ColumnElement[bool]:
         return build_reader_condition(question.principal)
     if question.conversation.startswith(INCIDENT_CONVERSATION_PREFIX):  # its page is read outside the channel
         return IS_OPEN_TO_ALL
-    is_same_channel = turn.c.question_fields["channel"].as_string() == question.channel
+    is_same_channel: ColumnElement[bool] = turn.c.question_fields["channel"].as_string() == question.channel
     continues_elsewhere = exists().where(
         thread.c.conversation == question.conversation, thread.c.channel != question.channel
     )

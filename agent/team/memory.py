@@ -146,7 +146,7 @@ class IncidentMemory:
         is_indexed = exists().where(tables.turn_subject.c.turn == columns.id)
         query = select(columns.id, is_indexed).where(columns.conversation == conversation, self._can_open)
         with self._runtime.store.read() as connection:
-            is_indexed_by_number = dict(connection.execute(query).all())
+            is_indexed_by_number: dict[int, bool] = dict(connection.execute(query).all())
             private_turn = connection.execute(query.where(IS_OPEN_TO_ALL.is_not(True))).first()
         turns = self._runtime.conversations.list_turns_of_any_owner(conversation, max_turns=MAX_TURNS)
         open_turns = [turn for turn in turns if turn.number in is_indexed_by_number]

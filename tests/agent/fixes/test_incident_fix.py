@@ -16,6 +16,7 @@ from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.recall import describe_past_incident
 from interlock.agent.offers.requests import request_offered_change, request_undo
 from interlock.agent.runtime import Runtime
+from interlock.agent.team.memory import IncidentMemory
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress
 from interlock.approvals.state.store import ChangeStore, serialize_write_intent
@@ -106,6 +107,9 @@ def test_a_change_is_called_the_fix_only_after_its_symptom_is_gone(runtime: Runt
     for minutes in (1, 1, 0.6):
         clock.passes(minutes, change_id)
     assert "fixed by: scale checkout-api" in describe_past_incident(reload_incident(runtime, incident))
+    (occurrence,) = IncidentMemory(runtime, Principal(ANA)).list_occurrences()
+    progress, _ = FollowUpStore(runtime.store, SystemClock()).get(change_id)
+    assert change_id in occurrence.fix and progress.milestones[-1].text in occurrence.changes[0]
 
 
 def test_the_headline_names_the_alerts_that_fire_now(runtime: Runtime) -> None:

@@ -13,6 +13,9 @@ from alembic import command
 from alembic.config import Config
 from sqlalchemy import inspect, text
 
+from interlock.agent.incidents.memory_index import find_conversations, list_chat_conversations
+from interlock.agent.question.model import Question
+from interlock.agent.team.conversation_access import build_answer_condition
 from interlock.core.audit import AuditLog
 from interlock.core.clock import FixedClock
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, StoreFailed
@@ -301,3 +304,17 @@ def test_only_who_holds_the_lease_may_write_what_a_job_came_to(
     assert next_one.lease_next_job() is not None
     with either_store.write() as connection:
         assert not slow.has_lease(connection, work)
+
+
+def test_the_memory_index_finds_the_turns_that_a_channel_may_open(either_store: Store) -> None:
+    conversations = Conversations(either_store, FixedClock(AT))
+    for channel in ("public", "own", "other"):
+        fields = {"channel": channel, "is_public": channel == "public", "alert": None}
+        conversations.add_turn(
+            Turn(channel, "why?", {}, question_fields=fields, subject_keys=frozenset("a")), ANA
+        )
+    can_open = build_answer_condition(Question("why?", BO, "cv_1", shared=True, channel="own"))
+    with either_store.read() as connection:
+        assert find_conversations(connection, {"a"}, can_open) == ["own", "public"]
+        assert find_conversations(connection, set(), can_open) == []
+        assert list_chat_conversations(connection, can_open, AT) == ["own", "public"]

@@ -7,6 +7,7 @@ import pytest
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest, LocalReadPolicy
+from interlock.core.principal import AudienceBoundPrincipal
 from interlock.tools.metrics.access import is_query_within_matchers, matches_all_label_matchers
 from interlock.tools.metrics.promql.query import parse_label_matchers
 from interlock.tools.metrics.settings import MetricsSettings
@@ -114,3 +115,14 @@ def test_labels_match_as_prometheus_matches_them() -> None:
     assert matches_all_label_matchers(parse_label_matchers('a=~"b|c",d=""'), {"a": "c"})
     assert not matches_all_label_matchers(parse_label_matchers('a=~"b"'), {"a": "bb"})
     assert not matches_all_label_matchers(parse_label_matchers('a!~"b.*"'), {"a": "bb"})
+
+
+def test_an_audience_adds_its_matchers_and_no_right(ask: Ask) -> None:
+    triage = AudienceBoundPrincipal("svc:alerts", surface="alerts", audience_group="shop-team")
+    evidence = ask(triage, readers={**READERS, triage.id: ""}).call_tool(
+        "metrics_query", {"query": EVERYTHING}
+    )
+    assert "namespace=shop" in evidence.text and "vault" not in evidence.text
+    for readers in (READERS, {triage.id: ""}):
+        with pytest.raises(InterlockError):
+            ask(triage, readers=readers).call_tool("metrics_query", {"query": "up"})
