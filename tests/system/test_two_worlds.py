@@ -170,9 +170,12 @@ def deliver_cards(team):
         create_follow_up_worker(team.runtime).run_next_due_job()
 
     def has_final_cards():
-        text = "\n".join(list_bot_messages(team, "COPS", GUEST_CHANNEL))
-        has_states = all(f"{change.id} is {change.state}" in text for change in team.list_changes())
-        return has_states and "not ready yet" not in text
+        messages = list_bot_messages(team, "COPS", GUEST_CHANNEL)
+        open_cards = "\n".join(message for message in messages if "Waits for approval" in message)
+        has_states = all(
+            (change.id in open_cards) == (change.state == "PROPOSED") for change in team.list_changes()
+        )
+        return has_states and "not ready yet" not in "\n".join(messages)
 
     team.slack.until(has_final_cards)
 
