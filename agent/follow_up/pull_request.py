@@ -51,7 +51,7 @@ _KIND_BY_ACTION = {
 """The Kubernetes kind that an action changes, for actions whose arguments do not name a kind."""
 
 
-class FollowUpServices(HasSettings, HasStore, HasPolicy, HasRepositories, CallsTools, Protocol):
+class FollowUpServices(HasSettings, HasPolicy, HasStore, HasRepositories, CallsTools, Protocol):
     """What following a change needs."""
 
 

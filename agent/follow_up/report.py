@@ -17,7 +17,7 @@ from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
 from interlock.agent.charts.summary import summarize_chart
 from interlock.agent.follow_up.measurement import describe_value, format_probe_value, get_probe_unit
 from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
-from interlock.agent.interfaces import HasApprovals, HasConversations
+from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.visibility.audience import VisibilityServices
 from interlock.agent.visibility.call_records import add_call_records, read_call_records
@@ -42,7 +42,7 @@ TURN_KEY_PREFIX = "follow:"
 _EVIDENCE_ID = "E1"
 
 
-class ReportServices(VisibilityServices, HasApprovals, HasConversations, Protocol):
+class ReportServices(VisibilityServices, HasStore, HasApprovals, HasConversations, Protocol):
     """What adding a turn to a conversation needs."""
 
 

@@ -172,10 +172,13 @@ def deliver_cards(team):
     def has_final_cards():
         messages = list_bot_messages(team, "COPS", GUEST_CHANNEL)
         open_cards = "\n".join(message for message in messages if "Waits for approval" in message)
+        text = "\n".join(messages)
         has_states = all(
-            (change.id in open_cards) == (change.state == "PROPOSED") for change in team.list_changes()
+            f"{change.id} is {change.state}" in text
+            or (change.state == "PROPOSED" and change.id in open_cards)
+            for change in team.list_changes()
         )
-        return has_states and "not ready yet" not in "\n".join(messages)
+        return has_states and "not ready yet" not in text
 
     team.slack.until(has_final_cards)
 
