@@ -307,7 +307,9 @@ class ChangeFollower:
         if thread.find_running_change() and not progress.gone_at:
             # That change may be ending the symptom now, and it joins the fix only when it has finished.
             return StepResult(progress, _DECISION_POLL_INTERVAL)
-        last_read_at = progress.samples[-1].at if progress.samples else progress.sampled_at
+        last_read_at = (
+            progress.samples[-1].at if symptom.measured and progress.samples else progress.sampled_at
+        )
         progress = restart_watch_after_gap(progress, last_read_at, self._timeouts, now)
         if symptom.measured:
             progress = add_sample(progress, symptom.measured, tool_runner, now)

@@ -113,7 +113,8 @@ def _compare_values(report: RecoveryReport) -> str:
         course = report.series.describe_course(
             is_gone=report.progress.is_last_check_clean, is_write_estimated=is_merge
         )
-        return f"{course}."
+        has_vanished = report.series.find_sample(report.progress.milestones[-1].at) is None
+        return f"{course}, and no value since." if has_vanished else f"{course}."
     probe = report.symptom.probe
     value_now = describe_value(probe, report.progress.samples[-1].value)
     value_before = format_probe_value(probe, report.symptom.baseline.value)

@@ -125,7 +125,7 @@ class SymptomSeries:
                 f"{value_before} before, {value_after} at {format_time_of_day(after.at, self.written_at)}"
             )
         if after.at <= self.written_at:
-            course = f"{value_before} before, and no value since"
+            course = f"{value_before} before"
         return f"{self.probe.title}: {course} ({describe_bound(self.probe)})"
 
     @cached_property

@@ -203,8 +203,11 @@ def test_an_alert_is_judged_by_its_own_series_of_the_rule(open_thread, is_diagno
     thread.symptom = SymptomToEnd(seen_at=thread.clock.now)
     if is_diagnosed:
         thread.symptom = build_diagnosed_symptom("web", seen_minute=-2)
-    change = judge_restart(thread, (5, 120, 150))
-    assert change.follow_up.stage == "gone", change.follow_up
+    change_id = thread.request(RESTART)
+    run_checks(thread, change_id, 0)
+    write_change(thread, change_id)
+    change = run_checks(thread, change_id, 5, 120, 150, 300, 450, 600, 760)
+    assert change.follow_up.stage == "held", change.follow_up
     assert read_report(thread, change) == "Backlog: 670 before, 1 after 20 seconds (healthy is below 50)."
 
 
