@@ -66,6 +66,10 @@ def test_without_a_name_the_highest_come_first(ask: Ask) -> None:
             "http_requests_total and http_request_duration_seconds_count have nothing about nobody",
         ),
         ("gpu", "checkout-api", "DCGM_FI_DEV_GPU_UTIL has nothing about checkout-api"),
+        *(
+            (question, "a" * 63, f"nothing about {'a' * 63}")
+            for question in ("error-rate", "latency", "traffic")
+        ),
     ],
 )
 def test_what_is_not_measured_is_not_zero(ask: Ask, question: str, name: str, why: str) -> None:

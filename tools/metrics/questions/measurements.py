@@ -17,6 +17,7 @@ from interlock.core.errors import NotServed
 from interlock.core.text.wording import format_name_list
 from interlock.tools.metrics.prometheus import choose_query_step
 from interlock.tools.metrics.promql.query import LabelMatcher
+from interlock.tools.metrics.promql.tokens import MAX_QUERY_LENGTH
 from interlock.tools.metrics.questions.model import LabelScheme, Measure, MetricQuestion
 from interlock.tools.metrics.questions.subject import Subject, parse_series_subject
 from interlock.tools.metrics.report import Window
@@ -180,17 +181,26 @@ def _iter_available_measures(
     choices = [
         (measure, label_scheme) for measure in question.measures for label_scheme in measure.label_schemes
     ]
-    probe_queries = (
+    probe_queries = [
         f'label_replace(count({measure.required_metrics[0]}{{{_join_label_matchers(subject.build_label_matchers(label_scheme))}}}), "n", "{index}", "", "")'
         for index, (measure, label_scheme) in enumerate(choices)
-    )
-    probe_series = source.query_instant(" or ".join(probe_queries), end).series
+    ]
+    probe_series = _query_union(source, probe_queries, end)
     yielded_measures: set[Measure] = set()
     for choice_index in sorted(int(series.labels["n"]) for series in probe_series):
         measure, label_scheme = choices[choice_index]
         if measure not in yielded_measures:
             yielded_measures.add(measure)
             yield measure, label_scheme
+
+
+def _query_union(source: MetricSource, queries: Sequence[str], end: datetime) -> list[Series]:
+    """Send the queries as one, or in parts if long names make that too long."""
+    union = " or ".join(queries)
+    middle = len(queries) // 2
+    if len(union) <= MAX_QUERY_LENGTH or not middle:
+        return list(source.query_instant(union, end).series)
+    return _query_union(source, queries[:middle], end) + _query_union(source, queries[middle:], end)
 
 
 def _build_measure_query(
