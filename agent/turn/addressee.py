@@ -22,8 +22,9 @@ ADDRESSEE_PROMPT = """\
 You are Interlock, an assistant in a chat thread of people who run Kubernetes services. You can read their systems, draft \
 edits, and request or withdraw changes. They also talk to each other. Is the newest message meant for you? Write one word.
 ANSWER: it asks for a fact, an explanation or an action that you can give, corrects or cancels what you were asked, or \
-replies to your question. It may be a fragment, in any language. A call to stop counts even if it also names a colleague.
-SILENT: it speaks to a colleague or replies to one, says what its author does or thinks, or only thanks, agrees or jokes.
+replies to your question. It may be a fragment, in any language. A call to stop counts even if it also names a colleague. \
+So does a report of what fixed the fault, which you offer to remember.
+SILENT: any other message that speaks to a colleague or replies to one, says what its author does or thinks, or only thanks, agrees or jokes.
 """
 _MAX_TEXT_LENGTH = 4_000
 
