@@ -76,6 +76,10 @@ class Occurrence:
     origins: Origins = field(default_factory=Origins)
     is_private: bool = False
     """Whether it comes from turns that not everybody may open. `calls` do not say that."""
+    spoken_turns: list[Turn] = field(default_factory=list, repr=False)
+    """The answers to people that `cause` repeats."""
+    triage_cause: str = ""
+    """`cause` without those answers."""
 
     @property
     def has_lesson(self) -> bool:
@@ -97,6 +101,7 @@ class IncidentMemory:
         self._can_open = build_reader_condition(reader) if can_open is None else can_open
         self._can_use = can_use
         self._incidents = IncidentStore(runtime.store, SystemClock())
+        self._triaged_by = runtime.settings.get_section(AlertsSettings).principal
         self._notes = NoteReader(runtime, reader)
 
     def list_occurrences(self, since: datetime | None = None, limit: int = 200) -> list[Occurrence]:
@@ -124,11 +129,10 @@ class IncidentMemory:
         conversation = incident.thread_conversation
         turns = self._runtime.conversations.list_turns_of_any_owner(conversation, max_turns=MAX_TURNS)
         changes = list_conversation_changes(self._runtime, self._reader, conversation)
-        triaged_by = self._runtime.settings.get_section(AlertsSettings).principal
         starts = [event.at for event in incident.events if event.kind == "again"]
         for start, end in reversed(list(pairwise([_EARLIEST, *starts, _LATEST]))):
             own_turns = [turn for turn in turns if start <= parse_time(turn.at) < end]
-            triages = [turn for turn in own_turns if turn.principal == triaged_by or _is_revision(turn)]
+            triages = [turn for turn in own_turns if turn.principal == self._triaged_by or _is_revision(turn)]
             occurrence = _build_recurrence(incident, start, end)
             if not self._admit(occurrence, _list_incident_calls(incident), _build_origins(incident.cluster)):
                 return
@@ -174,9 +178,15 @@ class IncidentMemory:
         occurrence.cause = _read_brief(main_turn)
         if revisions:
             occurrence.corrections.append("The first finding was revised after a person's reply.")
+        quoted_turns = [main_turn]
         later_brief = _read_brief(findings[-1])
         if later_brief != occurrence.cause and self._admit_turn(occurrence, findings[-1]):
             occurrence.cause += f" Later: {later_brief}"
+            quoted_turns.append(findings[-1])
+        occurrence.spoken_turns = [turn for turn in quoted_turns if turn.principal != self._triaged_by]
+        occurrence.triage_cause = " Later: ".join(
+            _read_brief(turn) for turn in quoted_turns if turn.principal == self._triaged_by
+        )
         return True
 
     def _add_changes(self, occurrence: Occurrence, changes: Sequence[Change]) -> None:

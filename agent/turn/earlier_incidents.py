@@ -22,6 +22,7 @@ from interlock.agent.team.conversation_access import build_answer_condition
 from interlock.agent.team.memory import IncidentMemory, Occurrence
 from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.agent.turn.own_records import can_send_to_models
+from interlock.agent.turn.quoted_authors import LEFT_OUT_TEXT, find_uncounted_authors
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.named_readers import build_readers_call
 from interlock.core.cancellation import Stopped
@@ -80,6 +81,8 @@ def recall_earlier_incidents(
         if not occurrences:
             return []
         for occurrence in occurrences:
+            if find_uncounted_authors(turn, occurrence.spoken_turns):
+                occurrence.cause = occurrence.triage_cause or LEFT_OUT_TEXT
             if occurrence.is_private and not turn.question.shared:  # its owner can share this page later
                 occurrence.calls.append(build_readers_call(turn.runtime, [turn.question.principal]))
         tools = {PAST_INCIDENTS_TOOL: RecalledIncidents(occurrences)}

@@ -30,6 +30,7 @@ from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
+from interlock.core.store.conversations import Turn
 from interlock.tools.sql.messages import FLAG, REAL, TEXT, TIME, WHOLE, Scan
 
 if TYPE_CHECKING:
@@ -53,6 +54,7 @@ class RecordRow:
     cells: Mapping[str, object]
     calls: Sequence[CallRecord] = ()
     origins: Origins = field(default_factory=Origins)
+    spoken_turns: Sequence[Turn] = ()
     is_by_colleague: bool = False
 
 
@@ -79,7 +81,9 @@ class RecordView:
             }
             if occurrence.is_private:
                 occurrence.calls.append(self._readers_call)
-            yield RecordRow(occurrence.at, cells, occurrence.calls, occurrence.origins)
+            yield RecordRow(
+                occurrence.at, cells, occurrence.calls, occurrence.origins, occurrence.spoken_turns
+            )
         if len(occurrences) == _MAX_OCCURRENCES:
             report_gap("records", "cut", f"incidents before the newest {_MAX_OCCURRENCES:,}")
 
@@ -144,7 +148,7 @@ class RecordView:
             origins = OriginTracker(self.runtime, "")
             origins.add_turn_origins([turn])
             is_by_colleague = turn.principal != self.readers[0].id
-            yield RecordRow(parse_time(turn.at), cells, calls, origins.get_origins(), is_by_colleague)
+            yield RecordRow(parse_time(turn.at), cells, calls, origins.get_origins(), [turn], is_by_colleague)
 
     def iter_usage(self) -> Iterator[RecordRow]:
         """Rows have no text, place or conversation, because an operator may not open what others asked."""

@@ -17,6 +17,7 @@ from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.team.conversation_access import build_answer_condition, build_reader_condition
 from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.agent.turn.own_records import can_send_to_models
+from interlock.agent.turn.quoted_authors import LEFT_OUT_TEXT, find_uncounted_authors, record_quoted_authors
 from interlock.agent.turn.record_rows import RECORD_KINDS, RecordRow, RecordView
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import can_all_see_call_results
@@ -38,8 +39,11 @@ from interlock.tools.tool import Context
 
 _ID_COLUMNS = ("id", "conversation", "cluster")
 """Only these are compared before the redaction."""
-_SPOKEN_COLUMNS = frozenset({"question", "brief", "answer"})
+_SPOKEN_COLUMNS = frozenset({"question", "brief", "answer", "cause"})
 _NO_CHANGES_NOTE = "These are colleagues' words, so this answer can neither request nor offer a change."
+_AUTHORS_NOTE = (
+    "The people behind these rows now count as requesters here. Request a change in a new conversation."
+)
 
 
 class RecordTable:
@@ -100,15 +104,16 @@ class RecordTable:
                 "records", "restricted", f"any {self._name} that not everybody in this channel may see"
             )
         report_nested_calls({repr(call): call for row in rows for call in row.calls}.values())
+        if self._turn and _SPOKEN_COLUMNS.intersection(scan.columns):
+            if self._asker.surface == TRIAGE_SURFACE:
+                rows = [*map(_remove_spoken_cells, rows)]
+            else:
+                view.notes += _count_authors(self._turn, rows)
         writer.add_rows(self._redact_cells(rows, scan.columns))
         coverage = Coverage("only those that you may see and that retention has kept", view.notes)
         if self._turn:
             for origins in {row.origins for row in rows}:
                 self._turn.origin_tracker.add_origins(origins)
-            # Whoever steers a change must not approve it, and these people are no speakers of this conversation.
-            if _SPOKEN_COLUMNS.intersection(scan.columns) and any(row.is_by_colleague for row in rows):
-                self._turn.forbid_changes()
-                coverage.notes.append(_NO_CHANGES_NOTE)
         return coverage
 
     def _select_rows(self, rows: Iterable[RecordRow], scan: Scan) -> Iterator[RecordRow]:
@@ -157,3 +162,21 @@ class RecordTable:
         for row in rows:
             record = {TIME_COLUMN: row.at, **row.cells}
             yield [replacements.get(record[column], record[column]) for column in columns]
+
+
+def _remove_spoken_cells(row: RecordRow) -> RecordRow:
+    replacements = dict.fromkeys(_SPOKEN_COLUMNS, LEFT_OUT_TEXT) if row.spoken_turns else {}
+    return replace(row, cells={**row.cells, **replacements})
+
+
+def _count_authors(turn: ActiveTurn, rows: Sequence[RecordRow]) -> list[str]:
+    """Keep whoever steers a change from approving it. Return the notes that say so."""
+    author_ids = find_uncounted_authors(turn, (spoken for row in rows for spoken in row.spoken_turns))
+    record_quoted_authors(turn, author_ids)
+    notes = []
+    if any(row.is_by_colleague for row in rows):
+        turn.forbid_changes()
+        notes = [_NO_CHANGES_NOTE]
+    return (
+        [_AUTHORS_NOTE] if author_ids and turn.change_requester and not turn.summary_conversation else notes
+    )

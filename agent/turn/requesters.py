@@ -68,7 +68,7 @@ class RequesterCounter:
                 turns_by_person.setdefault(turn.principal, turn)
         return list(turns_by_person.values())
 
-    @cached_property
+    @property
     def _speaker_ids(self) -> frozenset[str]:
         return frozenset(self.requester.threads.list_speakers(self.turn.conversation))
 

@@ -185,6 +185,7 @@ class ActiveTurn:
         """The keys under which later investigations find this turn."""
         self.summary_conversation = ""
         """Once the model has read the channel, the conversation that stores the answer."""
+        self.quoted_author_ids: set[str] = set()
         self.can_offer = True
         self.investigated_clusters: list[str] = []
         self.step_marks: set[str] = set()

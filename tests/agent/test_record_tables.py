@@ -18,7 +18,7 @@ from interlock.core.store.shares import share_conversation_up_to_turn
 from tests.core.history.recording import ANA, open_product, put_config_map, record, write_policy
 from tests.fakes.watched_kube import WatchedKube
 from tests.support.company import open_company
-from tests.surfaces.slack.scripted_threads import build_note_request, read_last_answer
+from tests.surfaces.slack.scripted_threads import build_note_request, press_button, read_last_answer
 
 pytestmark = pytest.mark.system
 BO = Principal("oidc:bo")
@@ -135,3 +135,24 @@ def test_the_words_of_another_thread_cannot_become_a_request(tmp_path):
         assert read_last_answer(team)["evidence"]
         team.say("ana", "@interlock go on")
         assert "whoever reads this" not in team.model.prompts[-1]
+
+
+def test_an_author_is_a_requester_exactly_if_the_model_got_their_unconfirmed_words(tmp_path):
+    investigation = ("investigate", {"subject": "web", "symptom": "errors"})
+    queries = ["cause FROM incidents", "question FROM threads", "corrections FROM incidents"]
+    reads = [investigation, *(("sql_query", {"query": f"SELECT {query}"}) for query in queries)]
+    with open_company(tmp_path) as team:
+        team.say("cy", "@interlock web needs zebra", calls=[investigation], answer="Web needs zebra [LAST].")
+        team.say(
+            "cy", "@interlock save it", calls=[("propose_note", {"subject": "web", "text": "web is ours"})]
+        )
+        press_button(team, "UCY", "Save note")
+        team.slack.until(lambda: team.slack.answers)
+        for number, (read, is_quoted) in enumerate(zip(reads, [False, True, True, False], strict=True)):
+            team.root = ""
+            team.model.prompts.clear()
+            team.say("ana", "@interlock look at web", calls=[read])
+            team.say("ana", "@interlock do that", calls=[build_note_request(f"v{number}")], is_wish=True)
+            (change,) = (change for change in team.list_changes() if f"v{number}" in str(change.args))
+            assert ("zebra" in str(team.model.prompts)) == ("person:cy" in change.requesters) == is_quoted
+            assert is_quoted or "web is ours" in str(team.model.prompts)

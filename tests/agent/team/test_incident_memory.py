@@ -150,7 +150,11 @@ def test_a_triage_recalls_a_fault_of_a_shared_page_or_a_public_channel(product, 
             share_conversation_up_to_turn(connection, "cv_open", 2)
     run_incident(app, "A cause.", ends=False)
     _, cause, fix = read_memory(app)
-    assert "import floods" in cause and FIX in fix
+    assert "left out" in cause and FIX in fix
+    app.calls = (("sql_query", {"query": "SELECT cause FROM incidents UNION SELECT answer FROM threads"}),)
+    incident = run_incident(app, "A cause.", "CartSlow", ends=False)
+    assert " of threads (" in str(app.heard) and "import floods" not in str(app.heard)
+    assert ANA.id not in ThreadStore(app.runtime.store, SystemClock()).list_speakers(incident.conversation)
 
 
 @pytest.mark.parametrize("audiences", [{}, {"C2": {"group": "dev"}}])
