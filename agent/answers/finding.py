@@ -45,7 +45,9 @@ class Finding(StrictModel):
     """What is left to do after `origin` was mended in the cluster only."""
     is_revision: bool = False
     """Whether its answer replaces the earlier findings of the conversation."""
-    quoted_lines: dict[str, list[QuotedLine]] = Field(default_factory=dict)
+    quoted_lines: dict[str, list[QuotedLine]] = Field(
+        default_factory=dict, exclude_if=lambda lines: not lines
+    )
     """The lines of code and of the runbook that the answer quotes, by the title of their section."""
 
 

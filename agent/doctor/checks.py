@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
+from interlock.agent.doctor.audiences import check_declared_audiences
 from interlock.agent.doctor.forges import check_forge_health
 from interlock.agent.doctor.integrations import check_integrations
 from interlock.agent.doctor.own_files import check_own_files
@@ -121,6 +122,7 @@ def _check_restrictions(runtime: SourceServices, *, has_policy: bool) -> Iterato
         return
     with suppress(BadInput):  # the settings check reports this error
         yield from check_restrictions(runtime)
+        yield from check_declared_audiences(runtime)
 
 
 def _check_integrations(runtime: SourceServices) -> Iterator[Health]:

@@ -19,7 +19,8 @@ from interlock.core.clock import SystemClock
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.core.store.tables import change, incident, incident_event, team_note, turn, turn_subject
 
-MAX_CANDIDATES = 30
+MAX_CANDIDATES = 200
+"""Far more than a recall loads, because the reader may not see some."""
 _IS_OF_INCIDENT = turn.c.conversation.startswith(INCIDENT_CONVERSATION_PREFIX, autoescape=True)
 _NOTE_TURN = turn.alias()
 _NOTE_SUBJECT = turn_subject.alias()
@@ -28,10 +29,11 @@ _HAS_NOTE = exists().where(
     _NOTE_SUBJECT.c.turn == _NOTE_TURN.c.id,
     team_note.c.id == _NOTE_SUBJECT.c.subject,
 )
-_HAS_ENDED = exists().where(
-    incident_event.c.incident == func.substr(turn.c.conversation, len(INCIDENT_CONVERSATION_PREFIX) + 1),
-    incident_event.c.kind == "resolved",
+_HAS_EVENT = exists().where(
+    incident_event.c.incident == func.substr(turn.c.conversation, len(INCIDENT_CONVERSATION_PREFIX) + 1)
 )
+_HAS_ENDED = _HAS_EVENT.where(incident_event.c.kind == "resolved")
+_IS_FIX_EVENT = incident_event.c.kind == "fixed"
 _HAS_CHANGE = turn.c.conversation.in_(select(change.c.conversation).where(change.c.state == "SUCCEEDED"))
 
 
@@ -42,31 +44,38 @@ def build_subject_key(kind: Literal["object", "alert"], cluster: str, namespace:
 
 def find_conversations(
     connection: Connection, subjects: Collection[str], can_open: ColumnElement[bool]
-) -> list[str]:
-    """Return the conversations that share the most subjects first, and then the newest.
+) -> list[tuple[str, bool]]:
+    """Return the conversations that share the most subjects first, and then the newest, and whether each has an outcome.
 
     A fresh one without an outcome is left out, because it is probably about the present fault.
     """
     is_old = turn.c.at < (SystemClock().now() - JOIN_WINDOW).isoformat()
     is_triage = _IS_OF_INCIDENT & turn.c.question_fields["alert", "name"].as_string().is_not(None)
+    has_outcome = _HAS_NOTE | _HAS_CHANGE | _HAS_EVENT.where(_IS_FIX_EVENT)
     query = (
-        select(turn.c.conversation)
+        select(turn.c.conversation, has_outcome)
         .join(turn_subject, turn_subject.c.turn == turn.c.id)
         .where(turn_subject.c.subject.in_(subjects), is_triage | can_open)
         .where(is_old | _HAS_ENDED | _HAS_NOTE | _HAS_CHANGE)
         .group_by(turn.c.conversation)
         .order_by(func.count(turn_subject.c.subject.distinct()).desc(), func.max(turn.c.id).desc())
     )
-    return list(connection.scalars(query.limit(MAX_CANDIDATES)))
+    return [
+        (conversation, bool(outcome))
+        for conversation, outcome in connection.execute(query.limit(MAX_CANDIDATES))
+    ]
 
 
-def find_titled_conversations(connection: Connection, cluster: str, titles: Collection[str]) -> list[str]:
+def find_titled_conversations(
+    connection: Connection, cluster: str, titles: Collection[str]
+) -> list[tuple[str, bool]]:
     """Find the incidents that no language model triaged, or that are older than the index."""
-    query = select(incident.c.id).where(
+    has_fix = exists().where(incident_event.c.incident == incident.c.id, _IS_FIX_EVENT)
+    query = select(incident.c.id, has_fix).where(
         incident.c.cluster == cluster, incident.c.title.in_(titles), incident.c.state == "resolved"
     )
-    incident_ids = connection.scalars(query.order_by(incident.c.joined_at.desc()).limit(MAX_CANDIDATES))
-    return [INCIDENT_CONVERSATION_PREFIX + incident_id for incident_id in incident_ids]
+    rows = connection.execute(query.order_by(incident.c.joined_at.desc()).limit(MAX_CANDIDATES))
+    return [(INCIDENT_CONVERSATION_PREFIX + incident_id, is_fixed) for incident_id, is_fixed in rows]
 
 
 def list_chat_conversations(

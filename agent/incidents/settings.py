@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from typing import Literal
 
-from pydantic import Field
+from pydantic import Field, field_validator
 
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.principal import AudienceBoundPrincipal, Principal
@@ -12,6 +13,7 @@ from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
 
 Care = Literal["triage", "list", "drop"]
+CHANNEL_ID_PATTERN = re.compile(r"[CG][A-Z0-9]+")
 
 
 class TriageRule(StrictModel):
@@ -121,6 +123,16 @@ class AlertsSettings(StrictModel):
         description="The audience of each alert channel, by the channel's id. Without one, a finding is posted "
         "only if every member may see it.",
     )
+
+    @field_validator("audiences")
+    @classmethod
+    def _require_channel_ids(cls, audiences: dict[str, DeclaredAudience]) -> dict[str, DeclaredAudience]:
+        for channel in audiences:
+            if not CHANNEL_ID_PATTERN.fullmatch(channel):
+                raise ValueError(
+                    f"{channel!r} is no channel id; copy the id, such as C0123ABCD, from the channel's details"
+                )
+        return audiences
 
     def build_triage_principal(self, channel: str = "") -> Principal:
         """Return the identity of a triage, limited to the channel's audience if it has one."""

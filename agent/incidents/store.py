@@ -97,6 +97,15 @@ class IncidentStore:
         with self.store.read() as connection:
             return replace(summary, events=_load_incident_events(connection, id))
 
+    def load_last_events(self, ids: Collection[str], *kinds: EventKind) -> dict[str, IncidentEvent]:
+        """Return each incident's newest event of these kinds."""
+        columns = incident_event.c
+        query = select(incident_event).where(columns.incident.in_(ids), columns.kind.in_(kinds))
+        with self.store.read() as connection:
+            return {
+                row.incident: _parse_event_row(row) for row in connection.execute(query.order_by(columns.id))
+            }
+
     def find_recurrence_start(self, conversation: str) -> datetime | None:
         """Return when the conversation's incident last fired again, if it did."""
         if not conversation.startswith(INCIDENT_CONVERSATION_PREFIX):
@@ -264,10 +273,11 @@ def _load_incident_events(connection: Connection, incident_id: str) -> tuple[Inc
     query = (
         select(incident_event).where(incident_event.c.incident == incident_id).order_by(incident_event.c.id)
     )
-    return tuple(
-        IncidentEvent(parse_stored_time(row.at), row.kind, row.text, row.principal)
-        for row in connection.execute(query)
-    )
+    return tuple(map(_parse_event_row, connection.execute(query)))
+
+
+def _parse_event_row(row: Row[Any]) -> IncidentEvent:
+    return IncidentEvent(parse_stored_time(row.at), row.kind, row.text, row.principal)
 
 
 def _parse_alert_row(row: Row[Any]) -> IncidentAlert:

@@ -9,6 +9,7 @@ from another namespace that is not known to have the same cause. Alerts that arr
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Protocol
@@ -31,11 +32,11 @@ from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import Question
 from interlock.agent.routing.target_cluster import find_alert_cluster
 from interlock.agent.settings import BUILT_IN_MODEL
-from interlock.agent.visibility.audience import can_all_read_namespace
-from interlock.agent.visibility.call_records import read_call_records
+from interlock.agent.visibility.audience import UNCHECKED_RIGHTS, can_all_read_namespace
+from interlock.agent.visibility.call_records import compact_call_records, read_call_records
 from interlock.core.clock import format_stored_time
-from interlock.core.errors import InterlockError
-from interlock.core.evidence.gaps import format_unread
+from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.evidence.gaps import capture_gaps, format_unread
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent, Event
@@ -91,7 +92,8 @@ class IncidentTriage:
         triaged_at = incident.triaged_at
         if triaged_at is None:
             return True
-        incident = self._drop_hidden_alerts(incident)
+        with suppress(Unreachable):  # `run` stores the reason, and is tried again
+            incident = self._drop_hidden_alerts(incident)
         return _has_worsened_since_triage(incident, triaged_at) or bool(
             self._list_newly_named_alerts(incident)
         )
@@ -105,7 +107,11 @@ class IncidentTriage:
         is then stored on the incident.
         """
         started_at = self.incidents.clock.now()
-        incident = self._drop_hidden_alerts(incident)
+        try:
+            incident = self._drop_hidden_alerts(incident)
+        except Unreachable as error:
+            self._store_triage_failure(incident, holds_lease, format_unread(error.message))
+            raise
         if reason := self._explain_skipped_triage(incident, started_at):
             self._store_triage_failure(incident, holds_lease, format_unread(reason))
             return
@@ -153,15 +159,20 @@ class IncidentTriage:
         return ""
 
     def _drop_hidden_alerts(self, incident: Incident) -> Incident:
-        """Keep the alerts whose namespaces the channel's declared audience may read."""
+        """Keep the alerts whose namespaces the channel's declared audience may read. Raises Unreachable."""
         principal = self.settings.build_triage_principal(incident.channel)
         if principal.audience is None or incident.cluster not in self.runtime.clusters.names:
             return incident
-        hidden_namespaces = {
-            namespace
-            for namespace in incident.namespaces
-            if not can_all_read_namespace(self.runtime, [principal], incident.cluster, namespace)
-        }
+        with capture_gaps() as gap_log:
+            hidden_namespaces = {
+                namespace
+                for namespace in incident.namespaces
+                if not can_all_read_namespace(self.runtime, [principal], incident.cluster, namespace)
+            }
+        if UNCHECKED_RIGHTS in gap_log.list_gaps():
+            raise Unreachable(
+                f"cluster {incident.cluster} is unreachable, so the channel's rights are unknown"
+            )
         alerts = tuple(alert for alert in incident.alerts if alert.namespace not in hidden_namespaces)
         return replace(incident, alerts=alerts)
 
@@ -210,7 +221,7 @@ class IncidentTriage:
             self.settings.build_triage_principal(incident.channel),
             conversation,
             alert=combine_incident_alerts(incident, self._list_newly_named_alerts(incident)),
-            source_calls=tuple(read_call_records(earlier_answer)),
+            source_calls=tuple(compact_call_records(read_call_records(earlier_answer))),
             recurred_at=incident.recurred_at,
             cluster=self._resolve_incident_cluster(incident),
             channel=incident.channel,

@@ -31,7 +31,11 @@ from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
+from interlock.agent.visibility.call_records import (
+    build_namespace_call,
+    compact_call_records,
+    read_call_records,
+)
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.evidence.gaps import report_gap
@@ -102,6 +106,7 @@ class IncidentMemory:
         self._can_use = can_use
         self._incidents = IncidentStore(runtime.store, SystemClock())
         self._triaged_by = runtime.settings.get_section(AlertsSettings).principal
+        self._is_usable_by_sources: dict[tuple[str, Origins], bool] = {}
         self._notes = NoteReader(runtime, reader)
 
     def list_occurrences(self, since: datetime | None = None, limit: int = 200) -> list[Occurrence]:
@@ -118,6 +123,14 @@ class IncidentMemory:
             occurrences += islice(chain.from_iterable(map(self.iter_occurrences, names)), limit)
         return sorted(occurrences, key=lambda occurrence: occurrence.at, reverse=True)[:limit]
 
+    def find_occurrences(self, conversations: Sequence[str]) -> list[Occurrence]:
+        """Return the occurrences of these conversations, newest first. Merged incidents count once."""
+        occurrences = chain.from_iterable(map(self.iter_occurrences, conversations))
+        occurrence_by_key = {
+            (occurrence.at, occurrence.conversation): occurrence for occurrence in occurrences
+        }
+        return [occurrence_by_key[key] for key in sorted(occurrence_by_key, reverse=True)]
+
     def iter_occurrences(self, conversation: str) -> Iterator[Occurrence]:
         """Yield the occurrences of one conversation, newest first."""
         if incident_id := self._incidents.find_id_by_conversation(conversation):
@@ -129,15 +142,17 @@ class IncidentMemory:
         conversation = incident.thread_conversation
         turns = self._runtime.conversations.list_turns_of_any_owner(conversation, max_turns=MAX_TURNS)
         changes = list_conversation_changes(self._runtime, self._reader, conversation)
+        findings = [turn for turn in turns if turn.principal == self._triaged_by or _is_revision(turn)]
         starts = [event.at for event in incident.events if event.kind == "again"]
         for start, end in reversed(list(pairwise([_EARLIEST, *starts, _LATEST]))):
             own_turns = [turn for turn in turns if start <= parse_time(turn.at) < end]
-            triages = [turn for turn in own_turns if turn.principal == self._triaged_by or _is_revision(turn)]
+            triages = [turn for turn in findings if start <= parse_time(turn.at) < end]
             occurrence = _build_recurrence(incident, start, end)
             if not self._admit(occurrence, _list_incident_calls(incident), _build_origins(incident.cluster)):
                 return
-            if incident.conversation and not triages:
-                occurrence.fix = ""  # its readers are unknown without the triage
+            needs_readers = occurrence.fix and incident.conversation and not triages
+            if needs_readers and not (findings and self._admit_turn(occurrence, findings[-1])):
+                occurrence.fix = ""  # as on the incident's page, the last triage decides who sees it
             if not triages or self._add_cause(occurrence, triages):
                 self._add_changes(
                     occurrence, [change for change in changes if start <= change.requested_at < end]
@@ -230,9 +245,12 @@ class IncidentMemory:
 
     def _admit(self, occurrence: Occurrence, calls: Sequence[CallRecord], origins: Origins) -> bool:
         """Return whether a part with these sources may be used. If so, the occurrence inherits them."""
-        if not (
-            can_all_see_call_results(self._runtime, [self._reader], calls) and self._can_use(calls, origins)
-        ):
+        calls = compact_call_records(calls)
+        sources = repr(calls), origins
+        if sources not in self._is_usable_by_sources:
+            is_visible = can_all_see_call_results(self._runtime, [self._reader], calls)
+            self._is_usable_by_sources[sources] = is_visible and self._can_use(calls, origins)
+        if not self._is_usable_by_sources[sources]:
             return False
         occurrence.calls += [replace(call, ref="") for call in calls]
         occurrence.origins |= origins

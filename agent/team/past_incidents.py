@@ -6,6 +6,7 @@ It lists a cluster's resolved incidents and their fixes, limited to the incident
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from pydantic import Field
@@ -134,14 +135,32 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         )
 
     def _list_resolved_incidents(self) -> list[Incident]:
-        return self._client.incidents.list(
-            states=["resolved"], cluster=self._cluster, limit=MAX_INCIDENTS_SEARCHED
+        """A recurrence without a finding or a fix gets the last one, which only the timeline has."""
+        store = self._client.incidents
+        incidents = store.list(states=["resolved"], cluster=self._cluster, limit=MAX_INCIDENTS_SEARCHED)
+        findings = store.load_last_events(
+            [incident.id for incident in incidents if not incident.brief], "triaged", "revised"
         )
+        fixes = store.load_last_events(
+            [incident.id for incident in incidents if not incident.fix], "earlier_fix"
+        )
+        return [
+            replace(
+                incident,
+                brief=f"(earlier recurrence) {findings[incident.id].text}"
+                if incident.id in findings
+                else incident.brief,
+                events=(fixes[incident.id],) if incident.id in fixes else (),
+            )
+            for incident in incidents
+        ]
 
 
 def _format_incident_line(incident: Incident) -> str:
     namespace_suffix = f" in {', '.join(incident.namespaces)}" if incident.namespaces else ""
     fix_description = describe_fix(incident.fix) if incident.fix else "no fix is recorded"
-    line = f"{incident.id} {incident.opened_at:%Y-%m-%d} {incident.title}{namespace_suffix}; {fix_description}; found: {incident.brief or 'nothing'}"
+    if incident.events:
+        fix_description = f"(earlier recurrence) {incident.events[0].text}"
+    line = f"{incident.id} {incident.opened_at:%Y-%m-%d} {incident.title}{namespace_suffix}; {fix_description}; found: {incident.brief or incident.problem or 'nothing'}"
     # Remove the triage's citations, because their display ids would refer to different evidence here.
     return " ".join(strip_citations(line).split())

@@ -30,7 +30,7 @@ from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
-from interlock.core.store.conversations import Turn
+from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX, Turn
 from interlock.tools.sql.messages import FLAG, REAL, TEXT, TIME, WHOLE, Scan
 
 if TYPE_CHECKING:
@@ -71,7 +71,11 @@ class RecordView:
 
     def iter_incidents(self) -> Iterator[RecordRow]:
         memory = IncidentMemory(self.runtime, self.readers[0], self.can_open, self.can_use)
-        occurrences = memory.list_occurrences(self.scan.start, _MAX_OCCURRENCES)
+        id_conversations = [INCIDENT_CONVERSATION_PREFIX + id for id in self.scan.values.get("id", ())]
+        if conversations := id_conversations or self.scan.values.get("conversation"):
+            occurrences = memory.find_occurrences(conversations)
+        else:
+            occurrences = memory.list_occurrences(self.scan.start, _MAX_OCCURRENCES)
         for occurrence in occurrences:
             cells = {
                 **vars(occurrence),
@@ -126,9 +130,6 @@ class RecordView:
             query = query.where(_TURN.conversation.in_(conversations))
         with self.runtime.store.read() as connection:
             candidates = connection.execute(query.order_by(_TURN.at.desc())).all()
-        self.notes.append(
-            "A private channel's threads can be read only from that channel. Triages are in incidents."
-        )
         for number, is_open_to_all in candidates:
             turn = self.runtime.conversations.find_turn_by_number(number)
             if turn is None or turn.answer.get("note"):
@@ -205,6 +206,8 @@ class RecordKind:
     types: Mapping[str, str]
     tools: tuple[str, ...] = ()
     max_rows: int = 500
+    omissions: str = ""
+    """What the table never has. The text must not depend on rows that a reader may not see."""
 
 
 def _declare_texts(names: str) -> dict[str, str]:
@@ -225,7 +228,10 @@ RECORD_KINDS = {
         tools=("list_changes",),
     ),
     "threads": RecordKind(
-        RecordView.iter_threads, _declare_texts("conversation channel person question brief answer")
+        RecordView.iter_threads,
+        _declare_texts("conversation channel person question brief answer"),
+        omissions="Not in threads: triages (see incidents), and others' turns in private places elsewhere "
+        "or from before the upgrade that added this table.",
     ),
     "usage": RecordKind(
         RecordView.iter_usage,

@@ -31,6 +31,7 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.egress import Origins
 from interlock.core.redaction.marker_numbers import remove_counted_numbers
+from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.tools.sql.batches import RowWriter
 from interlock.tools.sql.messages import TIME, TIME_COLUMN, Scan, TableSchema
 from interlock.tools.sql.result import TOOL_NAME
@@ -41,6 +42,9 @@ _ID_COLUMNS = ("id", "conversation", "cluster")
 """Only these are compared before the redaction."""
 _SPOKEN_COLUMNS = frozenset({"question", "brief", "answer", "cause"})
 _NO_CHANGES_NOTE = "These are colleagues' words, so this answer can neither request nor offer a change."
+_PRIVATE_THREADS_GAP = (
+    "private threads, even this channel's (an incident has readers elsewhere; ask outside its thread)"
+)
 _AUTHORS_NOTE = (
     "The people behind these rows now count as requesters here. Request a change in a new conversation."
 )
@@ -99,10 +103,6 @@ class RecordTable:
         if len(rows) > self._kind.max_rows:
             cut_time = format_time(rows.pop().at)
             report_gap("records", "cut", f"{self._name} of {cut_time} and earlier (limit ts in WHERE)")
-        if len(self._readers) > 1 or self._asker.surface == TRIAGE_SURFACE:
-            report_gap(
-                "records", "restricted", f"any {self._name} that not everybody in this channel may see"
-            )
         report_nested_calls({repr(call): call for row in rows for call in row.calls}.values())
         if self._turn and _SPOKEN_COLUMNS.intersection(scan.columns):
             if self._asker.surface == TRIAGE_SURFACE:
@@ -110,11 +110,25 @@ class RecordTable:
             else:
                 view.notes += _count_authors(self._turn, rows)
         writer.add_rows(self._redact_cells(rows, scan.columns))
-        coverage = Coverage("only those that you may see and that retention has kept", view.notes)
         if self._turn:
             for origins in {row.origins for row in rows}:
                 self._turn.origin_tracker.add_origins(origins)
-        return coverage
+        return self._describe_coverage(view.notes, is_empty=not rows)
+
+    def _describe_coverage(self, notes: list[str], *, is_empty: bool) -> Coverage:
+        """The readers' rights are the table's scope, and no gap."""
+        if len(self._readers) > 1 or self._asker.surface == TRIAGE_SURFACE:
+            notes.append("Only rows that everybody in this channel may see.")
+        if self._turn and self._name == "threads":
+            question = self._turn.question
+            if question.conversation.startswith(INCIDENT_CONVERSATION_PREFIX) and not question.is_public:
+                report_gap("records", "restricted", _PRIVATE_THREADS_GAP)
+        scope = "only those that you may see and that retention has kept"
+        if self._kind.omissions and is_empty:
+            notes.append(self._kind.omissions)
+        elif self._kind.omissions:
+            scope += f". {self._kind.omissions}"
+        return Coverage(scope, notes)
 
     def _select_rows(self, rows: Iterable[RecordRow], scan: Scan) -> Iterator[RecordRow]:
         for row in rows:

@@ -40,6 +40,9 @@ if TYPE_CHECKING:
     from interlock.core.store.conversations import Turn
 
 _RECORD_ADAPTER: TypeAdapter[CallRecord] = defer_type_adapter(CallRecord)
+_ACCESS_ARGUMENTS = ("cluster", "namespace", "workspace")
+_DESCRIPTIVE_SYSTEMS = ("kubernetes", "memory")
+"""Their locators' queries decide nobody's access."""
 _OBJECT_NAME_PATTERN = re.compile(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?")
 
 
@@ -59,6 +62,22 @@ def read_call_records(answer: Mapping[str, JsonValue]) -> list[CallRecord]:
             if raw_evidence.get_text("ref") not in recorded_refs
         ),
     ]
+
+
+def compact_call_records(calls: Iterable[CallRecord]) -> list[CallRecord]:
+    """Return records with the same readers, without the names and times that differ in each recurrence."""
+    compact_calls = map(_compact_call_record, calls)
+    return list({repr(call): call for call in compact_calls}.values())
+
+
+def _compact_call_record(call: CallRecord) -> CallRecord:
+    if call.reads is None:
+        return call
+    args = {name: call.args[name] for name in _ACCESS_ARGUMENTS if name in call.args}
+    locators = tuple(
+        locator for locator in call.locators if locator.get("system") not in _DESCRIPTIVE_SYSTEMS
+    )
+    return replace(call, args=args, locators=locators, ref="")
 
 
 def build_namespace_call(cluster: str, namespace: str) -> CallRecord:

@@ -13,9 +13,10 @@ from interlock.agent.incidents.rules import find_matching_triage_rule
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import Answer, can_all_see_answer, can_see_answer
+from interlock.agent.visibility.audience import UNCHECKED_RIGHTS, Answer, can_all_see_answer, can_see_answer
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput
+from interlock.core.evidence.gaps import capture_gaps
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.channels import SlackChannels
 
@@ -35,6 +36,9 @@ _MEMBER_REASON = (
 _PUBLIC_REASON = "The channel is public. Operator: make it private, or set allow_public in alerts.audiences."
 _GROUP_REASON = (
     "Its group may not read every source. Operator: check that group in alerts.audiences and the policy."
+)
+_UNCHECKED_REASON = (
+    "A source is unreachable, so it cannot confirm their rights. Operator: run `interlock doctor`."
 )
 _log = logging.getLogger(__name__)
 
@@ -68,6 +72,11 @@ class PostedAlerts:
 
     def explain_hidden_triage(self, channel: str, answer: Answer) -> str:
         """Return why the channel may not see a triage, and the remedy. Return '' if it may."""
+        with capture_gaps() as gap_log:
+            reason = self._explain_refusal(channel, answer)
+        return _UNCHECKED_REASON if reason and UNCHECKED_RIGHTS in gap_log.list_gaps() else reason
+
+    def _explain_refusal(self, channel: str, answer: Answer) -> str:
         readers = self._channels.list_reader_principals(channel)
         if readers is None:
             return _OUTSIDER_REASON

@@ -7,6 +7,8 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from evals.scripted import Says
+from interlock.agent.alerts.alert import Alert
+from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.errors import PolicyDenied
@@ -60,6 +62,7 @@ def test_a_page_is_read_as_far_as_it_is_shared_and_until_it_is_erased(runtime):
         [["shared"]],
         [BO, CY, OPERATOR],
     )
+    assert "before the upgrade" in other_result.text
     Retention(runtime.store, runtime.clock).erase_person_data(BO.id)
     assert not run_query(runtime, OPERATOR, "SELECT ts FROM threads UNION SELECT ts FROM usage").data["rows"]
 
@@ -111,6 +114,9 @@ def test_each_table_needs_its_tool_and_versions_keep_their_namespaces(tmp_path):
             recording.step()
         assert run_query(runtime, BO, query).data["rows"] == [["shop", "helm", "POOL 20 -> 2"]]
         assert list_readers(runtime, run_query(runtime, ANA, query)) == [OPERATOR]
+        for kind, is_recorded in [("ConfigMap", True), ("Pod", False), ("Unheard", False)]:
+            result = run_query(runtime, BO, f"SELECT name FROM versions WHERE kind = '{kind}'")
+            assert ("does not record" not in result.text) == is_recorded
         for table in ("versions", "incidents", "changes"):
             with pytest.raises(PolicyDenied, match="rule: tools"):
                 run_query(runtime, CY, f"FROM {table}")
@@ -131,6 +137,9 @@ def test_the_words_of_another_thread_cannot_become_a_request(tmp_path):
         team.root = ""
         team.say("ana", "@interlock hand over", choose_reply=choose_reply)
         assert "whoever reads this" in team.model.prompts[-1] and "no-wish" in team.model.prompts[-1]
+        assert (
+            "everybody in this channel" in team.model.prompts[-1] and "Partial" not in team.model.prompts[-1]
+        )
         assert not team.list_changes()
         assert read_last_answer(team)["evidence"]
         team.say("ana", "@interlock go on")
@@ -156,3 +165,18 @@ def test_an_author_is_a_requester_exactly_if_the_model_got_their_unconfirmed_wor
             (change,) = (change for change in team.list_changes() if f"v{number}" in str(change.args))
             assert ("zebra" in str(team.model.prompts)) == ("person:cy" in change.requesters) == is_quoted
             assert is_quoted or "web is ours" in str(team.model.prompts)
+
+
+def test_an_incident_is_found_by_its_id_behind_any_number_of_others(runtime):
+    alert = Alert("Down", "firing", labels={"alertname": "Down"})
+    incident_id = IncidentClient(runtime).store_own_alert(alert, "", BO)
+    with runtime.store.write() as connection:
+        row = {
+            **connection.execute(tables.incident.select()).mappings().one(),
+            "joined_at": "2999-01-01T00:00:00+00:00",
+        }
+        connection.execute(
+            tables.incident.insert(), [row | {"id": f"inc_{number}"} for number in range(2_500)]
+        )
+    result = run_query(runtime, BO, f"SELECT title FROM incidents WHERE id = '{incident_id}'").data
+    assert (result["rows"], result["missing"]) == ([["Down"]], [])

@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 import click
 from pydantic import JsonValue
 
+from interlock.agent.incidents.settings import CHANNEL_ID_PATTERN
 from interlock.agent.llm.access import PROVIDERS
 from interlock.core.errors import BadInput
 from interlock.core.formats.git_address import GitAddress
@@ -115,8 +116,8 @@ class TeamOptions:
     def _validate_alert_options(self) -> None:
         if self.alert_channel and not self.has_slack:
             raise BadInput("--alert-channel needs Slack", hint="add --slack")
-        if self.alert_audience and not self.alert_channel:
-            raise BadInput("--alert-audience needs a channel", hint="add --alert-channel ID")
+        if self.alert_audience and not CHANNEL_ID_PATTERN.fullmatch(self.alert_channel):
+            raise BadInput("--alert-audience needs a channel's id", hint="add --alert-channel ID")
         if self.is_alert_channel_public and not self.alert_audience:
             raise BadInput("--alert-channel-public needs an audience", hint="add --alert-audience GROUP")
         if self.alert_audience not in ("", *self.askers, *self.approvers):

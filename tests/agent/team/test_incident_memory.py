@@ -14,10 +14,12 @@ from interlock.agent.incidents.triage import MAX_HOURLY_TRIAGES
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.team.notes.confirmation import confirm_note, delete_note
 from interlock.agent.visibility.audience import can_see_answer
+from interlock.agent.visibility.call_records import read_call_records
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.store import tables
 from interlock.core.store.retention import Retention
 from interlock.core.store.shares import share_conversation_up_to_turn
 from interlock.core.store.tables import turn_subject
@@ -209,3 +211,45 @@ def test_a_triage_queries_incidents_and_stays_visible(product):
     incident = run_incident(app, "A cause.", ends=False)
     assert any("FLOODS THE LEDGER" in messages[-1].text for messages, *_ in app.heard)
     assert IncidentClient(app.runtime).get(BO, incident.id).brief
+
+
+def test_recurrences_without_a_triage_lose_no_fix_and_no_cause(product):
+    app = product(alerts={"triages_per_hour": 1})
+    fixes = {0: "paused quokka", 2: "grew wombat"}
+    for number in range(12):
+        incident = run_incident(app, "The import floods cart.")
+        if number in fixes:
+            IncidentClient(app.runtime).record_fix(ANA, incident.id, fixes[number])
+    memory = str(recall_cart(app))
+    assert all(text in memory for text in (*fixes.values(), "import floods"))
+    app.calls = (("past_incidents", {"words": "wombat"}),)
+    app.ask("seen before?", BO)
+    assert re.search(r"grew wombat; found: .*import floods", app.told)
+
+
+def test_hidden_faults_crowd_out_no_visible_one(product):
+    app = product(forbid=NO_VAULT)
+    run_incident(app, "The import floods cart.")
+    app.calls = (("kubernetes_get", {"kind": "deployment", "namespace": "vault", "name": "ledger"}),)
+    app.says = "The zebra key expired."
+    app.ask("why is cart failing?", ANA, conversation="cv_hidden", is_public=True)
+    with app.runtime.store.read() as connection:
+        keys = frozenset(connection.scalars(select(turn_subject.c.subject)))
+    turn = app.runtime.conversations.find_latest_turn("cv_hidden")
+    for number in range(35):
+        app.runtime.conversations.add_turn(replace(turn, conversation=f"cv_{number}", subject_keys=keys), ANA)
+    with app.runtime.store.write() as connection:
+        connection.execute(tables.turn.update().values(at="2020-01-01T00:00:00+00:00"))
+    app.calls = ()
+    assert "import floods" in str(recall_cart(app, Principal("oidc:dee", groups=("dev",))))
+
+
+def test_inherited_call_records_stop_growing(product):
+    app = product()
+    counts = []
+    for number in range(5):
+        app.calls = (("recent_changes", {"namespace": "shop", "since": f"{number + 1}h"}),)
+        incident = run_incident(app, "The import floods cart.")
+        calls = read_call_records(app.runtime.conversations.find_latest_turn(incident.conversation).answer)
+        counts.append(len(calls))
+    assert counts[2] == counts[4]

@@ -315,6 +315,6 @@ def test_the_memory_index_finds_the_turns_that_a_channel_may_open(either_store: 
         )
     can_open = build_answer_condition(Question("why?", BO, "cv_1", shared=True, channel="own"))
     with either_store.read() as connection:
-        assert find_conversations(connection, {"a"}, can_open) == ["own", "public"]
+        assert find_conversations(connection, {"a"}, can_open) == [("own", False), ("public", False)]
         assert find_conversations(connection, set(), can_open) == []
         assert list_chat_conversations(connection, can_open, AT) == ["own", "public"]

@@ -198,6 +198,7 @@ def open_team(
     approvals=None,
     has_one_slot=False,
     audiences=None,
+    cluster=None,
 ):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
@@ -219,6 +220,8 @@ def open_team(
     with ExitStack() as stack:
         kube = stack.enter_context(changing_kube())
         settings = sections(kube.url, policy, **(approvals or {})) | CHANNEL
+        if cluster:
+            settings["clusters"]["named"]["toy"] = cluster
         if audiences:
             settings["alerts"] = {**CHANNEL["alerts"], "audiences": audiences}
         settings["identity"] = {"people": {f"person:{name}": [f"{name}@example.com"] for name in NAMES}}

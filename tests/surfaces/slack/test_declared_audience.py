@@ -6,13 +6,16 @@ from contextlib import contextmanager
 import pytest
 
 from interlock.agent.alerts.alert import extract_alerts
+from interlock.agent.doctor.audiences import check_declared_audiences
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.settings import AlertsSettings
 from interlock.core.identity import Principal
 from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.slack.audience import ChannelAudience
 from interlock.surfaces.slack.poster import open_slack_poster
 from tests.agent.incidents.conftest import alert, webhook
 from tests.fakes.slack_server import running_slack
+from tests.fakes.watched_kube import WatchedKube
 from tests.support.company import READ_VAULT, list_bot_messages
 from tests.support.slack_incidents import post_alerts
 from tests.surfaces.slack.conftest import furnished
@@ -35,13 +38,13 @@ SHOP = {"namespace": "shop"}
 
 
 @contextmanager
-def open_channel(folder):
+def open_channel(folder, **options):
     """Dee, who never signed in, is a member of the private `COPS`."""
     audiences = {"COPS": {"group": "dev"}, "COPEN": {"group": "dev", "allow_public": True}}
     with (
         running_slack() as slack,
         open_team(
-            furnished(slack), folder, folder / "cache", extra_policy=POLICY, audiences=audiences
+            furnished(slack), folder, folder / "cache", extra_policy=POLICY, audiences=audiences, **options
         ) as team,
     ):
         slack.add_user("UDEE", name="Dee", email="dee@example.com")
@@ -135,3 +138,42 @@ def test_one_press_records_the_fix_and_a_recurrence_does_not_show_it_as_its_own(
     assert "Looking into it" in first_post and CAUSE not in first_post and "quokka" not in first_post
     post_alerts(team.runtime, recurrence)
     assert f"Fix then: {note['text']}" in team.model.prompts[-1]
+
+
+def test_a_private_incident_thread_says_why_its_turns_are_missing(team):
+    announce_alert(team, alert("WebDown", labels=SHOP))
+    team.say("ana", "@interlock postmortem", calls=[("sql_query", {"query": "SELECT question FROM threads"})])
+    assert "ask outside its thread" in team.model.prompts[-1]
+
+
+def test_a_mistyped_channel_or_group_is_reported(tmp_path):
+    with pytest.raises(ValueError, match="no channel id"):
+        AlertsSettings(audiences={"#ops": {"group": "dev"}})
+    audiences = {"COPS": {"group": "dev"}, "COPEN": {"group": "devv"}}
+    with (
+        running_slack() as slack,
+        open_team(
+            furnished(slack), tmp_path, tmp_path / "cache", extra_policy=POLICY, audiences=audiences
+        ) as team,
+    ):
+        (warning,) = check_declared_audiences(team.runtime)
+    assert "devv" in warning.detail
+
+
+def test_an_unreachable_cluster_is_named_and_only_delays_the_triage(tmp_path):
+    with WatchedKube() as api:
+        api.put("Deployment", "shop", "web", spec={"replicas": 0})
+        api.namespaces_by_user["reader"] = {"", "shop"}
+        users = dict.fromkeys(("svc:alerts", "audience:dev"), "reader")
+        with open_channel(tmp_path, cluster={"url": api.url, "impersonate": True, "users": users}) as team:
+            fire_alert(team, "WebDown")
+            api.respond = lambda *_: (503, {"message": "unavailable"})
+            runner = team.runtime.calls(Principal("audience:dev", groups=("dev",)), "")
+            result = runner.call_tool("sql_query", {"query": "SELECT title FROM incidents"}).data
+            assert not result["rows"] and "unreachable" in result["missing"][0]
+            fire_alert(team, "ApiDown")
+            assert "unreachable" in list_bot_messages(team, "COPS")[0]
+            del api.respond
+            fire_alert(team, "ApiDown")  # a repeat schedules no job, so only the retry can answer
+            first_post, reply = list_bot_messages(team, "COPS")
+            assert CAUSE in first_post and "Also firing: ApiDown" in reply

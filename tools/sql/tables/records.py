@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from contextlib import suppress
 from itertools import product
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.history_records import HistoryPage
-from interlock.core.errors import NotServed
+from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.policy import AuthzRequest
@@ -67,6 +68,7 @@ def _iter_versions(scope: ClusterScope, kind: str) -> Iterator[ObjectVersion]:
         context.require_permission(AuthzRequest(tool, scope.cluster, namespace=namespace))
     reader = context.get_cluster_reader(scope.cluster)
     resources = _get_own_records(context).list_versioned_resources()
+    _report_unrecorded_kinds(scope, resources)
     if kind:
         resources = [reader.discovery.resolve_resource_type(kind).full_name]
     resources_by_gap: dict[str, list[str]] = {}
@@ -85,6 +87,15 @@ def _iter_versions(scope: ClusterScope, kind: str) -> Iterator[ObjectVersion]:
         report_gap(
             "history", "cut", f"versions of {format_name_list(gap_resources)} in {scope.cluster} {gap_text}"
         )
+
+
+def _report_unrecorded_kinds(scope: ClusterScope, resources: Collection[str]) -> None:
+    discovery = scope.context.get_cluster_reader(scope.cluster).discovery
+    for kind in scope.scan.values.get("kind", ()):
+        with suppress(BadInput, NotFound, NotServed):
+            if discovery.resolve_resource_type(kind).full_name in resources:
+                continue
+        report_gap("history", "cut", f"versions of {kind} (the history does not record this kind)")
 
 
 def _iter_gap_texts(scope: ClusterScope, page: HistoryPage, namespace: str) -> Iterator[str]:
