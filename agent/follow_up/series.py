@@ -11,6 +11,8 @@ from datetime import UTC, datetime, timedelta
 from functools import cached_property
 from math import ceil, inf
 
+from pydantic import JsonValue
+
 from interlock.agent.follow_up.measurement import describe_bound, format_probe_value
 from interlock.agent.follow_up.symptom import SymptomObservation
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
@@ -153,7 +155,7 @@ def read_series(
     written_at = write_times[0].replace(microsecond=0)
     start = written_at - _TIME_BEFORE_WRITE
     end = written_at + max((now - written_at) // _STEP, 0) * _STEP
-    query_args = {
+    query_args: dict[str, JsonValue] = {
         "query": probe.query,
         "source": probe.source,
         "cluster": symptom.cluster,
