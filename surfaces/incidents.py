@@ -183,7 +183,9 @@ def _describe_current_or_past_fix(incident: Incident) -> list[str]:
     """
     if incident.fix:
         fix_text = describe_fix(incident.fix)
-        return [_truncate_to_one_line(fix_text[0].upper() + fix_text[1:] + ".", _MAX_FIX_LENGTH)]
+        return [
+            _truncate_to_one_line(fix_text[0].upper() + fix_text[1:].removesuffix(".") + ".", _MAX_FIX_LENGTH)
+        ]
     recalled_texts = [event.text for event in incident.present_events if event.kind == "recalled"]
     return (
         [_truncate_to_one_line(f"Seen before: {recalled_texts[-1]}.", _MAX_FIX_LENGTH)]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Protocol
 
@@ -10,8 +10,10 @@ from pydantic import JsonValue
 
 from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.interfaces import CallsTools, HasApprovals, HasConversations, HasStore
+from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.core.authorization import TRIAGE_SURFACE
+from interlock.core.clock import parse_time
 from interlock.core.errors import Forbidden
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
@@ -51,24 +53,54 @@ def list_turns_since_triage(runtime: IncidentServices, incident: Incident, triag
     return _list_turns_since_last_triage(runtime, incident, triaged_by) if incident.brief else []
 
 
+def list_standing_findings(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
+    """Return the findings that nothing has replaced, oldest first. The newest decides who sees them all.
+
+    A model's triage of new alert names adds a finding. Another triage replaces the last one, and a revision all.
+    """
+    if not incident.brief:
+        return []
+    turns = [turn for turn in _list_turns(runtime, incident, triaged_by) if _is_finding(turn, triaged_by)]
+    event_times = [event.at for event in incident.present_events if event.kind == "new_names"]
+    added_numbers = {
+        max((turn.number for turn in turns if parse_time(turn.at) <= at), default=0) for at in event_times
+    }
+    findings: list[Turn] = []
+    for turn in turns:
+        if turn.principal != triaged_by or turn.answer.get("mode") == BUILT_IN_MODEL:
+            findings.clear()
+        elif findings and turn.number not in added_numbers:
+            findings.pop()
+        findings.append(turn)
+    return findings
+
+
+def join_briefs(findings: Sequence[Turn]) -> str:
+    return " ".join(dict.fromkeys(str(turn.answer.get("brief", "")) for turn in findings))
+
+
 def _list_turns_since_last_triage(
     runtime: IncidentServices, incident: Incident, triaged_by: str
 ) -> list[Turn]:
+    turns = _list_turns(runtime, incident, triaged_by)
+    triage_positions = [position for position, turn in enumerate(turns) if _is_finding(turn, triaged_by)]
+    return turns[triage_positions[-1] :] if triage_positions else []
+
+
+def _is_finding(turn: Turn, triaged_by: str) -> bool:
+    return turn.principal == triaged_by or JsonView(turn.answer).get_bool(FINDING_FIELD, "is_revision")
+
+
+def _list_turns(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
     if not incident.conversation:
         return []
     owner = Principal(triaged_by, kind="service", surface=TRIAGE_SURFACE)
     try:
-        turns = runtime.conversations.list_recent_turns(
+        return runtime.conversations.list_recent_turns(
             incident.conversation, owner, max_turns=MAX_TURNS, shared=True
         )
     except Forbidden:  # `alerts.principal` had another value at the time of the triage
         return []
-    triage_positions = [
-        position
-        for position, turn in enumerate(turns)
-        if turn.principal == triaged_by or JsonView(turn.answer).get_bool(FINDING_FIELD, "is_revision")
-    ]
-    return turns[triage_positions[-1] :] if triage_positions else []
 
 
 def restrict_incident_to_reader(

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.agent.answers.finding import Finding, read_stored_finding
-from interlock.agent.incidents.answers import list_turns_since_triage
+from interlock.agent.incidents.answers import join_briefs, list_standing_findings, list_turns_since_triage
 from interlock.agent.incidents.fix import list_incident_changes
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.ruled_out import list_confirmed_exclusions
@@ -92,6 +92,7 @@ def assemble_postmortem(
         *_iter_event_timeline_entries(incident),
         *_iter_change_timeline_entries(changes),
     ]
+    standing_findings = list_standing_findings(runtime, incident, triaged_by)
     return Postmortem(
         incident=incident,
         causes=finding.causes,
@@ -101,7 +102,7 @@ def assemble_postmortem(
         changes=changes,
         links=_collect_alert_links(incident),
         evidence=[_format_evidence_reference(citation) for citation in answer.get_children("evidence")],
-        model_finding="" if answer.get_text("mode") == BUILT_IN_MODEL else answer.get_text("brief"),
+        model_finding="" if answer.get_text("mode") == BUILT_IN_MODEL else join_briefs(standing_findings),
     )
 
 

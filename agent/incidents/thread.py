@@ -37,6 +37,7 @@ class IncidentThread:
     and 0 otherwise. `find_triage_turn` returns that number in any case. While the incident fires, a language
     model's whole answer is shown above the text of `render_footer`, because its summary lacks the fix.
     `list_made_offers` returns the indexes of the triage's offers that need no button any more.
+    `find_added_turn` returns the newest triage that stands beside the first one; a reply shows it.
     """
 
     incidents: IncidentStore
@@ -51,6 +52,7 @@ class IncidentThread:
     render_footer: Callable[[Incident], str] = lambda _: ""
     list_made_offers: Callable[[Incident], tuple[int, ...]] = lambda _: ()
     explain_hidden_answer: Callable[[Incident], str] = lambda _: ""
+    find_added_turn: Callable[[Incident], int] = lambda _: 0
 
     def update_chat_thread(self, incident_id: str) -> None:
         """Bring the chat thread of an incident up to date.
@@ -144,6 +146,15 @@ class IncidentThread:
                 reply_message = ThreadMessage(
                     self.render_reply(visible_incident, event), incident=resolved_incident_id
                 )
+                if event.kind == "new_names" and findings_turn and message.answer_footer:
+                    added_turn = self.find_added_turn(incident)
+                    reply_message = replace(
+                        reply_message,
+                        offers_turn_id=added_turn,
+                        findings_turn_id=added_turn,
+                        answer_footer=message.answer_footer,
+                        conversation=incident.thread_conversation,
+                    )
                 self.poster.post_message(
                     posted.thread, reply_message, key=f"incident:{incident.id}:reply:{number}"
                 )

@@ -18,7 +18,12 @@ from pydantic import JsonValue
 from sqlalchemy import Connection
 
 from interlock.agent.alerts.alert import Alert, build_alert_group
-from interlock.agent.incidents.answers import IncidentServices, load_triage_answer
+from interlock.agent.incidents.answers import (
+    IncidentServices,
+    join_briefs,
+    list_standing_findings,
+    load_triage_answer,
+)
 from interlock.agent.incidents.causes import collect_roots
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import describe_fix, infer_incident_fix
@@ -116,6 +121,9 @@ class IncidentTriage:
             self._store_triage_failure(incident, holds_lease, format_unread(reason))
             return
         conversation = incident.thread_conversation
+        kept_findings = list_standing_findings(self.runtime, incident, self.settings.principal)
+        if not self._list_newly_named_alerts(incident):
+            kept_findings = kept_findings[:-1]
         self._running_ids.add(incident.id)
         try:
             answer = self._ask_triage_question(incident, conversation)
@@ -125,7 +133,7 @@ class IncidentTriage:
             raise
         finally:
             self._running_ids.discard(incident.id)
-        self._store_triage_result(incident, holds_lease, conversation, answer, started_at)
+        self._store_triage_result(incident, holds_lease, join_briefs(kept_findings), answer, started_at)
 
     def find_and_store_fix(self, incident: Incident, holds_lease: LeaseCheck) -> None:
         """Find the fix that ended a resolved incident and store it. Do nothing if no record shows a fix.
@@ -254,7 +262,7 @@ class IncidentTriage:
         self,
         incident: Incident,
         holds_lease: LeaseCheck,
-        conversation: str,
+        kept_brief: str,
         answer: Mapping[str, JsonValue],
         started_at: datetime,
     ) -> None:
@@ -266,6 +274,7 @@ class IncidentTriage:
         namespaces = tuple(dict.fromkeys([*incident.namespaces, *_iter_evidence_namespaces(answer)]))
         similar_incident = None
         if answer.get("mode") == BUILT_IN_MODEL:
+            kept_brief = ""  # the fixed checks cover all alerts each time
             similar_incident = self._find_similar_incident(
                 replace(incident, brief=brief, namespaces=namespaces)
             )
@@ -278,9 +287,9 @@ class IncidentTriage:
             self.incidents.update_fields(
                 connection,
                 incident.id,
-                brief=brief,
+                brief=f"{kept_brief} {brief}".lstrip(),
                 problem="",
-                conversation=conversation,
+                conversation=incident.thread_conversation,
                 triages=incident.triages + 1,
                 triaged_at=format_stored_time(started_at),
                 namespaces=[*dict.fromkeys([*namespaces, *current_namespaces])],

@@ -44,7 +44,7 @@ class ThreadMessage:
     The poster neutralizes mentions and links.
 
     `conversation` is the conversation that replies in this thread continue. A button opens the evidence for
-    its newest answer, unless `has_answer` is false.
+    the shown or else the newest answer, unless `has_answer` is false.
     `link` is an Interlock page that a button under the text opens, and `link_text` is the label of that
     button.
     `incident` is an incident that has ended. A button opens its postmortem.

@@ -10,7 +10,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.offers import parse_answer_offers
 from interlock.agent.incidents.announcer import IncidentAnnouncer
-from interlock.agent.incidents.answers import load_triage_answer, load_triage_turn
+from interlock.agent.incidents.answers import list_standing_findings, load_triage_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.correlation import AlertCorrelator
 from interlock.agent.incidents.fix import list_incident_changes
@@ -29,6 +29,7 @@ from interlock.surfaces.serve_settings import ServeSettings
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
     from interlock.core.messaging.chat_threads import ThreadPoster
+    from interlock.core.store.conversations import Turn
 
 AudienceCheck = Callable[[str, Mapping[str, JsonValue]], bool]
 
@@ -58,12 +59,20 @@ def create_incident_worker(
         answer = load_triage_answer(runtime, incident, client.settings.principal)
         return explain_hidden_triage(incident.channel, answer)
 
+    def load_first_finding(incident: Incident) -> Turn | None:
+        return next(iter(list_standing_findings(runtime, incident, client.settings.principal)), None)
+
+    def find_added_turn(incident: Incident) -> int:
+        added_findings = list_standing_findings(runtime, incident, client.settings.principal)[1:]
+        return added_findings[-1].number if added_findings else 0
+
     def find_turn_with_offers(incident: Incident) -> int:
-        turn = load_triage_turn(runtime, incident, client.settings.principal)
+        turn = load_first_finding(incident)
         return turn.number if turn and turn.answer.get("offers") else 0
 
     def list_made_offers(incident: Incident) -> tuple[int, ...]:
-        offers = parse_answer_offers(load_triage_answer(runtime, incident, client.settings.principal))
+        turn = load_first_finding(incident)
+        offers = parse_answer_offers(turn.answer if turn else {})
         changes = list_incident_changes(runtime, incident, triage.principal)
         made_changes = [change for change in changes if change.outcome and change.outcome.changed]
         return tuple(
@@ -73,7 +82,7 @@ def create_incident_worker(
         )
 
     def find_triage_turn(incident: Incident) -> int:
-        turn = load_triage_turn(runtime, incident, client.settings.principal)
+        turn = load_first_finding(incident)
         return turn.number if turn else 0
 
     public_url = runtime.settings.get_section(ServeSettings).public_url.rstrip("/")
@@ -95,6 +104,7 @@ def create_incident_worker(
             build_page_url=build_page_url,
             list_made_offers=list_made_offers,
             explain_hidden_answer=explain_hidden_answer,
+            find_added_turn=find_added_turn,
         )
         if poster
         else None

@@ -372,6 +372,8 @@ def build_change_message(
 
 def _build_hidden_message(change: Change, link: str) -> Mapping[str, JsonValue]:
     lines = [f"{change.id} is {change.state}.", HIDDEN_DETAILS_NOTICE]
+    if change.follow_up and change.follow_up.stage in ("gone", "held"):  # a reply tells of any other verdict
+        lines[0] += f" {_HEADLINE_BY_STAGE[change.follow_up.stage]}."
     if change.is_held:
         lines.append(HOLD_LINE)
     if not link:

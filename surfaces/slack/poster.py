@@ -283,8 +283,10 @@ class SlackPoster:
     def _build_message_content(self, thread_message: ThreadMessage) -> Content:
         buttons: Sequence[Button] = ()
         if thread_message.conversation and thread_message.has_answer:
-            newest_turn = self._runtime.conversations.find_latest_turn(thread_message.conversation)
-            buttons = build_detail_and_rating_buttons(newest_turn) if newest_turn else ()
+            conversations = self._runtime.conversations
+            shown_turn = conversations.find_turn_by_number(thread_message.findings_turn_id)
+            shown_turn = shown_turn or conversations.find_latest_turn(thread_message.conversation)
+            buttons = build_detail_and_rating_buttons(shown_turn) if shown_turn else ()
         if thread_message.offers_turn_id and (
             turn := self._runtime.conversations.find_turn_by_number(thread_message.offers_turn_id)
         ):

@@ -159,6 +159,7 @@ def test_an_alert_reaches_its_verdict_in_seven_messages_and_260_words(tmp_path, 
         assert "Failed payments a minute: 240" in direct_card
         assert shift.kube.written_names == ["fraud-check"]
         assert "Fixed by: " in shift.read("COPS")
+        assert ("is SUCCEEDED. Fixed." in shift.read("COPS")) == has_stranger
         assert ("240 before, 1 after" in shift.read("COPS")) != has_stranger
         assert ("acme" in shift.read("COPS")) != has_stranger
         last_question = shift.say("ana", "@interlock are we good? how many payments did we lose", "Yes.")
@@ -328,8 +329,11 @@ def test_a_second_alert_gets_its_own_triage_and_each_fix_its_own_verdict(shift):
     shift.fire("LedgerBacklog", "ledger-worker has no pods [CITE].", call_offer(scale, BACKLOG))
     triage = shift.fire("PaymentsErrorRate", "A release is bad [CITE].", call_offer(rollback, FAILURES))
     assert "PaymentsErrorRate" in triage.prompt
-    _, second_post = shift.list_messages("COPS")
-    assert "PaymentsErrorRate" in shown(second_post)
+    first_post, second_post = map(shown, shift.list_messages("COPS"))
+    assert "has no pods" in first_post and "[Request: Scale" in first_post
+    assert all(text in second_post for text in ("PaymentsErrorRate", "A release is bad", "[Request: Roll"))
+    (incident,) = IncidentClient(shift.runtime).list(BEN)
+    assert "has no pods" in incident.brief and "A release is bad" in incident.brief
     prompt = shift.say("ana", "are these two related?", "No.").prompt
     assert "LedgerBacklog" in prompt and "PaymentsErrorRate" in prompt
     shift.say("ana", "@interlock fix both", "Requested [CITE].", call_request(scale), call_request(rollback))
