@@ -248,8 +248,9 @@ def test_inherited_call_records_stop_growing(product):
     app = product()
     counts = []
     for number in range(5):
-        app.calls = (("recent_changes", {"namespace": "shop", "since": f"{number + 1}h"}),)
+        app.calls = (("kubernetes_get", {"kind": "pod", "namespace": "shop", "name": f"cart-{number}"}),)
         incident = run_incident(app, "The import floods cart.")
         calls = read_call_records(app.runtime.conversations.find_latest_turn(incident.conversation).answer)
+        assert f"cart-{number}" in str(calls)
         counts.append(len(calls))
     assert counts[2] == counts[4]
