@@ -74,6 +74,10 @@ class CreditCheck:
         """The change's own comes first."""
         return list(self._execution_by_id.values())
 
+    @property
+    def _deadline(self) -> datetime:
+        return max(execution.ended_at for execution in self._executions) + self.timeouts.grace_period
+
     @cached_property
     def series(self) -> SymptomSeries | None:
         """The symptom's metric around the write. None if it has no metric, or that could not be read."""
@@ -90,14 +94,25 @@ class CreditCheck:
             return SymptomObservation(
                 "unread", f"the series of “{self._metric.probe.title}” could not be read"
             )
-        ended_at = max(execution.ended_at for execution in self._executions)
-        deadline = ended_at + self.timeouts.grace_period
-        confirmation = self.series.confirm_recovery(deadline, self.timeouts.watch_period, self.now)
+        confirmation = self.series.confirm_recovery(self._deadline, self.timeouts.watch_period, self.now)
         if self.progress.has_bad_verdict:
             return observation if self.series.find_sample(self.now) else confirmation
         # Many alerts have no series once they end, such as those about a crashing pod. The diagnosis then decides.
         is_settling = confirmation.is_early and not self.series.shows_symptom(self.series.samples[-1])
         return confirmation if self.symptom.measured or is_settling else observation
+
+    def find_recovery_time(self) -> datetime | None:
+        """Return when a measured symptom ended, if its series shows that it did so in time."""
+        series = self.series if self.symptom.measured else None
+        if series and series.before and series.recovery and series.recovery.at <= self._deadline:
+            return series.recovery.at
+        return None
+
+    def had_recovered_before(self, later_change: Change) -> bool:
+        """Return whether a later change ran only after the first healthy minute."""
+        recovered_at = self.find_recovery_time()
+        execution = self._load_execution(later_change) if recovered_at else None
+        return bool(recovered_at and execution and execution.began_at >= recovered_at + SETTLING_TIME)
 
     def was_there_at(self, later_change: Change) -> bool:
         """Return whether the symptom outlasted this change until a later one ran."""
@@ -132,7 +147,11 @@ class CreditCheck:
             return ENDED_BEFORE_CHANGE
         if series.earlier_recovery:
             return ENDED_BEFORE_CHANGE
-        return self._find_other_cause(series.find_earliest_cause_time(), series.recovery.at)
+        doubt = self._find_other_cause(series.find_earliest_cause_time(), series.recovery.at)
+        is_first_write = all(execution.began_at >= series.written_at for execution in self._executions)
+        if is_first_write and series.was_ending:
+            return _merge_doubts([doubt, Doubt("it was already ending before the change")])
+        return doubt
 
     def _find_doubt_in_checks(self) -> Doubt:
         progress = self.progress
@@ -159,7 +178,13 @@ class CreditCheck:
             return doubt
         try:
             replaced_at = find_pod_replacement(
-                self.tool_runner, self.symptom, executions, search.all_changes, start=start, end=end
+                self.tool_runner,
+                self.symptom,
+                executions,
+                search.all_changes,
+                namespace=self._namespace,
+                start=start,
+                end=end,
             )
         except StoreFailed:
             raise

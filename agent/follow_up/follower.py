@@ -21,6 +21,7 @@ from interlock.agent.follow_up.outcome import (
     SymptomTimeouts,
     evaluate_change_outcome,
     record_check_after_verdict,
+    record_missed_recovery,
     restart_watch_after_gap,
 )
 from interlock.agent.follow_up.presence import (
@@ -28,7 +29,11 @@ from interlock.agent.follow_up.presence import (
     compute_check_interval,
     record_presence_after_change,
 )
-from interlock.agent.follow_up.present_state import build_measured_state, record_present_state
+from interlock.agent.follow_up.present_state import (
+    build_measured_state,
+    has_measured_symptom_ended,
+    record_present_state,
+)
 from interlock.agent.follow_up.pull_request import poll_pull_request_progress
 from interlock.agent.follow_up.recovery import (
     add_sample,
@@ -301,7 +306,7 @@ class ChangeFollower:
             progress = progress.model_copy(
                 update={"known_change_ids": self._list_earlier_ids(thread, progress)}
             )
-        progress = join_later_changes(progress, thread, check.was_there_at, now)
+        progress = join_later_changes(progress, thread, check.was_there_at, check.had_recovered_before, now)
         if _has_follow_up_ended(progress, now):
             return StepResult(progress, None)
         if thread.find_running_change() and not progress.gone_at:
@@ -389,6 +394,9 @@ class ChangeFollower:
             else:
                 older_failure = side_effect.description
         progress = progress.model_copy(update={"has_failing_workload": has_failing_workload})
+        awaits_verdict = not (progress.gone_at or progress.has_bad_verdict)
+        if awaits_verdict and observation.state == "there" and (recovered_at := check.find_recovery_time()):
+            progress = record_missed_recovery(progress, recovered_at, check.find_doubt(), check.now)
         if progress.has_bad_verdict:
             return record_check_after_verdict(progress, observation, other_problem, check.now)
         doubt = NO_DOUBT
@@ -431,6 +439,7 @@ class ChangeFollower:
         if checked_at and now - checked_at < compute_check_interval(change, now):
             return progress
         state = None
+        has_ended = False
         if measured:
             evidence: list[Evidence] = []
             requester = self.resolve_requester_principal(change)
@@ -439,21 +448,23 @@ class ChangeFollower:
             )
             progress = add_sample(progress, measured, sampler, now)
             state = build_measured_state(self._runtime, measured.probe, progress, evidence, now)
-        has_ended = state is not None and state.has_ended
+            has_ended = has_measured_symptom_ended(sampler, measured, progress, now)
         tool_runner = self._build_requester_tool_runner(change)
+        has_value = bool(progress.samples) and progress.samples[-1].at == now
         if symptom.measured is None:
-            progress, has_ended = check_before_change(
+            progress, is_diagnosis_clean = check_before_change(
                 progress, symptom, change.namespace, tool_runner, self._clock
             )
-            if has_ended and not (state and state.has_ended):
-                state = PresentState(
-                    at=now,
-                    reading=describe_symptom_recovery(symptom, change.namespace),
-                    is_for_all_askers=True,
-                )
+            has_ended = is_diagnosis_clean and (has_ended or not has_value)
         targets = list(filter(None, list_step_targets(change)))
-        if has_ended and find_stop_doubt(tool_runner, symptom, targets, change.namespace).reason:
+        if has_ended and (
+            describe_firing_alert(self._incidents, change, [*list_symptom_objects(symptom), *targets])
+            or find_stop_doubt(tool_runner, symptom, targets, change.namespace).reason
+        ):
             has_ended = False
+        if has_ended and not has_value:
+            reading = describe_symptom_recovery(symptom, change.namespace)
+            state = PresentState(at=now, reading=reading, is_for_all_askers=True)
         if state:
             state = state.model_copy(update={"has_ended": has_ended})
         return record_present_state(progress, state)

@@ -107,6 +107,8 @@ def record_change_outcome_on_incident(
     stored_fix = incident.fix or {}
     new_fix = incident_fix.fix.to_json() if incident_fix.fix else {}
     is_correction = stored_fix.get("source") == "change"
+    if stored_fix.get("source") == "cluster" and stage != "held":
+        is_correction = change.id in str(stored_fix["text"])
     is_proven = stage == "held" and bool(new_fix) and stored_fix.get("source") != "person"
     if stage == "not_helped":
         note = f"did not help: {describe_fix_change(change)}"

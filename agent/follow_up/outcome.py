@@ -113,6 +113,22 @@ def evaluate_change_outcome(
     return _record_bad_verdict(progress, status_text, other_problem, now)
 
 
+def record_missed_recovery(
+    progress: Progress, recovered_at: datetime, doubt: Doubt, now: datetime
+) -> Progress:
+    """Record a recovery that only the series shows, because the symptom was back before two checks saw it."""
+    if doubt.is_temporary:
+        return progress
+    if not doubt.reason:
+        text = f"It helped at first: the symptom ended at {format_time_of_day(recovered_at, now)}. {doubt.caveat}"
+        return progress.copy_with_milestone("gone", now, text.strip())
+    text = f"I cannot tell whether it helped: the symptom came back, and {doubt.reason}."
+    if doubt.reason == ENDED_BEFORE_CHANGE.reason:
+        text = f"The symptom came back, but {doubt.reason}. So this change was not the fix."
+        progress = progress.model_copy(update={"ran_after_recovery": True})
+    return progress.copy_with_milestone("unknown", now, text)
+
+
 def _record_end_without_credit(progress: Progress, doubt: Doubt, now: datetime) -> Progress:
     text = f"I cannot tell whether it helped: the symptom is gone, but {doubt.reason}."
     if doubt.reason == ENDED_BEFORE_CHANGE.reason:

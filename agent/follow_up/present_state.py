@@ -7,16 +7,18 @@ from datetime import datetime, timedelta
 
 from interlock.agent.follow_up.measurement import describe_value
 from interlock.agent.follow_up.report import ReportServices
+from interlock.agent.follow_up.series import has_series_recovered
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_answer
 from interlock.agent.visibility.call_records import add_call_records
 from interlock.agent.visibility.restricted_text import can_all_askers_see
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress
-from interlock.approvals.state.symptoms import SymptomProbe
+from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
+from interlock.tools.registry import ToolRunner
 
 _MIN_REFRESH_INTERVAL = timedelta(minutes=1)
 _MAX_REFRESH_INTERVAL = timedelta(minutes=10)
@@ -52,8 +54,22 @@ def build_measured_state(
     if not progress.samples or progress.samples[-1].at != now:
         return state
     value = progress.samples[-1].value
-    has_ended = not probe.compute_excess(value)
-    return state.model_copy(update={"reading": describe_value(probe, value), "has_ended": has_ended})
+    return state.model_copy(update={"reading": describe_value(probe, value)})
+
+
+def has_measured_symptom_ended(
+    tool_runner: ToolRunner, symptom: MeasuredSymptom, progress: Progress, now: datetime
+) -> bool:
+    """One healthy sample may be a dip or a vanished pod. The series, or else a second sample, must confirm it."""
+    samples = progress.samples
+    bad_times = [sample.at for sample in samples if symptom.probe.compute_excess(sample.value)]
+    if not samples or samples[-1].at != now or now in bad_times:
+        return False
+    if progress.present_state and progress.present_state.has_ended:
+        return True
+    if symptom.probe.query:
+        return has_series_recovered(tool_runner, symptom, max(bad_times, default=symptom.baseline.at), now)
+    return len(samples) > 1 and samples[-2].at not in bad_times
 
 
 def record_present_state(progress: Progress, state: PresentState | None) -> Progress:

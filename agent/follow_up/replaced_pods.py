@@ -11,7 +11,7 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.agent.context.names import parse_object_ref
-from interlock.agent.follow_up.other_changes import Execution
+from interlock.agent.follow_up.other_changes import CLOCK_TOLERANCE, Execution
 from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
@@ -33,18 +33,23 @@ def find_pod_replacement(
     executions: Sequence[Execution],
     changes: Sequence[Change],
     *,
+    namespace: str,
     start: datetime,
     end: datetime,
 ) -> datetime | None:
-    """Return when an affected workload got a pod between `start` and `end` that nothing explains."""
+    """Return when an affected workload got a pod between `start` and `end` that nothing explains.
+
+    A symptom that names no object may come from any workload of `namespace`.
+    """
     if symptom.kind in _MISSING_POD_SYMPTOMS:
         return None
     changed_names = {
         change.subject.name
         for change in changes
-        if change.subject.kind in _WORKLOAD_KINDS and change.at and change.at > start
+        if change.subject.kind in _WORKLOAD_KINDS and change.at and change.at > start - CLOCK_TOLERANCE
     }
-    for workload in list_symptom_objects(symptom):
+    workloads = list_symptom_objects(symptom) or _list_owners_of_new_pods(tool_runner, namespace, start)
+    for workload in workloads:
         if workload.kind not in _WORKLOAD_KINDS or workload.name in changed_names:
             continue
         if any(_may_replace_pods(execution, workload) for execution in executions):
@@ -64,6 +69,31 @@ def list_symptom_objects(symptom: SymptomToEnd) -> list[ObjectRef]:
     if symptom.measured and symptom.measured.probe.workload:
         objects.append(ObjectRef("", symptom.measured.probe.namespace, symptom.measured.probe.workload))
     return objects
+
+
+def _list_owners_of_new_pods(tool_runner: ToolRunner, namespace: str, start: datetime) -> list[ObjectRef]:
+    """Leave out Jobs and DaemonSets, whose pods come with a schedule or a new node."""
+
+    def list_newest_rows(kind: str) -> Sequence[QueryRow]:
+        query_args: dict[str, JsonValue] = {
+            "kind": kind,
+            "namespace": namespace,
+            "order_by": "minutes",
+            "descending": False,
+            "limit": _MAX_LISTED_PODS,
+        }
+        return tool_runner.call_tool("kubernetes_query", query_args).parse_data(QueryData).rows
+
+    owners = {
+        pod.owner for pod in list_newest_rows("pods") if pod.created and parse_time(pod.created) > start
+    }
+    if not owners:
+        return []
+    return [
+        ObjectRef(row.kind, namespace, row.name)
+        for row in list_newest_rows("workloads")
+        if row.name in owners and row.kind != "DaemonSet"
+    ]
 
 
 def _may_replace_pods(execution: Execution, workload: ObjectRef) -> bool:

@@ -30,6 +30,8 @@ _STEP = timedelta(seconds=5)
 _TIME_BEFORE_WRITE = timedelta(minutes=5)
 _MAX_DIP = timedelta(seconds=20)
 _PLATEAU_SHARE = 0.9
+_REMNANT_SHARE = 0.1
+_SAMPLES_PER_MINUTE = SETTLING_TIME // _STEP
 
 
 @dataclass(frozen=True)
@@ -69,6 +71,27 @@ class SymptomSeries:
                 return None if is_dip else first
         return None
 
+    @property
+    def was_ending(self) -> bool:
+        """Whether only a remnant was left at the write, or the fall before it explains the recovery."""
+        excesses = [self._compute_excess(sample) for sample in self.samples if sample.at <= self.written_at]
+        if self.recovery is None or len(excesses) < _SAMPLES_PER_MINUTE:
+            return False
+        lasting_peak = sorted(excesses)[-_SAMPLES_PER_MINUTE]
+        last_minute = excesses[-_SAMPLES_PER_MINUTE:]
+        middle = _SAMPLES_PER_MINUTE // 2
+        if max(last_minute[middle:]) < _REMNANT_SHARE * lasting_peak:
+            return True
+        if last_minute != sorted(last_minute, reverse=True):
+            return False
+        fall_per_minute = 2 * min(last_minute[0] - last_minute[middle], last_minute[middle] - last_minute[-1])
+        recovery_minutes = (self.recovery.at - self.written_at) / SETTLING_TIME
+        return fall_per_minute * recovery_minutes > last_minute[-1] / 2
+
+    def is_healthy_at(self, moment: datetime) -> bool:
+        """Return whether the series has been healthy up to a moment for longer than a dip."""
+        return any(first.at + _MAX_DIP <= moment < last.at + _STEP for first, last in self._healthy_runs)
+
     def shows_symptom(self, sample: SymptomSample | None) -> bool:
         """Return whether a sample is more than half as bad as the one before the write."""
         excess_before = self._compute_excess(self.before) if self.before else 0
@@ -82,6 +105,9 @@ class SymptomSeries:
                 bad_samples.append(sample)
         if not bad_samples:
             return self.written_at
+        for first, last in self._healthy_runs:  # A healthy minute ends an episode.
+            if first.at + SETTLING_TIME <= last.at < bad_samples[-1].at:
+                bad_samples = [sample for sample in bad_samples if sample.at > last.at]
         plateau = _PLATEAU_SHARE * max(map(self._compute_excess, bad_samples))
         falling_since = max(sample.at for sample in bad_samples if self._compute_excess(sample) >= plateau)
         return max(bad_samples[0].at, falling_since - SETTLING_TIME)
@@ -101,12 +127,19 @@ class SymptomSeries:
             )
         watch_start = min(self.recovery.at, deadline)
         watch_end = self.recovery.at + SETTLING_TIME + watch_period
-        for sample in self.samples:
-            if watch_start <= sample.at <= watch_end and self.shows_symptom(sample):
+        watched_samples = [sample for sample in self.samples if watch_start <= sample.at <= watch_end]
+        remnant = _REMNANT_SHARE * self._compute_excess(self.before)
+        bad_samples = [sample for sample in watched_samples if self._compute_excess(sample) > remnant]
+        is_long_relapse = self.recovery.at <= deadline and len(bad_samples) >= _SAMPLES_PER_MINUTE
+        for sample in bad_samples:
+            if is_long_relapse or self.shows_symptom(sample):
                 text = f"{title} outside the healthy range at {format_time_of_day(sample.at, now)}"
                 return SymptomObservation("there", text, "measurement")
         if self.recovery.at > deadline:
             return SymptomObservation("better", f"{title} was not seen healthy in time")
+        unhealthy_count = sum(1 for sample in watched_samples if self._compute_excess(sample))
+        if unhealthy_count >= max(_SAMPLES_PER_MINUTE, len(watched_samples) / 2):
+            return SymptomObservation("better", f"{title} was mostly outside the healthy range")
         return SymptomObservation("gone", method="measurement")
 
     def describe_course(self, *, is_gone: bool, is_write_estimated: bool) -> str:
@@ -132,14 +165,15 @@ class SymptomSeries:
 
     @cached_property
     def _healthy_runs(self) -> list[tuple[SymptomSample, SymptomSample]]:
-        """The first and the last sample of each stretch without an unhealthy value."""
+        """The first and the last sample of each stretch without an unhealthy value or a long gap."""
         last_by_first: dict[SymptomSample, SymptomSample] = {}
         first = None
         for sample in self.samples:
             if self._compute_excess(sample):
                 first = None
             else:
-                first = first or sample
+                if first is None or sample.at - last_by_first[first].at > SETTLING_TIME:
+                    first = sample
                 last_by_first[first] = sample
         return list(last_by_first.items())
 
@@ -173,9 +207,18 @@ def read_series(
         return None
     rows = evidence.parse_data(MetricReport).series
     samples = [sample for sample in _list_worst_samples(probe, rows) if sample.at >= start]
-    if vanished_at := _find_vanishing_time(probe, rows, written_at):
+    if vanished_at := _find_vanishing_time(symptom, rows, written_at):
         samples = [sample for sample in samples if sample.at <= vanished_at]
     return SymptomSeries(probe, samples, written_at, max(write_times), evidence)
+
+
+def has_series_recovered(
+    tool_runner: ToolRunner, symptom: MeasuredSymptom, seen_at: datetime, now: datetime
+) -> bool:
+    """Return whether the series that showed the symptom at `seen_at` are still there, and healthy."""
+    grid_start = now - ceil((now - seen_at) / _STEP) * _STEP
+    series = read_series(tool_runner, symptom, [grid_start], now)
+    return series is not None and series.is_healthy_at(now)
 
 
 def is_replica_label(name: str) -> bool:
@@ -196,17 +239,24 @@ def _list_worst_samples(probe: SymptomProbe, rows: Sequence[SeriesRow]) -> list[
 
 
 def _find_vanishing_time(
-    probe: SymptomProbe, rows: Sequence[SeriesRow], written_at: datetime
+    symptom: MeasuredSymptom, rows: Sequence[SeriesRow], written_at: datetime
 ) -> datetime | None:
-    """Return when a series ended unhealthy, unless that of a new pod took its place."""
-    earliest_time = (written_at - SETTLING_TIME).timestamp()
+    """Return when a series ended unhealthy, unless that of a new pod took its place or the symptom outlasted it."""
+    probe = symptom.probe
+    settling_start = (written_at - SETTLING_TIME).timestamp()
+    earliest_time = min(settling_start, (symptom.baseline.at - _STEP).timestamp())
+    bad_times = (at for row in rows for at, value in row.points if probe.compute_excess(value))
+    last_bad_time = max(bad_times, default=0)
     last_time = max((row.points[-1][0] for row in rows), default=inf)
     newest_start = max((row.points[0][0] for row in rows if row.points[-1][0] == last_time), default=0)
     end_times = []
     for row in rows:
         end_time, last_value = row.points[-1]
-        has_newer_row = newest_start > max(row.points[0][0], earliest_time - SETTLING_TIME.seconds)
-        is_replaced = has_newer_row and any(map(is_replica_label, row.labels))
+        if end_time < min(settling_start, last_bad_time):
+            continue
+        takeover_start = min(settling_start, end_time) - SETTLING_TIME.seconds
+        has_newer_row = newest_start > max(row.points[0][0], takeover_start)
+        is_replaced = (has_newer_row or end_time < last_bad_time) and any(map(is_replica_label, row.labels))
         if end_time >= earliest_time and probe.compute_excess(last_value) and not is_replaced:
             end_times.append(end_time)
     return datetime.fromtimestamp(min(end_times), UTC) if end_times else None

@@ -57,7 +57,11 @@ class ThreadChanges:
 
 
 def join_later_changes(
-    progress: Progress, thread: ThreadChanges, was_there_at: Callable[[Change], bool], now: datetime
+    progress: Progress,
+    thread: ThreadChanges,
+    was_there_at: Callable[[Change], bool],
+    had_recovered_before: Callable[[Change], bool],
+    now: datetime,
 ) -> Progress:
     """Return the progress after the changes that are in effect and not yet in `known_change_ids`."""
     effective_changes = thread.list_effective_changes()
@@ -69,9 +73,11 @@ def join_later_changes(
             continue
         if overwrites_change(other, thread.change):
             progress = _record_replacement(progress, other, "changed the same field again", now)
-        elif progress.stage != "gone" and _is_restart(thread.change) and was_there_at(other):
+        elif progress.stage == "gone" or (not progress.has_bad_verdict and had_recovered_before(other)):
+            continue
+        elif _is_restart(thread.change) and was_there_at(other):
             progress = _record_replacement(progress, other, "followed while the symptom was still there", now)
-        elif progress.stage != "gone":
+        else:
             progress = _join_change(progress, other, now)
     all_ids = dict.fromkeys([*known_ids, *(other.id for other in effective_changes)])
     partner_ids = tuple(partner.id for partner in thread.list_partners(progress))

@@ -16,6 +16,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.offers import describe_change_request, unwrap_pull_request_action
 from interlock.agent.context.names import parse_object_ref
+from interlock.agent.incidents.causes import build_alert_scope
 from interlock.agent.incidents.incident import Incident
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.follow_ups import FollowUpStore
@@ -101,21 +102,22 @@ def build_executed_fix(
     """Name those of the incident's changes that may have ended it, the thread's first. None if there are none.
 
     `changes` are oldest first. One from another conversation counts only if it concerns an object that
-    the alerts or `answer`, the answer of the triage, name. If the answer names none, every change counts.
+    the alerts or `answer`, the answer of the triage, name. If the answer names none, a good verdict is enough.
     Without a good verdict, the changes only coincide with the incident's end.
     """
     subject_names = _collect_subject_names(incident, answer)
     thread_changes = []
     other_changes = []
     for change in _select_possible_fixes(runtime, incident, changes):
+        needs_no_subject = not subject_names or (
+            _has_good_verdict(change) and not answer.get_string_list("about")
+        )
         if change.conversation == incident.thread_conversation:
             thread_changes.append(change)
-        elif not subject_names or not subject_names.isdisjoint(_collect_change_names(runtime, change)):
+        elif needs_no_subject or not subject_names.isdisjoint(_collect_change_names(runtime, change)):
             other_changes.append(change)
     fix_changes = [*thread_changes, *other_changes]
-    is_confirmed = any(
-        change.follow_up and change.follow_up.stage in ("gone", "held") for change in fix_changes
-    )
+    is_confirmed = any(map(_has_good_verdict, fix_changes))
     return _build_fix_from_changes(fix_changes, "change" if is_confirmed else "cluster")
 
 
@@ -127,11 +129,16 @@ def infer_incident_fix(
     `answer` is the answer of its triage.
     """
     changes = list_incident_changes(runtime, incident, principal)
+    changes = [change for change in changes if not _ran_before_recurrence(runtime, incident, change)]
     if executed_fix := build_executed_fix(runtime, incident, changes, answer):
         return executed_fix
     if cluster_fix := _find_cluster_fix(runtime, incident, principal, answer, changes):
         return cluster_fix
     return _build_fix_from_changes(_select_possible_fixes(runtime, incident, changes), "cluster")
+
+
+def _has_good_verdict(change: Change) -> bool:
+    return change.follow_up is not None and change.follow_up.stage in ("gone", "held")
 
 
 def _build_fix_from_changes(changes: Sequence[Change], source: Literal["change", "cluster"]) -> Fix | None:
@@ -195,12 +202,21 @@ def _is_possible_fix(change: Change) -> bool:
 
 
 def _collect_subject_names(incident: Incident, answer: JsonView) -> set[tuple[str, str]]:
-    """Return the namespace and name of the incident's objects. It is empty if the triage named none."""
-    subject_names = _parse_object_names(answer.get_string_list("about"))
+    """Return the namespace and name of the incident's objects. It is empty if no triage or alert names one."""
+    subject_names = _parse_object_names(answer.get_string_list("about")) or _collect_alerted_names(incident)
     if not subject_names:
         return set()
     return subject_names | {
         (alert.namespace, value) for alert in incident.alerts for value in alert.labels.values()
+    }
+
+
+def _collect_alerted_names(incident: Incident) -> set[tuple[str, str]]:
+    return {
+        (alert.namespace, name)
+        for alert in incident.alerts
+        for names in build_alert_scope(alert).names_by_kind.values()
+        for name in names
     }
 
 
@@ -229,7 +245,9 @@ def _find_cluster_fix(
     answer: JsonView,
     changes: Sequence[Change],
 ) -> Fix | None:
-    subject_names, ended_at = answer.get_string_list("about"), incident.ended_at
+    alerted_names = [f" {namespace}/{name} " for namespace, name in _collect_alerted_names(incident)]
+    subject_names = answer.get_string_list("about") or alerted_names
+    ended_at = incident.ended_at
     if ended_at is None or not subject_names:
         return None
     for change in changes:  # The cluster shows Interlock's own late write too.

@@ -71,7 +71,9 @@ class ChangingKube:
         if path == "/api":
             return 200, {"kind": "APIVersions", "versions": ["v1"]}
         if path == "/api/v1":
-            return 200, _kinds("v1", ("namespaces", "Namespace", False), ("services", "Service", True))
+            return 200, _kinds(
+                "v1", ("namespaces", "Namespace", False), ("services", "Service", True), ("pods", "Pod", True)
+            )
         if path == "/apis":
             one = {"groupVersion": "apps/v1", "version": "v1"}
             group = {"name": "apps", "versions": [one], "preferredVersion": one}
@@ -82,7 +84,7 @@ class ChangingKube:
         found = self.objects.get((parts[0], parts[-1]))
         if path.startswith(APPS) and len(parts) == 3 and found:
             return 200, found
-        if path.endswith(("/deployments", "/services")):
+        if path.endswith(("/deployments", "/services", "/pods")):
             held = [each for each in self.objects.values() if path.endswith("deployments")]
             if "/namespaces/" in path:
                 held = [document for document in held if document["metadata"]["namespace"] == parts[0]]

@@ -48,6 +48,8 @@ COURSES = {
     "recovery": (RECOVERY, "gone"),
     "recovery before the write": ({-900: 670, -40: 1}, "unknown"),
     "relapse": ({-900: 670, 20: 1, 200: 670, 240: 1}, "not_helped"),
+    "partial relapse": ({-900: 670, 20: 1, 230: 300, 400: 1}, "not_helped"),
+    "early relapse": ({-900: 670, 20: 1, 95: 670}, "not_helped"),
     "late recovery": ({-900: 670, 800: 1}, "not_helped"),
 }
 BO_READS_NO_METRICS = f"""@id("no-metrics") forbid(principal == Interlock::Person::"{BO}", action, resource)
@@ -119,12 +121,15 @@ def read_report(thread, change):
     return list_follow_up_turns(thread.runtime, change.id)[0].answer["brief"]
 
 
-def open_incident(thread):
+def open_incident(thread, *, is_resolved=True):
     """Return an incident in the thread whose alert fired from second -300 until second 30."""
     client = IncidentClient(thread.runtime)
     alert = replace(build_alert("Backlog", "firing", **WEB), starts_at=convert_to_time(-300))
     (incident_id,) = client.receive_alerts([alert], Principal(ANA)).incidents
-    client.receive_alerts([replace(alert, status="resolved", ends_at=convert_to_time(30))], Principal(ANA))
+    if is_resolved:
+        client.receive_alerts(
+            [replace(alert, status="resolved", ends_at=convert_to_time(30))], Principal(ANA)
+        )
     with thread.runtime.store.write() as connection:
         client.incidents.update_fields(connection, incident_id, conversation="cv_1")
     return replace(client.incidents.get(incident_id), opened_at=convert_to_time(-300))
@@ -140,6 +145,7 @@ def test_the_times_of_the_checks_do_not_change_the_verdict(open_thread, name):
         assert change.follow_up.stage == stage, checks
         if stage == "gone":
             assert "670 before, 1 after 20 seconds" in read_report(thread, change)
+        assert bool(change.follow_up.gone_at) is (stage == "gone" or "relapse" in name)
         if stage == "unknown":
             assert "was not the fix" in get_last_text(change)
 
@@ -219,7 +225,7 @@ def test_a_rule_without_one_plain_threshold_gives_no_series(rule):
 
 
 def test_an_open_request_tells_the_readers_of_its_source_how_it_stands(open_thread):
-    course = {-900: 670, -110: 680, -70: 1, -50: None}
+    course = {-900: 670, -110: 680, -85: 1, -50: None}
     thread = open_course(open_thread, ({}, course), policy=BO_READS_NO_METRICS)
     change_id = thread.request(RESTART)
     texts = []
@@ -246,6 +252,78 @@ def test_a_change_that_ran_after_the_incident_is_not_its_fix(open_thread, second
     assert (fix is not None) is is_fix
     recurrence = replace(incident, events=(IncidentEvent(convert_to_time(10), "again", "fires again"),))
     assert infer_incident_fix(thread.runtime, recurrence, Principal(ANA), JsonView({})) is None
+
+
+@pytest.mark.parametrize("origin", ["deletion", "job", "autoscaler"])
+def test_a_new_pod_in_the_namespace_casts_doubt_unless_it_came_by_itself(open_thread, origin):
+    cluster = build_cluster().workload("ledger", "shop")
+    created_at = ago(compute_age(10 / 60))
+    metadata = cluster.objects["shop", "pods"][-1]["metadata"]
+    metadata["creationTimestamp"] = created_at
+    if origin == "job":
+        metadata["ownerReferences"] = [{"kind": "Job", "name": "report-1", "controller": True}]
+    if origin == "autoscaler":
+        autoscaler = {
+            "apiVersion": "autoscaling/v2",
+            "kind": "HorizontalPodAutoscaler",
+            "metadata": {"name": "ledger", "namespace": "shop"},
+            "spec": {"scaleTargetRef": {"kind": "Deployment", "name": "ledger"}},
+            "status": {"lastScaleTime": created_at, "desiredReplicas": 2},
+        }
+        cluster.objects["shop", "horizontalpodautoscalers"].append(autoscaler)
+    change = judge_restart(open_course(open_thread, ({}, RECOVERY), cluster=cluster))
+    assert ("replaced a pod" if origin == "deletion" else "The symptom is gone:") in get_last_text(change)
+
+
+@pytest.mark.parametrize(
+    ("course", "text"),
+    [
+        ({second: max(1, 400 - 8 * second) for second in range(-100, 60, 5)}, "already ending"),
+        ({second: 670 - second for second in range(-100, 20, 5)} | {20: 1}, "The symptom is gone:"),
+        ({-900: 900, -200: 1, -3: 11, 5: 1}, "already ending"),
+        ({-900: 900, -240: 1, -100: 400, 20: 1}, "The symptom is gone:"),
+        ({-900: 670, -40: 1, 100: 670}, "was not the fix"),
+    ],
+)
+def test_the_trend_of_the_present_episode_decides_the_credit(open_thread, course, text):
+    cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(-4.2))
+    assert text in get_last_text(judge_restart(open_course(open_thread, ({}, course), cluster=cluster)))
+
+
+def test_a_change_after_the_recovery_does_not_join_the_fix(open_thread):
+    thread = open_course(open_thread, ({}, RECOVERY))
+    restart_id = thread.request(RESTART)
+    edit_id = thread.request(EDIT_SETTINGS)
+    write_change(thread, restart_id)
+    write_change(thread, edit_id, second=90)
+    change = run_checks(thread, restart_id, 95, 170, 200)
+    assert [milestone.stage for milestone in change.follow_up.milestones] == ["applied", "gone"]
+
+
+@pytest.mark.parametrize(
+    ("course", "other_course", "is_firing", "has_ended"),
+    [
+        ({-900: 670, -12: 1}, {-900: 1}, False, False),
+        ({-900: 670, -90: None}, {-900: 1}, False, False),
+        ({-900: 670, -90: None}, {-900: 670, -50: 1}, False, True),
+        ({-900: 670, -90: 1}, {-900: 1}, True, False),
+    ],
+)
+def test_an_open_request_says_that_the_trouble_has_ended_only_if_nothing_contradicts(
+    open_thread, course, other_course, is_firing, has_ended
+):
+    thread = open_course(open_thread, ({"pod": "a"}, course), ({"pod": "b"}, other_course))
+    open_incident(thread, is_resolved=not is_firing)
+    change = run_checks(thread, thread.request(RESTART), -100, -10)
+    assert load_present_state(thread.runtime, [Principal(ANA)], change).has_ended is has_ended
+
+
+def test_a_manual_change_of_the_alerted_workload_outranks_an_unrelated_request(open_thread):
+    thread = open_course(open_thread, ({}, RECOVERY), cluster=build_cluster(restart_minute=0.2))
+    change_id = thread.request(EDIT_SETTINGS, conversation="cv_other")
+    incident = replace(open_incident(thread), cluster="toy")
+    write_change(thread, change_id)
+    assert "shop/web" in infer_incident_fix(thread.runtime, incident, Principal(ANA), JsonView({})).text
 
 
 def test_a_record_is_retracted_when_the_series_shows_an_earlier_recovery(open_thread):
