@@ -88,7 +88,7 @@ def _list_turns_since_last_triage(
 
 
 def _is_finding(turn: Turn, triaged_by: str) -> bool:
-    return turn.principal == triaged_by or JsonView(turn.answer).get_bool(FINDING_FIELD, "is_revision")
+    return turn.principal == triaged_by or bool(JsonView(turn.answer).get_bool(FINDING_FIELD, "is_revision"))
 
 
 def _list_turns(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
