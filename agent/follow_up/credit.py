@@ -94,7 +94,7 @@ class CreditCheck:
             return SymptomObservation(
                 "unread", f"the series of “{self._metric.probe.title}” could not be read"
             )
-        confirmation = self.series.confirm_recovery(self._deadline, self.timeouts.watch_period, self.now)
+        confirmation = self.series.confirm_recovery(self._deadline, self.timeouts, self.now)
         if self.progress.has_bad_verdict:
             return observation if self.series.find_sample(self.now) else confirmation
         # Many alerts have no series once they end, such as those about a crashing pod. The diagnosis then decides.
@@ -145,12 +145,12 @@ class CreditCheck:
         needs_checks = not self.symptom.measured or self.progress.find_stage_time("synced")
         if needs_checks and was_seen_gone(self.progress, self.symptom, series.written_at):
             return ENDED_BEFORE_CHANGE
-        if series.earlier_recovery:
+        if series.is_healthy_at(series.written_at):
             return ENDED_BEFORE_CHANGE
         doubt = self._find_other_cause(series.find_earliest_cause_time(), series.recovery.at)
         is_first_write = all(execution.began_at >= series.written_at for execution in self._executions)
-        if is_first_write and series.was_ending:
-            return _merge_doubts([doubt, Doubt("it was already ending before the change")])
+        if is_first_write or series.recovery.at <= series.written_at:
+            return _merge_doubts([doubt, series.find_trend_doubt()])
         return doubt
 
     def _find_doubt_in_checks(self) -> Doubt:

@@ -9,11 +9,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import cached_property
+from itertools import groupby, pairwise
 from math import ceil, inf
 
 from pydantic import JsonValue
 
 from interlock.agent.follow_up.measurement import describe_bound, format_probe_value
+from interlock.agent.follow_up.outcome import NO_DOUBT, Doubt, SymptomTimeouts
 from interlock.agent.follow_up.symptom import SymptomObservation
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import format_time
@@ -28,7 +30,6 @@ SETTLING_TIME = timedelta(minutes=1)
 """A series may take this long to show a change, and has recovered once it is healthy for this long."""
 _STEP = timedelta(seconds=5)
 _TIME_BEFORE_WRITE = timedelta(minutes=5)
-_MAX_DIP = timedelta(seconds=20)
 _PLATEAU_SHARE = 0.9
 _REMNANT_SHARE = 0.1
 _SAMPLES_PER_MINUTE = SETTLING_TIME // _STEP
@@ -52,7 +53,11 @@ class SymptomSeries:
 
     @cached_property
     def before(self) -> SymptomSample | None:
-        return self.find_sample(self.written_at)
+        """The value at the write. In a dip, it is the last unhealthy one."""
+        last_sample = self.find_sample(self.written_at)
+        if last_sample is None or (self.recovery and self.recovery.at <= self.written_at):
+            return last_sample
+        return next(filter(self._compute_excess, reversed(self._last_minute)), last_sample)
 
     @cached_property
     def recovery(self) -> SymptomSample | None:
@@ -62,35 +67,28 @@ class SymptomSeries:
                 return first
         return None
 
-    @cached_property
-    def earlier_recovery(self) -> SymptomSample | None:
-        """Where the series became healthy, if it was so at the write. A short dip does not count."""
-        for first, last in self._healthy_runs:
-            if self.before and first.at <= self.before.at <= last.at:
-                is_dip = self.before.at - first.at < _MAX_DIP and last.at - first.at < SETTLING_TIME
-                return None if is_dip else first
-        return None
-
-    @property
-    def was_ending(self) -> bool:
-        """Whether only a remnant was left at the write, or the fall before it explains the recovery."""
-        excesses = [self._compute_excess(sample) for sample in self.samples if sample.at <= self.written_at]
-        if self.recovery is None or len(excesses) < _SAMPLES_PER_MINUTE:
-            return False
-        lasting_peak = sorted(excesses)[-_SAMPLES_PER_MINUTE]
-        last_minute = excesses[-_SAMPLES_PER_MINUTE:]
-        middle = _SAMPLES_PER_MINUTE // 2
-        if max(last_minute[middle:]) < _REMNANT_SHARE * lasting_peak:
-            return True
-        if last_minute != sorted(last_minute, reverse=True):
-            return False
-        fall_per_minute = 2 * min(last_minute[0] - last_minute[middle], last_minute[middle] - last_minute[-1])
-        recovery_minutes = (self.recovery.at - self.written_at) / SETTLING_TIME
-        return fall_per_minute * recovery_minutes > last_minute[-1] / 2
+    def find_trend_doubt(self) -> Doubt:
+        """Say why the course before the write may explain the recovery."""
+        assert self.before and self.recovery
+        recovered_at = self.recovery.at
+        if recovered_at <= self.written_at or self._was_ending(self.before, recovered_at):
+            return Doubt("it was already ending before the change")
+        symptom_times = [sample.at for sample in self.samples if self.shows_symptom(sample)]
+        onset = min(symptom_times, default=self.written_at)
+        pauses = [
+            last.at + _STEP - first.at
+            for first, last in self._healthy_runs
+            if onset < first.at <= self.written_at
+        ]
+        returned_at = next((moment for moment in symptom_times if moment > recovered_at), None)
+        relief_duration = (returned_at or self.samples[-1].at) - recovered_at
+        if pauses and relief_duration <= 2 * max(pauses):
+            return Doubt("it also came and went before the change", is_temporary=returned_at is None)
+        return NO_DOUBT
 
     def is_healthy_at(self, moment: datetime) -> bool:
-        """Return whether the series has been healthy up to a moment for longer than a dip."""
-        return any(first.at + _MAX_DIP <= moment < last.at + _STEP for first, last in self._healthy_runs)
+        """Return whether the minute up to a moment was healthy. Anything shorter may be a single scrape."""
+        return any(first.at + SETTLING_TIME <= moment < last.at + _STEP for first, last in self._healthy_runs)
 
     def shows_symptom(self, sample: SymptomSample | None) -> bool:
         """Return whether a sample is more than half as bad as the one before the write."""
@@ -113,40 +111,43 @@ class SymptomSeries:
         return max(bad_samples[0].at, falling_since - SETTLING_TIME)
 
     def confirm_recovery(
-        self, deadline: datetime, watch_period: timedelta, now: datetime
+        self, deadline: datetime, timeouts: SymptomTimeouts, now: datetime
     ) -> SymptomObservation:
         """Judge a symptom whose present value is healthy by what happened between the checks."""
         title = f"“{self.probe.title}”"
+        if self.samples and self.find_sample(now) is None:
+            return SymptomObservation("unread", f"a series of {title} has vanished")
         if self.before is None:
             return SymptomObservation("unread", f"{title} has no data from before the change")
-        if self.find_sample(now) is None:
-            return SymptomObservation("unread", f"a series of {title} has vanished")
         if self.recovery is None:
             return SymptomObservation(
                 "unread", f"{title} has been healthy for less than a minute", is_early=True
             )
         watch_start = min(self.recovery.at, deadline)
-        watch_end = self.recovery.at + SETTLING_TIME + watch_period
+        watch_end = self.recovery.at + SETTLING_TIME + timeouts.watch_period
         watched_samples = [sample for sample in self.samples if watch_start <= sample.at <= watch_end]
-        remnant = _REMNANT_SHARE * self._compute_excess(self.before)
-        bad_samples = [sample for sample in watched_samples if self._compute_excess(sample) > remnant]
-        is_long_relapse = self.recovery.at <= deadline and len(bad_samples) >= _SAMPLES_PER_MINUTE
-        for sample in bad_samples:
-            if is_long_relapse or self.shows_symptom(sample):
-                text = f"{title} outside the healthy range at {format_time_of_day(sample.at, now)}"
-                return SymptomObservation("there", text, "measurement")
+        if relapse := self._find_relapse(watched_samples, counts_partial=self.recovery.at <= deadline):
+            text = f"{title} outside the healthy range at {format_time_of_day(relapse.at, now)}"
+            return SymptomObservation("there", text, "measurement")
         if self.recovery.at > deadline:
             return SymptomObservation("better", f"{title} was not seen healthy in time")
-        unhealthy_count = sum(1 for sample in watched_samples if self._compute_excess(sample))
-        if unhealthy_count >= max(_SAMPLES_PER_MINUTE, len(watched_samples) / 2):
+        excesses = list(filter(None, map(self._compute_excess, watched_samples)))
+        blip_limit = max(_REMNANT_SHARE * self._compute_excess(self.before), abs(self.probe.bound))
+        if sum(excess > blip_limit for excess in excesses) >= _SAMPLES_PER_MINUTE:
+            return SymptomObservation("better", f"{title} was at times far outside the healthy range")
+        if len(excesses) >= max(_SAMPLES_PER_MINUTE, len(watched_samples) / 2):
             return SymptomObservation("better", f"{title} was mostly outside the healthy range")
+        for sample, next_sample in pairwise(self.samples):
+            gap = next_sample.at - sample.at - _STEP
+            if watch_start <= sample.at < watch_end and gap > timeouts.max_check_gap:
+                return SymptomObservation("unread", f"{title} had no data for {format_duration(gap)}")
         return SymptomObservation("gone", method="measurement")
 
     def describe_course(self, *, is_gone: bool, is_write_estimated: bool) -> str:
         """Describe the series: `waiting jobs: 670 before, 1 after 20 seconds (healthy is at most 50)`."""
         assert self.before
         after = self.samples[-1]
-        if is_gone and self.recovery and not self.earlier_recovery:
+        if is_gone and self.recovery and self.recovery.at > self.written_at:
             after = self.recovery
         elif not is_gone:
             later_samples = (sample for sample in reversed(self.samples) if sample.at > self.written_at)
@@ -162,6 +163,37 @@ class SymptomSeries:
         if after.at <= self.written_at:
             course = f"{value_before} before"
         return f"{self.probe.title}: {course} ({describe_bound(self.probe)})"
+
+    def _was_ending(self, before: SymptomSample, recovered_at: datetime) -> bool:
+        """Return whether only a remnant near the bound was left, or the last minute's fall explains the recovery."""
+        excess = self._compute_excess(before)
+        peak = max(self._compute_excess(sample) for sample in self.samples if sample.at <= self.written_at)
+        if excess <= min(_REMNANT_SHARE * peak, abs(self.probe.bound)):
+            return True
+        fall_per_minute = max(map(self._compute_excess, self._last_minute)) - excess
+        # The grid repeats a value until the next scrape, while the fall goes on.
+        scraped_at = next(sample.at for sample in self._last_minute if sample.value == before.value)
+        recovery_minutes = (recovered_at - scraped_at) / SETTLING_TIME
+        return fall_per_minute * recovery_minutes > excess / 2
+
+    def _find_relapse(
+        self, samples: Sequence[SymptomSample], *, counts_partial: bool
+    ) -> SymptomSample | None:
+        """Return where the symptom is back: by half, or by more than a remnant for over a minute on end."""
+        assert self.before
+        remnant = _REMNANT_SHARE * self._compute_excess(self.before)
+        for is_bad, group in groupby(samples, lambda sample: self._compute_excess(sample) > remnant):
+            run = list(group)
+            is_long = counts_partial and len(run) > _SAMPLES_PER_MINUTE
+            if is_bad and (is_long or any(map(self.shows_symptom, run))):
+                return run[0]
+        return None
+
+    @cached_property
+    def _last_minute(self) -> list[SymptomSample]:
+        """The minute up to the write with both its ends, so that it holds two scrapes a minute apart."""
+        start = self.written_at - SETTLING_TIME
+        return [sample for sample in self.samples if start <= sample.at <= self.written_at]
 
     @cached_property
     def _healthy_runs(self) -> list[tuple[SymptomSample, SymptomSample]]:
@@ -241,7 +273,7 @@ def _list_worst_samples(probe: SymptomProbe, rows: Sequence[SeriesRow]) -> list[
 def _find_vanishing_time(
     symptom: MeasuredSymptom, rows: Sequence[SeriesRow], written_at: datetime
 ) -> datetime | None:
-    """Return when a series ended unhealthy, unless that of a new pod took its place or the symptom outlasted it."""
+    """Return when a series ended unhealthy, unless it is that of a pod and another pod took over."""
     probe = symptom.probe
     settling_start = (written_at - SETTLING_TIME).timestamp()
     earliest_time = min(settling_start, (symptom.baseline.at - _STEP).timestamp())
@@ -252,8 +284,6 @@ def _find_vanishing_time(
     end_times = []
     for row in rows:
         end_time, last_value = row.points[-1]
-        if end_time < min(settling_start, last_bad_time):
-            continue
         takeover_start = min(settling_start, end_time) - SETTLING_TIME.seconds
         has_newer_row = newest_start > max(row.points[0][0], takeover_start)
         is_replaced = (has_newer_row or end_time < last_bad_time) and any(map(is_replica_label, row.labels))

@@ -45,8 +45,14 @@ CASES = (
     Case("both", "helped", approval_seconds=0, workload="mailer", query=_FAILURE_RATE),
     Case("later-map", "helped", after_recovery="create configmap notes --from-literal=owner=ana"),
     Case("later-scaling", "helped", query="", after_recovery="scale deployment/bystander --replicas=0"),
-    Case("manual", "was not the fix", while_open="exec WORKLOAD -- rm /tmp/stuck"),
-    Case("manual-alert", "was not the fix", query="", while_open="delete pod --selector=app=worker"),
+    Case("manual", "was not the fix", while_open="exec WORKLOAD -- rm /tmp/stuck", approval_seconds=90),
+    Case(
+        "manual-alert",
+        "was not the fix",
+        query="",
+        while_open="delete pod --selector=app=worker",
+        approval_seconds=90,
+    ),
     Case("useless", "did not help", faults=(_BAD_RELEASE,), approval_seconds=0),
     Case("relapse", "did not help", after_recovery=_STICK, healthy_seconds=180),
     Case(

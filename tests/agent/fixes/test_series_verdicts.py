@@ -46,7 +46,7 @@ WEB = {"namespace": "shop", "deployment": "web"}
 RECOVERY = {-900: 670, 20: 1}
 COURSES = {
     "recovery": (RECOVERY, "gone"),
-    "recovery before the write": ({-900: 670, -40: 1}, "unknown"),
+    "recovery before the write": ({-900: 670, -70: 1}, "unknown"),
     "relapse": ({-900: 670, 20: 1, 200: 670, 240: 1}, "not_helped"),
     "partial relapse": ({-900: 670, 20: 1, 230: 300, 400: 1}, "not_helped"),
     "early relapse": ({-900: 670, 20: 1, 95: 670}, "not_helped"),
@@ -225,12 +225,12 @@ def test_a_rule_without_one_plain_threshold_gives_no_series(rule):
 
 
 def test_an_open_request_tells_the_readers_of_its_source_how_it_stands(open_thread):
-    course = {-900: 670, -110: 680, -85: 1, -50: None}
+    course = {-900: 670, -110: 680, -85: 1, -10: None}
     thread = open_course(open_thread, ({}, course), policy=BO_READS_NO_METRICS)
     change_id = thread.request(RESTART)
     texts = []
     event_counts = []
-    for second in (-120, -100, -60, -40):
+    for second in (-120, -100, -20, 0):
         change = run_checks(thread, change_id, second)
         texts.append(load_present_state(thread.runtime, [Principal(ANA)], change).text)
         assert load_present_state(thread.runtime, [Principal(ANA), Principal(BO)], change) is None
@@ -282,12 +282,28 @@ def test_a_new_pod_in_the_namespace_casts_doubt_unless_it_came_by_itself(open_th
         ({second: 670 - second for second in range(-100, 20, 5)} | {20: 1}, "The symptom is gone:"),
         ({-900: 900, -200: 1, -3: 11, 5: 1}, "already ending"),
         ({-900: 900, -240: 1, -100: 400, 20: 1}, "The symptom is gone:"),
-        ({-900: 670, -40: 1, 100: 670}, "was not the fix"),
+        ({-900: 670, -70: 1, 100: 670}, "was not the fix"),
+        ({-900: 670, -25: 1}, "already ending"),
+        ({-900: 670, -25: 1, 5: 670, 30: 1}, "The symptom is gone:"),
+        ({-900: 670, -120: 1, -50: 670, 20: 1, 90: 670}, "came and went"),
     ],
 )
 def test_the_trend_of_the_present_episode_decides_the_credit(open_thread, course, text):
     cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(-4.2))
-    assert text in get_last_text(judge_restart(open_course(open_thread, ({}, course), cluster=cluster)))
+    change = judge_restart(open_course(open_thread, ({}, course), cluster=cluster), (-10, 5, 120, 150, 310))
+    assert text in get_last_text(change)
+
+
+@pytest.mark.parametrize(
+    ("course", "text"),
+    [({160: None, 740: 1}, "had no data for"), ({200: 300, 240: 1, 400: 300, 440: 1}, "far outside")],
+)
+def test_a_gap_or_short_partial_relapses_leave_open_whether_it_stayed_gone(open_thread, course, text):
+    thread = open_course(open_thread, ({}, RECOVERY | course))
+    change = judge_restart(thread, (5, 120, 150, 750, 1500))
+    assert "cannot tell whether it stayed gone" in get_last_text(change)
+    assert text in get_last_text(change)
+    assert "670 before" in list_follow_up_turns(thread.runtime, change.id)[-1].answer["brief"]
 
 
 def test_a_change_after_the_recovery_does_not_join_the_fix(open_thread):
@@ -303,9 +319,9 @@ def test_a_change_after_the_recovery_does_not_join_the_fix(open_thread):
 @pytest.mark.parametrize(
     ("course", "other_course", "is_firing", "has_ended"),
     [
-        ({-900: 670, -12: 1}, {-900: 1}, False, False),
+        ({-900: 670, -65: 1}, {-900: 1}, False, False),
         ({-900: 670, -90: None}, {-900: 1}, False, False),
-        ({-900: 670, -90: None}, {-900: 670, -50: 1}, False, True),
+        ({-900: 670, -90: None}, {-900: 670, -75: 1}, False, True),
         ({-900: 670, -90: 1}, {-900: 1}, True, False),
     ],
 )
@@ -327,7 +343,7 @@ def test_a_manual_change_of_the_alerted_workload_outranks_an_unrelated_request(o
 
 
 def test_a_record_is_retracted_when_the_series_shows_an_earlier_recovery(open_thread):
-    thread = open_course(open_thread, ({}, {-900: 670, -40: 1}))
+    thread = open_course(open_thread, ({}, {-900: 670, -70: 1}))
     incidents = IncidentClient(thread.runtime).incidents
     incident = open_incident(thread)
     with thread.runtime.store.write() as connection:

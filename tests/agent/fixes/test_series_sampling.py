@@ -1,0 +1,87 @@
+"""The scrape interval and small noise do not change who gets the credit. Times are seconds after the write."""
+
+from __future__ import annotations
+
+import random
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from interlock.agent.follow_up.outcome import SymptomTimeouts
+from interlock.agent.follow_up.series import SymptomSeries
+from interlock.approvals.state.symptoms import SymptomProbe, SymptomSample
+
+WRITTEN_AT = datetime(2026, 1, 1, tzinfo=UTC)
+PROBE = SymptomProbe(title="waiting orders", query="orders_waiting", at_most=10)
+TIMEOUTS = SymptomTimeouts(grace_period=timedelta(minutes=10), watch_period=timedelta(minutes=10))
+
+
+def scrape_course(course, interval, noise, rng):
+    scrape_seconds = range(-300 - rng.randrange(interval), 601, interval)
+    values = [course(second) * rng.uniform(1 - noise, 1 + noise) for second in scrape_seconds]
+    samples = [
+        SymptomSample(
+            at=WRITTEN_AT + timedelta(seconds=second),
+            value=values[(second - scrape_seconds.start) // interval],
+        )
+        for second in range(-300, 601, 5)
+    ]
+    return SymptomSeries(PROBE, samples, WRITTEN_AT, WRITTEN_AT, evidence=None)
+
+
+def list_samplings(build_course, seed):
+    rng = random.Random(seed)
+    course = build_course(rng)
+    return [
+        scrape_course(course, interval, noise, rng) for interval in (5, 15, 30, 60) for noise in (0, 0.03)
+    ]
+
+
+def earns_credit(series):
+    return (
+        bool(series.recovery)
+        and not series.is_healthy_at(WRITTEN_AT)
+        and not series.find_trend_doubt().reason
+    )
+
+
+def build_drain(rng):
+    pace = rng.uniform(1, 20)
+    end = rng.randrange(5, 300)
+    return lambda second: max(1, pace * (end - second))
+
+
+def build_cycle(rng):
+    half_period = rng.randrange(65, 100)
+    phase = rng.randrange(2 * half_period)
+    return lambda second: 670 if (second + phase) // half_period % 2 else 1
+
+
+def build_fix_after_spike(rng):
+    spike_end = rng.randrange(-240, -125)
+    return lambda second: 9000 if second < spike_end else 600 if second < 20 else 1
+
+
+def build_fix_with_blips(rng):
+    period = rng.randrange(200, 300)
+    return lambda second: 40 if second < 20 else 15 if second % period >= period - 30 else 1
+
+
+def build_slow_fix(rng):
+    pace = rng.uniform(4, 40)
+    return lambda second: max(1, 900 - pace * max(second, 0))
+
+
+@pytest.mark.parametrize("build_course", [build_drain, build_cycle])
+def test_no_sampling_gives_credit_for_an_unchanged_course(build_course):
+    for seed in range(40):
+        assert not any(map(earns_credit, list_samplings(build_course, seed))), seed
+
+
+@pytest.mark.parametrize("build_course", [build_fix_after_spike, build_fix_with_blips, build_slow_fix])
+def test_no_sampling_takes_the_credit_from_a_working_fix(build_course):
+    now = WRITTEN_AT + TIMEOUTS.watch_period
+    for seed in range(20):
+        for series in list_samplings(build_course, seed):
+            assert earns_credit(series), seed
+            assert series.confirm_recovery(now, TIMEOUTS, now).state == "gone", seed
