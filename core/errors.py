@@ -12,6 +12,7 @@ InterlockError (exit 1): something failed; the message says what and what to do 
 - NotFound (exit 1): the backend responded that the object does not exist.
 - NotServed (exit 1): the backend does not serve this kind at all, which differs from an empty list.
 - Forbidden (exit 1): the backend denies this principal access.
+- LoginRejected (a Forbidden, exit 1): the backend rejects Interlock's credentials.
 - StoreFailed (exit 1): our own storage could not be written; reads continue, changes do not.
 - StoreAway (a StoreFailed, exit 1): the database server is not responding; a retry may succeed.
 """
@@ -109,6 +110,10 @@ class NotServed(InterlockError):
 
 class Forbidden(InterlockError):
     """The backend denies this principal access."""
+
+
+class LoginRejected(Forbidden):
+    """The backend rejects Interlock's credentials, which says nothing about a principal's rights."""
 
 
 class StoreFailed(InterlockError):

@@ -56,7 +56,10 @@ def format_incident_footer(incident: Incident, *, has_page_link: bool = False) -
     reference = (
         f"Incident {incident.id}" if has_page_link else f"More: interlock incidents show {incident.id}"
     )
-    return "\n".join([*_describe_current_or_past_fix(incident), reference])
+    lines = [*_describe_current_or_past_fix(incident), reference]
+    if {"new_names", "revised"} <= {event.kind for event in incident.present_events}:
+        lines.insert(0, "A finding was revised in the thread.")
+    return "\n".join(lines)
 
 
 def format_incident_merge_notice(incident: Incident, target: Incident) -> str:
@@ -68,7 +71,11 @@ def format_incident_merge_notice(incident: Incident, target: Incident) -> str:
 def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> str:
     """Format the thread reply for an incident that is resolved, fires again or was triaged for new alert names."""
     if event.kind == "new_names":
-        lines = [_truncate_to_one_line(event.text), *split_sentences(incident.brief or incident.problem)]
+        briefs = [other.text for other in incident.events if other.kind == "triaged" and other.at <= event.at]
+        lines = [
+            _truncate_to_one_line(event.text),
+            *split_sentences(briefs[-1] if briefs else incident.problem),
+        ]
         text = "\n".join(escape_invisible_chars(line, multiline=False) for line in lines[:MAX_MESSAGE_LINES])
         return truncate_with_ellipsis(text, MAX_MESSAGE_CHARACTERS)
     time_text = f"{event.at:%H:%M} UTC"

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime
+from functools import reduce
 from typing import Protocol
 
 from pydantic import JsonValue
@@ -54,29 +56,56 @@ def list_turns_since_triage(runtime: IncidentServices, incident: Incident, triag
 
 
 def list_standing_findings(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
-    """Return the findings that nothing has replaced, oldest first. The newest decides who sees them all.
+    """Return the findings that nothing has replaced, oldest first. The newest decides who sees them all."""
+    turns = _list_turns(runtime, incident, triaged_by) if incident.brief else []
+    return select_standing_findings(turns, incident.present_events, triaged_by)
 
-    A model's triage of new alert names adds a finding. Another triage replaces the last one, and a revision all.
+
+def rewind_incident(runtime: IncidentServices, incident: Incident, at: datetime, triaged_by: str) -> Incident:
+    """Return the incident with the timeline and the brief of the recurrence that includes `at`."""
+    end = min(
+        (event.at for event in incident.events if event.kind == "again" and event.at > at), default=None
+    )
+    if end is None:
+        return incident
+    incident = replace(incident, events=tuple(event for event in incident.events if event.at < end))
+    start = incident.recurred_at or incident.opened_at
+    turns = [
+        turn for turn in _list_turns(runtime, incident, triaged_by) if start <= parse_time(turn.at) < end
+    ]
+    findings = select_standing_findings(turns, incident.present_events, triaged_by)
+    return replace(incident, brief=join_briefs(findings))
+
+
+def select_standing_findings(
+    turns: Sequence[Turn], events: Sequence[IncidentEvent], triaged_by: str
+) -> list[Turn]:
+    """Return the findings of the recurrence that has these events.
+
+    A model's triage of new alert names adds a finding. Another triage or a revision replaces a single finding. It is
+    added to several, because nothing says which one it replaces. The fixed checks cover all alerts each time.
     """
-    if not incident.brief:
-        return []
-    turns = [turn for turn in _list_turns(runtime, incident, triaged_by) if _is_finding(turn, triaged_by)]
-    event_times = [event.at for event in incident.present_events if event.kind == "new_names"]
+    turns = [turn for turn in turns if _is_finding(turn, triaged_by)]
+    event_times = [event.at for event in events if event.kind == "new_names"]
     added_numbers = {
         max((turn.number for turn in turns if parse_time(turn.at) <= at), default=0) for at in event_times
     }
     findings: list[Turn] = []
     for turn in turns:
-        if turn.principal != triaged_by or turn.answer.get("mode") == BUILT_IN_MODEL:
+        is_added = len(findings) > 1 or turn.number in added_numbers
+        if not is_added or turn.answer.get("mode") == BUILT_IN_MODEL:
             findings.clear()
-        elif findings and turn.number not in added_numbers:
-            findings.pop()
         findings.append(turn)
     return findings
 
 
 def join_briefs(findings: Sequence[Turn]) -> str:
-    return " ".join(dict.fromkeys(str(turn.answer.get("brief", "")) for turn in findings))
+    briefs = dict.fromkeys(str(turn.answer.get("brief", "")) for turn in findings)
+    return reduce(append_brief, briefs, "")
+
+
+def append_brief(earlier_brief: str, later_brief: str) -> str:
+    return " Later: ".join(filter(None, [earlier_brief, later_brief]))
 
 
 def _list_turns_since_last_triage(

@@ -37,7 +37,7 @@ class IncidentThread:
     and 0 otherwise. `find_triage_turn` returns that number in any case. While the incident fires, a language
     model's whole answer is shown above the text of `render_footer`, because its summary lacks the fix.
     `list_made_offers` returns the indexes of the triage's offers that need no button any more.
-    `find_added_turn` returns the newest triage that stands beside the first one; a reply shows it.
+    `find_added_turn` returns the triage that an event's reply shows, if it stands beside the first one.
     """
 
     incidents: IncidentStore
@@ -52,7 +52,7 @@ class IncidentThread:
     render_footer: Callable[[Incident], str] = lambda _: ""
     list_made_offers: Callable[[Incident], tuple[int, ...]] = lambda _: ()
     explain_hidden_answer: Callable[[Incident], str] = lambda _: ""
-    find_added_turn: Callable[[Incident], int] = lambda _: 0
+    find_added_turn: Callable[[Incident, IncidentEvent], int] = lambda _incident, _event: 0
 
     def update_chat_thread(self, incident_id: str) -> None:
         """Bring the chat thread of an incident up to date.
@@ -115,7 +115,7 @@ class IncidentThread:
             answer_footer=self.render_footer(visible_incident) if incident.state == "firing" else "",
         )
         digest = sha256(
-            f"{incident.conversation}{offer_turn or ''}{made_offers or ''}/{findings_turn}\n{message.text}".encode()
+            f"{incident.conversation}{offer_turn or ''}{made_offers or ''}/{findings_turn}\n{message.text}{message.answer_footer}".encode()
         ).hexdigest()
         reply_events = _select_reply_events(incident)
         if incident.message is None:
@@ -147,7 +147,7 @@ class IncidentThread:
                     self.render_reply(visible_incident, event), incident=resolved_incident_id
                 )
                 if event.kind == "new_names" and findings_turn and message.answer_footer:
-                    added_turn = self.find_added_turn(incident)
+                    added_turn = self.find_added_turn(incident, event)
                     reply_message = replace(
                         reply_message,
                         offers_turn_id=added_turn,

@@ -20,6 +20,7 @@ from sqlalchemy import Connection
 from interlock.agent.alerts.alert import Alert, build_alert_group
 from interlock.agent.incidents.answers import (
     IncidentServices,
+    append_brief,
     join_briefs,
     list_standing_findings,
     load_triage_answer,
@@ -53,6 +54,7 @@ LeaseCheck = Callable[[Connection], bool]
 It runs in the writing transaction.
 """
 NO_SUMMARY_TEXT = "The answer has no summary. Open the incident to read it."
+_WORSENED_TEXT = "A later finding, after the alerts worsened or spread."
 MAX_HOURLY_TRIAGES = 5
 """The share of `alerts.triages_per_hour` that one storm or flapping alert can use."""
 _STORM_DURATION = timedelta(minutes=5)
@@ -122,8 +124,8 @@ class IncidentTriage:
             return
         conversation = incident.thread_conversation
         kept_findings = list_standing_findings(self.runtime, incident, self.settings.principal)
-        if not self._list_newly_named_alerts(incident):
-            kept_findings = kept_findings[:-1]
+        if len(kept_findings) == 1 and not self._list_newly_named_alerts(incident):
+            kept_findings = []
         self._running_ids.add(incident.id)
         try:
             answer = self._ask_triage_question(incident, conversation)
@@ -179,7 +181,7 @@ class IncidentTriage:
             }
         if UNCHECKED_RIGHTS in gap_log.list_gaps():
             raise Unreachable(
-                f"cluster {incident.cluster} is unreachable, so the channel's rights are unknown"
+                f"cluster {incident.cluster} is unreachable or rejects the credentials, so the channel's rights are unknown"
             )
         alerts = tuple(alert for alert in incident.alerts if alert.namespace not in hidden_namespaces)
         return replace(incident, alerts=alerts)
@@ -287,7 +289,7 @@ class IncidentTriage:
             self.incidents.update_fields(
                 connection,
                 incident.id,
-                brief=f"{kept_brief} {brief}".lstrip(),
+                brief=append_brief(kept_brief, brief),
                 problem="",
                 conversation=incident.thread_conversation,
                 triages=incident.triages + 1,
@@ -297,8 +299,8 @@ class IncidentTriage:
             self.incidents.add_timeline_event(
                 connection, incident.id, "triaged", brief, self.settings.principal
             )
-            if new_names:
-                event_text = f"Also firing: {format_alert_names(new_names)}."
+            if new_names or kept_brief:
+                event_text = f"Also firing: {format_alert_names(new_names)}." if new_names else _WORSENED_TEXT
                 self.incidents.add_timeline_event(connection, incident.id, "new_names", event_text)
             if similar_incident:
                 self.incidents.add_timeline_event(

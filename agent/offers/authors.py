@@ -12,6 +12,7 @@ from interlock.core.clock import SystemClock
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import Turn
 
+LEFT_OUT_TEXT = "left out, because people's unconfirmed words shaped it"
 _SERVICE_PREFIX = "svc:"
 
 

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from interlock.agent.incidents.answers import IncidentServices
     from interlock.agent.question.model import Question
     from interlock.agent.visibility.data_origins import OriginTracker
+    from interlock.core.store.conversations import Turn
     from interlock.tools.tool import Tool
 
 
@@ -54,10 +55,16 @@ class TeamBriefing:
     _loaded_lengths: dict[str, int] = field(default_factory=dict, init=False)
     _lock: threading.Lock = field(default_factory=threading.Lock, init=False)
 
-    def build_past_incident_tools(self) -> dict[str, Tool[Any]]:
+    def build_past_incident_tools(
+        self, find_uncounted_authors: Callable[[list[Turn]], set[str]]
+    ) -> dict[str, Tool[Any]]:
         """Return the `past_incidents` tool by its name, or {} for automatic triage."""
         tool = PastIncidents(
-            self.runtime, self.question.principal, self.cluster, self.origins.add_turn_origins
+            self.runtime,
+            self.question.principal,
+            self.cluster,
+            self.origins.add_turn_origins,
+            find_uncounted_authors,
         )
         return {tool.name: tool} if tool.is_offered() else {}
 

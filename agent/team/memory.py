@@ -17,7 +17,12 @@ from sqlalchemy import ColumnElement, exists, select
 from interlock.agent.answers.finding import Finding, read_stored_finding
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
 from interlock.agent.citations.sentences import strip_citations
-from interlock.agent.incidents.answers import MAX_TURNS, IncidentServices
+from interlock.agent.incidents.answers import (
+    MAX_TURNS,
+    IncidentServices,
+    join_briefs,
+    select_standing_findings,
+)
 from interlock.agent.incidents.client import TOOL
 from interlock.agent.incidents.fix import describe_fix, describe_fix_change
 from interlock.agent.incidents.incident import Incident
@@ -25,6 +30,7 @@ from interlock.agent.incidents.memory_index import list_chat_conversations
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.offers.authors import is_service_id, list_answer_authors
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL, build_reader_condition
 from interlock.agent.team.feedback import FeedbackServices
@@ -81,9 +87,9 @@ class Occurrence:
     is_private: bool = False
     """Whether it comes from turns that not everybody may open. `calls` do not say that."""
     spoken_turns: list[Turn] = field(default_factory=list, repr=False)
-    """The answers to people that `cause` repeats."""
+    """The findings in `cause` that people's words could have shaped."""
     triage_cause: str = ""
-    """`cause` without those answers."""
+    """`cause` without those findings."""
 
     @property
     def has_lesson(self) -> bool:
@@ -153,7 +159,9 @@ class IncidentMemory:
             needs_readers = occurrence.fix and incident.conversation and not triages
             if needs_readers and not (findings and self._admit_turn(occurrence, findings[-1])):
                 occurrence.fix = ""  # as on the incident's page, the last triage decides who sees it
-            if not triages or self._add_cause(occurrence, triages):
+            events = [event for event in incident.events if start <= event.at < end]
+            standing_findings = select_standing_findings(triages, events, self._triaged_by)
+            if not triages or self._add_cause(occurrence, standing_findings):
                 self._add_changes(
                     occurrence, [change for change in changes if start <= change.requested_at < end]
                 )
@@ -176,7 +184,7 @@ class IncidentMemory:
         occurrence = Occurrence("", conversation, parse_time(answers[0].at), "reported in chat", cluster)
         occurrence.is_private = private_turn is not None
         findings = [turn for turn in answers if _is_revision(turn) or not turn.answer.get("note")]
-        if findings and not self._add_cause(occurrence, findings):
+        if findings and not self._add_cause(occurrence, _select_chat_findings(findings)):
             return None
         self._add_changes(occurrence, list_conversation_changes(self._runtime, self._reader, conversation))
         self._add_notes(occurrence, turns)
@@ -185,24 +193,28 @@ class IncidentMemory:
         return occurrence if is_fault else None
 
     def _add_cause(self, occurrence: Occurrence, findings: Sequence[Turn]) -> bool:
-        """Add the first finding or its last revision, and the newest finding. Return False if the former is hidden."""
-        revisions = list(filter(_is_revision, findings))
-        main_turn = revisions[-1] if revisions else findings[0]
-        if not self._admit_turn(occurrence, main_turn):
+        """Add the findings that the reader may use. Return False if the first is hidden."""
+        if not self._admit_turn(occurrence, findings[0]):
             return False
-        occurrence.cause = _read_brief(main_turn)
-        if revisions:
-            occurrence.corrections.append("The first finding was revised after a person's reply.")
-        quoted_turns = [main_turn]
-        later_brief = _read_brief(findings[-1])
-        if later_brief != occurrence.cause and self._admit_turn(occurrence, findings[-1]):
-            occurrence.cause += f" Later: {later_brief}"
-            quoted_turns.append(findings[-1])
-        occurrence.spoken_turns = [turn for turn in quoted_turns if turn.principal != self._triaged_by]
-        occurrence.triage_cause = " Later: ".join(
-            _read_brief(turn) for turn in quoted_turns if turn.principal == self._triaged_by
-        )
+        turn_by_brief = {_read_brief(findings[0]): findings[0]}
+        for turn in findings[1:]:
+            if _read_brief(turn) not in turn_by_brief and self._admit_turn(occurrence, turn):
+                turn_by_brief[_read_brief(turn)] = turn
+        quoted_turns = list(turn_by_brief.values())
+        occurrence.cause = strip_citations(join_briefs(quoted_turns))
+        if any(map(_is_revision, quoted_turns)):
+            subject = "The first finding" if _is_revision(findings[0]) else "A finding"
+            occurrence.corrections.append(f"{subject} was revised after a person's reply.")
+        occurrence.spoken_turns = list(filter(self._is_shaped_by_people, quoted_turns))
+        unspoken_turns = [turn for turn in quoted_turns if turn not in occurrence.spoken_turns]
+        occurrence.triage_cause = strip_citations(join_briefs(unspoken_turns))
         return True
+
+    def _is_shaped_by_people(self, turn: Turn) -> bool:
+        """A triage reads its thread, so it can repeat whoever spoke before it."""
+        if turn.principal != self._triaged_by:
+            return True
+        return not all(map(is_service_id, list_answer_authors(self._runtime, turn) - {self._triaged_by}))
 
     def _add_changes(self, occurrence: Occurrence, changes: Sequence[Change]) -> None:
         for change in reversed(changes):
@@ -255,6 +267,11 @@ class IncidentMemory:
         occurrence.calls += [replace(call, ref="") for call in calls]
         occurrence.origins |= origins
         return True
+
+
+def _select_chat_findings(findings: Sequence[Turn]) -> list[Turn]:
+    """Return the first finding or its last revision, and the newest finding."""
+    return [next(filter(_is_revision, reversed(findings)), findings[0]), findings[-1]]
 
 
 def _build_recurrence(incident: Incident, start: datetime, end: datetime) -> Occurrence:

@@ -12,12 +12,20 @@ from typing import TYPE_CHECKING
 from pydantic import Field
 
 from interlock.agent.citations.sentences import strip_citations
-from interlock.agent.incidents.answers import load_triage_turn
+from interlock.agent.incidents.answers import (
+    append_brief,
+    join_briefs,
+    list_standing_findings,
+    load_triage_turn,
+)
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident
+from interlock.agent.offers.authors import LEFT_OUT_TEXT
 from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
+from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
+from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.store.conversations import Turn
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -53,6 +61,7 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         principal: Principal,
         cluster: str,
         track_origins: Callable[[list[Turn]], None],
+        find_uncounted_authors: Callable[[list[Turn]], set[str]],
     ) -> None:
         self._runtime, self._principal, self._cluster, self._track_origins = (
             runtime,
@@ -60,6 +69,7 @@ class PastIncidents(Tool[PastIncidentsArgs]):
             cluster,
             track_origins,
         )
+        self._find_uncounted_authors = find_uncounted_authors
         self._client = IncidentClient(runtime)
 
     def is_offered(self) -> bool:
@@ -114,7 +124,11 @@ class PastIncidents(Tool[PastIncidentsArgs]):
                 if (turn := load_triage_turn(self._runtime, incident, triage_principal))
             ]
         )
+        lines = [_format_incident_line(self._remove_spoken_findings(incident)) for incident in top_incidents]
         limits = []
+        if UNCHECKED_RIGHTS in list_current_gaps():
+            lines.append(UNCHECKED_RIGHTS.limit)
+            limits.append(UNCHECKED_RIGHTS.limit)
         if len(matching_incidents) > len(top_incidents):
             limits.append(
                 f"{len(matching_incidents) - len(top_incidents)} more past incidents match; more words narrow them"
@@ -124,15 +138,23 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         return Result(
             kind="table",
             subject="past incidents",
-            data={
-                "lines": [_format_incident_line(incident) for incident in top_incidents]
-                or ["no past incident that you may see matches"]
-            },
+            data={"lines": [*lines] or ["no past incident that you may see matches"]},
             locators=tuple(
                 QueryLocator(system=INCIDENTS_SYSTEM, query=incident.id) for incident in top_incidents
             ),
             limits=tuple(limits),
         )
+
+    def _remove_spoken_findings(self, incident: Incident) -> Incident:
+        """Leave out the findings whose authors could approve a change that is requested here."""
+        triaged_by = self._client.settings.principal
+        newest_turn = load_triage_turn(self._runtime, incident, triaged_by)
+        if not (newest_turn and self._find_uncounted_authors([newest_turn])):  # it has all earlier authors
+            return incident
+        stored_incident = self._client.incidents.get_with_timeline(incident.id)
+        findings = list_standing_findings(self._runtime, stored_incident, triaged_by)
+        kept_findings = [turn for turn in findings if not self._find_uncounted_authors([turn])]
+        return replace(incident, brief=append_brief(join_briefs(kept_findings), LEFT_OUT_TEXT))
 
     def _list_resolved_incidents(self) -> list[Incident]:
         """A recurrence without a finding or a fix gets the last one, which only the timeline has."""

@@ -11,18 +11,19 @@ from pydantic import JsonValue
 from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
+from interlock.agent.incidents.answers import append_brief
 from interlock.agent.incidents.intake import format_incident_title
 from interlock.agent.incidents.memory_index import (
     build_subject_key,
     find_conversations,
     find_titled_conversations,
 )
+from interlock.agent.offers.authors import LEFT_OUT_TEXT
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.conversation_access import build_answer_condition
 from interlock.agent.team.memory import IncidentMemory, Occurrence
 from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.agent.turn.own_records import can_send_to_models
-from interlock.agent.turn.quoted_authors import LEFT_OUT_TEXT, find_uncounted_authors
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
 from interlock.agent.visibility.named_readers import build_readers_call
@@ -87,8 +88,8 @@ def recall_earlier_incidents(
         if not occurrences:
             return notices
         for occurrence in occurrences:
-            if find_uncounted_authors(turn, occurrence.spoken_turns):
-                occurrence.cause = occurrence.triage_cause or LEFT_OUT_TEXT
+            if turn.find_uncounted_authors(occurrence.spoken_turns):
+                occurrence.cause = append_brief(occurrence.triage_cause, LEFT_OUT_TEXT)
             if occurrence.is_private and not turn.question.shared:  # its owner can share this page later
                 occurrence.calls.append(build_readers_call(turn.runtime, [turn.question.principal]))
         tools = {PAST_INCIDENTS_TOOL: RecalledIncidents(occurrences)}

@@ -13,11 +13,12 @@ from functools import cached_property
 from itertools import islice
 from typing import cast
 
+from interlock.agent.offers.authors import LEFT_OUT_TEXT
 from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.team.conversation_access import build_answer_condition, build_reader_condition
 from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.agent.turn.own_records import can_send_to_models
-from interlock.agent.turn.quoted_authors import LEFT_OUT_TEXT, find_uncounted_authors, record_quoted_authors
+from interlock.agent.turn.quoted_authors import record_quoted_authors
 from interlock.agent.turn.record_rows import RECORD_KINDS, RecordRow, RecordView
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import can_all_see_call_results
@@ -185,7 +186,7 @@ def _remove_spoken_cells(row: RecordRow) -> RecordRow:
 
 def _count_authors(turn: ActiveTurn, rows: Sequence[RecordRow]) -> list[str]:
     """Keep whoever steers a change from approving it. Return the notes that say so."""
-    author_ids = find_uncounted_authors(turn, (spoken for row in rows for spoken in row.spoken_turns))
+    author_ids = turn.find_uncounted_authors(spoken for row in rows for spoken in row.spoken_turns)
     record_quoted_authors(turn, author_ids)
     notes = []
     if any(row.is_by_colleague for row in rows):

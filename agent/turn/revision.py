@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.follow_up.incident_link import schedule_incident_update
-from interlock.agent.incidents.answers import load_triage_turn
+from interlock.agent.incidents.answers import join_briefs, list_standing_findings, load_triage_turn
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
@@ -48,9 +48,11 @@ def revise_incident(turn: ActiveTurn, answer: Answer) -> None:
     if incident is None:
         return
     incidents = IncidentStore(turn.runtime.store, SystemClock())
+    triaged_by = turn.runtime.settings.get_section(AlertsSettings).principal
+    brief = join_briefs(list_standing_findings(turn.runtime, incident, triaged_by))
     event_text = f"Revised: {answer.brief}"
     with incidents.store.write() as connection:
-        incidents.update_fields(connection, incident.id, brief=answer.brief)
+        incidents.update_fields(connection, incident.id, brief=brief)
         incidents.add_timeline_event(
             connection, incident.id, "revised", event_text, turn.question.principal.id
         )

@@ -17,6 +17,7 @@ from interlock.agent.context.calls import CompletedCall, QuestionCalls, ToolCall
 from interlock.agent.context.reader import Reader
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.offers.action_list import describe_enabled_actions
+from interlock.agent.offers.authors import is_service_id, list_answer_authors
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME, build_fix_tool
 from interlock.agent.offers.owners import GitOwnershipChecker
 from interlock.agent.offers.request_list import ListRequests
@@ -51,6 +52,7 @@ from interlock.core.clock import SystemClock
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.messaging.events import Event
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.redaction import Redactor
 from interlock.core.source_outages import limit_source_wait
 from interlock.core.store.conversations import Turn
@@ -144,7 +146,7 @@ class ActiveTurn:
                 provider=models[0].provider,
                 count_model_calls=lambda: spend.get_usage().model_calls,
             )
-            self.extra_tools |= self.briefing.build_past_incident_tools()
+            self.extra_tools |= self.briefing.build_past_incident_tools(self.find_uncounted_authors)
         self.notes = NoteSession(runtime, question, self.origin_tracker, [model.provider for model in models])
         self.extra_tools |= self.notes.build_tools()
         self.tool_runner = runtime.calls(
@@ -313,6 +315,17 @@ class ActiveTurn:
                 yield
         finally:
             self.limit_cluster_reads(limits.max_seconds)
+
+    def find_uncounted_authors(self, quoted_turns: Iterable[Turn]) -> set[str]:
+        """Return the people behind `quoted_turns` who are no speakers where the answer will be stored."""
+        author_ids = {
+            author for quoted in quoted_turns for author in list_answer_authors(self.runtime, quoted)
+        }
+        if author_ids:
+            threads = ThreadStore(self.runtime.store, SystemClock())
+            speaker_ids = threads.list_speakers(self.summary_conversation or self.conversation)
+            author_ids -= {self.question.principal.id, *speaker_ids}
+        return {author_id for author_id in author_ids if not is_service_id(author_id)}
 
     def limit_cluster_reads(self, max_seconds: float | None = None) -> None:
         """Let cluster reads run for `max_seconds`, by default the limit of work without a model."""

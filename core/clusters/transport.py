@@ -19,7 +19,15 @@ from urllib.parse import quote, unquote
 
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, Unreachable
+from interlock.core.errors import (
+    BadInput,
+    Forbidden,
+    InterlockError,
+    LoginRejected,
+    NotFound,
+    NotServed,
+    Unreachable,
+)
 from interlock.core.evidence.gaps import UnknownShape
 from interlock.core.formats import large_json
 from interlock.core.formats.json_view import parse_json_or_none
@@ -164,7 +172,8 @@ def raise_for_status(reply: Reply, path: str) -> None:
         return
     message = _parse_status_message(reply)
     if reply.status in (401, 403):
-        raise Forbidden(message or f"not allowed to read {path}")
+        error_type = LoginRejected if reply.status == UNAUTHORIZED else Forbidden
+        raise error_type(message or f"not allowed to read {path}")
     if reply.status == 404:
         details = _parse_status_details(reply)
         if _has_not_recorded_cause(details):

@@ -14,10 +14,11 @@ from interlock.agent.incidents.answers import list_standing_findings, load_triag
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.correlation import AlertCorrelator
 from interlock.agent.incidents.fix import list_incident_changes
-from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage
 from interlock.agent.incidents.worker import IncidentWorker
+from interlock.core.clock import parse_time
 from interlock.surfaces.incidents import (
     format_incident_footer,
     format_incident_merge_notice,
@@ -62,9 +63,9 @@ def create_incident_worker(
     def load_first_finding(incident: Incident) -> Turn | None:
         return next(iter(list_standing_findings(runtime, incident, client.settings.principal)), None)
 
-    def find_added_turn(incident: Incident) -> int:
+    def find_added_turn(incident: Incident, event: IncidentEvent) -> int:
         added_findings = list_standing_findings(runtime, incident, client.settings.principal)[1:]
-        return added_findings[-1].number if added_findings else 0
+        return max((turn.number for turn in added_findings if parse_time(turn.at) <= event.at), default=0)
 
     def find_turn_with_offers(incident: Incident) -> int:
         turn = load_first_finding(incident)

@@ -16,7 +16,7 @@ from tests.agent.incidents.conftest import webhook
 CHANNEL = {"alerts": {"channel": "COPS"}}
 
 
-def post_alerts(runtime: Runtime, *alerts: dict[str, Any]) -> None:
+def post_alerts(runtime: Runtime, *alerts: dict[str, Any], has_chat: bool = True) -> None:
     """Bring alerts, and do everything that follows at once."""
     client = IncidentClient(runtime)
     client.receive_alerts(extract_alerts(webhook(*alerts))[0].members, Principal("svc:am", kind="service"))
@@ -28,7 +28,7 @@ def post_alerts(runtime: Runtime, *alerts: dict[str, Any]) -> None:
     worker = create_incident_worker(
         runtime,
         client,
-        open_slack_poster(runtime),
+        open_slack_poster(runtime) if has_chat else None,
         can_channel_see=audience.can_all_readers_see,
         explain_hidden_triage=audience.explain_hidden_triage,
     )

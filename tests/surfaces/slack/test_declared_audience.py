@@ -160,14 +160,15 @@ def test_a_mistyped_channel_or_group_is_reported(tmp_path):
     assert "devv" in warning.detail
 
 
-def test_an_unreachable_cluster_is_named_and_only_delays_the_triage(tmp_path):
+@pytest.mark.parametrize("status", [401, 503])
+def test_an_unreachable_cluster_is_named_and_only_delays_the_triage(tmp_path, status):
     with WatchedKube() as api:
         api.put("Deployment", "shop", "web", spec={"replicas": 0})
         api.namespaces_by_user["reader"] = {"", "shop"}
-        users = dict.fromkeys(("svc:alerts", "audience:dev"), "reader")
+        users = dict.fromkeys(("svc:alerts", "audience:dev", "person:ana"), "reader")
         with open_channel(tmp_path, cluster={"url": api.url, "impersonate": True, "users": users}) as team:
             fire_alert(team, "WebDown")
-            api.respond = lambda *_: (503, {"message": "unavailable"})
+            api.respond = lambda *_: (status, {"message": "unavailable"})
             runner = team.runtime.calls(Principal("audience:dev", groups=("dev",)), "")
             result = runner.call_tool("sql_query", {"query": "SELECT title FROM incidents"}).data
             assert not result["rows"] and "unreachable" in result["missing"][0]
@@ -177,3 +178,10 @@ def test_an_unreachable_cluster_is_named_and_only_delays_the_triage(tmp_path):
             fire_alert(team, "ApiDown")  # a repeat schedules no job, so only the retry can answer
             first_post, reply = list_bot_messages(team, "COPS")
             assert CAUSE in first_post and "Also firing: ApiDown" in reply
+            for name in ("WebDown", "ApiDown"):
+                post_alerts(team.runtime, alert(name, labels=SHOP, status="resolved"))
+            api.respond = lambda *_: (status, {"message": "unavailable"})
+            team.root = ""
+            team.say("ana", "@interlock seen before?", calls=[("past_incidents", {})])
+            assert "must confirm" in team.model.prompts[-1]
+            assert "no past incident" not in team.model.prompts[-1]

@@ -8,8 +8,11 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.turn.revision import KEPT_FINDING_NOTICE
 from interlock.core.identity import Principal
 from interlock.surfaces.http.pages.chat.change_finding import render_change_finding
+from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import CY
 from tests.fakes.slack_rules import shown
+from tests.support.company import list_bot_messages
+from tests.support.slack_incidents import post_alerts
 from tests.surfaces.slack.scripted_threads import (
     NAMES,
     READ_WEB,
@@ -94,3 +97,55 @@ def test_an_answer_in_a_private_channel_revises_nothing(slack, tmp_path, cache):
         open_incident(team)
         state_cause(team, "ana", CAUSES[0])
         assert all("unknown" in text for text in list_stated_causes(team))
+
+
+def triage_alert(team, name, cause="", severity="warning", *, has_chat=True, **fields):
+    team.model.scripts.clear()
+    team.model.scripts[""] = Script(answer=f"**{cause} [LAST].**", calls=[READ_WEB])
+    labels = {"namespace": "shop", "deployment": "web", "severity": severity}
+    post_alerts(team.runtime, alert(name, labels=labels, **fields), has_chat=has_chat)
+    team.root = team.slack.messages[0]["ts"]
+
+
+@pytest.mark.parametrize("is_revision", [True, False])
+def test_a_finding_that_a_person_shaped_travels_only_with_its_author(slack, tmp_path, cache, is_revision):
+    with open_team(slack, tmp_path, cache) as team:
+        triage_alert(team, "A", "Apple")
+        state_cause(team, "cy", "Quokka", is_revision=is_revision)
+        triage_alert(team, "B", "Quokka again")
+        for name in "AB":
+            triage_alert(team, name, status="resolved")
+        recalls = [("past_incidents", {}), ("investigate", {"subject": "web", "symptom": "errors"})]
+        query = ("sql_query", {"query": "SELECT cause FROM incidents"})
+        for number, calls in enumerate([recalls, [query]]):
+            team.root = ""
+            team.say("ana", f"@interlock try {number}", calls=[*calls, build_note_request(f"fix-{number}")])
+            prompt = team.model.prompts[-1]
+            assert ("Apple" in prompt) != is_revision
+            is_requester = any(CY in change.requesters for change in team.list_changes())
+            assert ("Quokka" in prompt) == is_requester == (query in calls)
+
+
+def test_several_findings_all_stay_and_each_reply_shows_its_own(slack, tmp_path, cache):
+    with open_team(slack, tmp_path, cache) as team:
+        triage_alert(team, "A", "Apple")
+        team.say("ana", "@interlock mend it", calls=[build_note_request("fix")])
+        triage_alert(team, "B", "Banana", has_chat=False)  # so its reply is posted after the next triage
+        triage_alert(team, "A", "Cherry", "critical")
+        banana_post, cherry_post = list_bot_messages(team, "COPS")[-2:]
+        assert "Banana" in banana_post and "Cherry" in cherry_post
+        state_cause(team, "cy", "Damson")
+        reader = Principal(CY)
+        client = IncidentClient(team.runtime)
+        (incident,) = client.list(reader)
+        assert incident.brief == "Apple. Later: Banana. Later: Cherry. Later: Damson."
+        assert client.build_postmortem(reader, incident.id).model_finding == incident.brief
+        for name, severity in [("A", "warning"), ("A", "critical"), ("B", "warning")]:
+            triage_alert(team, name, severity=severity, status="resolved")
+        triage_alert(team, "B", "Fig", startsAt="2026-11-19T04:00:00Z")
+        result = team.runtime.calls(reader, "").call_tool(
+            "sql_query", {"query": "SELECT cause FROM incidents"}
+        )
+        assert sorted(result.data["rows"]) == [[incident.brief], ["Fig."]]
+        page = render_change_finding(team.runtime, reader, team.list_changes()[0]).markup
+        assert incident.brief in page and "Fig" not in page

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.citations.sentences import strip_citations
+from interlock.agent.incidents.answers import rewind_incident
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.next_step import remove_next_step
 from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
@@ -33,7 +34,8 @@ def render_change_finding(runtime: Runtime, viewer: Principal, change: Change) -
     if change.conversation and (incident_id := client.incidents.find_id_by_conversation(change.conversation)):
         with suppress(NotFound, PolicyDenied):
             incident = client.get(viewer, incident_id)
-            revision_times = [event.at for event in incident.events if event.kind == "revised"]
+            incident = rewind_incident(runtime, incident, change.requested_at, client.settings.principal)
+            revision_times = [event.at for event in incident.present_events if event.kind == "revised"]
             if revision_times:
                 is_outdated = revision_times[-1] > change.requested_at
                 paragraphs = (

@@ -16,7 +16,7 @@ from fastapi.responses import Response
 from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.answers.charts import ChartMark
-from interlock.agent.incidents.answers import load_triage_turn
+from interlock.agent.incidents.answers import join_briefs, list_standing_findings, load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.triage import combine_incident_alerts
@@ -223,6 +223,11 @@ class IncidentPages:
         if incident.state == "resolved" and incident.brief:
             yield render_tag("p", "The alerts have ended. At triage, this was found:")
         if triage_view:
+            findings = list_standing_findings(
+                self._context.runtime, incident, self._incidents.settings.principal
+            )
+            if earlier_brief := join_briefs(findings[:-1]):
+                yield render_tag("p", f"Found earlier: {earlier_brief}")
             (turn_view,) = self._context.attach_changes([triage_view], caller.principal)
             turn_view = replace(turn_view, belongs_to_other_user=True)
             path = f"/incidents/{quote(incident.id)}"
