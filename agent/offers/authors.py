@@ -3,34 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Protocol
 
 from interlock.agent.answers.offers import Offer, list_request_targets, parse_answer_offers
-from interlock.agent.interfaces import HasConversations, HasStore
 from interlock.agent.question.model import read_stored_question
-from interlock.core.clock import SystemClock
-from interlock.core.messaging.thread_store import ThreadStore
+from interlock.agent.question.speakers import AuthorServices, list_answer_authors
 from interlock.core.store.conversations import Turn
-
-LEFT_OUT_TEXT = "left out, because people's unconfirmed words shaped it"
-_SERVICE_PREFIX = "svc:"
-
-
-class AuthorServices(HasStore, HasConversations, Protocol):
-    """The stored turns and speakers."""
-
-
-def is_service_id(principal_id: str) -> bool:
-    return principal_id.startswith(_SERVICE_PREFIX)
 
 
 def list_asker_ids(turn: Turn) -> frozenset[str]:
     """Return every id of the person who asked. It is empty for a turn of version 0.4 or earlier."""
     return frozenset(read_stored_question(turn).asker_ids)
-
-
-def list_answer_authors(runtime: AuthorServices, turn: Turn) -> frozenset[str]:
-    return frozenset(ThreadStore(runtime.store, SystemClock()).list_speakers_until(turn))
 
 
 def list_offer_authors(runtime: AuthorServices, turn: Turn, offer_index: int) -> frozenset[str]:

@@ -29,9 +29,10 @@ from interlock.agent.answers.offers import (
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
-from interlock.agent.offers.authors import is_service_id, list_offer_authors, list_wishing_ids
+from interlock.agent.offers.authors import list_offer_authors, list_wishing_ids
 from interlock.agent.offers.corrections import is_correction, link_corrected_drafts
 from interlock.agent.question.model import read_stored_question
+from interlock.agent.question.speakers import is_service_id
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text

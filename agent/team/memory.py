@@ -30,8 +30,8 @@ from interlock.agent.incidents.memory_index import list_chat_conversations
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.offers.authors import is_service_id, list_answer_authors
 from interlock.agent.question.model import read_stored_question
+from interlock.agent.question.speakers import is_service_id, list_answer_authors
 from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL, build_reader_condition
 from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis

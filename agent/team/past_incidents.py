@@ -21,7 +21,7 @@ from interlock.agent.incidents.answers import (
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident
-from interlock.agent.offers.authors import LEFT_OUT_TEXT
+from interlock.agent.question.speakers import LEFT_OUT_TEXT
 from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS

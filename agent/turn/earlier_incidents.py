@@ -18,7 +18,7 @@ from interlock.agent.incidents.memory_index import (
     find_conversations,
     find_titled_conversations,
 )
-from interlock.agent.offers.authors import LEFT_OUT_TEXT
+from interlock.agent.question.speakers import LEFT_OUT_TEXT
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.conversation_access import build_answer_condition
 from interlock.agent.team.memory import IncidentMemory, Occurrence

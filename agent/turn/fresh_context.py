@@ -18,8 +18,9 @@ from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer, parse_answ
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.offers.action_list import describe_enabled_actions
-from interlock.agent.offers.authors import list_answer_authors, list_asker_ids, list_offer_authors
+from interlock.agent.offers.authors import list_asker_ids, list_offer_authors
 from interlock.agent.question.model import format_question_prompt, read_stored_question
+from interlock.agent.question.speakers import list_answer_authors
 from interlock.agent.routing.fleet_routing import FleetRoute
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.spend import Spend

@@ -13,7 +13,7 @@ from functools import cached_property
 from itertools import islice
 from typing import cast
 
-from interlock.agent.offers.authors import LEFT_OUT_TEXT
+from interlock.agent.question.speakers import LEFT_OUT_TEXT
 from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.team.conversation_access import build_answer_condition, build_reader_condition
 from interlock.agent.team.triage_readers import keeps_triage_readers

@@ -15,10 +15,11 @@ from functools import cached_property
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer, parse_answer_offers
-from interlock.agent.offers.authors import is_service_id, list_asker_ids, list_wishing_ids
+from interlock.agent.offers.authors import list_asker_ids, list_wishing_ids
 from interlock.agent.offers.equal_requests import RequestComparer
 from interlock.agent.offers.owners import GitOwnershipChecker
 from interlock.agent.question.model import read_stored_question
+from interlock.agent.question.speakers import is_service_id
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.change_request import ChangeRequester
 from interlock.agent.turn.fresh_context import build_fresh_requests

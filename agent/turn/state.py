@@ -17,7 +17,6 @@ from interlock.agent.context.calls import CompletedCall, QuestionCalls, ToolCall
 from interlock.agent.context.reader import Reader
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.offers.action_list import describe_enabled_actions
-from interlock.agent.offers.authors import is_service_id, list_answer_authors
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME, build_fix_tool
 from interlock.agent.offers.owners import GitOwnershipChecker
 from interlock.agent.offers.request_list import ListRequests
@@ -28,6 +27,7 @@ from interlock.agent.question.quotes import (
     format_unread_notices,
     list_attachments,
 )
+from interlock.agent.question.speakers import is_service_id, list_answer_authors
 from interlock.agent.routing.fleet_routing import FleetRoute
 from interlock.agent.routing.mentions import list_mentioned_clusters, list_placed_clusters
 from interlock.agent.settings import BUILT_IN_MODEL
