@@ -76,10 +76,10 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
     )
 
 
-def _collect_subject_keys(turn: ActiveTurn, answer: Answer) -> frozenset[str]:
+def _collect_subject_keys(turn: ActiveTurn, answer: Answer) -> tuple[str, ...]:
     """Add the objects that an investigation blames or offers to change, and the proposed note."""
     if turn.summary_conversation:
-        return frozenset()
+        return ()
     keys = {*turn.subject_keys, *([answer.note.id] if answer.note else [])}
     if turn.investigated_clusters or turn.alert:
         targets = {
@@ -89,7 +89,7 @@ def _collect_subject_keys(turn: ActiveTurn, answer: Answer) -> frozenset[str]:
             targets.add((origin.namespace, origin.name))
         cluster = turn.single_cluster or turn.runtime.clusters.default
         keys.update(build_subject_key("object", cluster, *target) for target in targets)
-    return frozenset(keys)
+    return tuple(sorted(keys))
 
 
 def _holds_unchecked_text(turn: ActiveTurn, answer: Answer) -> bool:

@@ -53,7 +53,7 @@ class Turn:
     principal: str = ""
     question_fields: dict[str, JsonValue] | None = None
     """The text, alert and cluster that `question` combines. None in turns of version 0.2 and earlier."""
-    subject_keys: frozenset[str] = field(default=frozenset(), compare=False)
+    subject_keys: tuple[str, ...] = field(default=(), compare=False)
     """The keys under which the turn is filed when it is stored. They are not read back."""
 
 
