@@ -72,7 +72,7 @@ class SymptomSeries:
         assert self.before and self.recovery
         recovered_at = self.recovery.at
         if recovered_at <= self.written_at or self._was_ending(self.before, recovered_at):
-            return Doubt("it was already ending before the change")
+            return Doubt("it seems that it was already ending before the change")
         symptom_times = [sample.at for sample in self.samples if self.shows_symptom(sample)]
         onset = min(symptom_times, default=self.written_at)
         pauses = [
@@ -88,7 +88,11 @@ class SymptomSeries:
 
     def is_healthy_at(self, moment: datetime) -> bool:
         """Return whether the minute up to a moment was healthy. Anything shorter may be a single scrape."""
-        return any(first.at + SETTLING_TIME <= moment < last.at + _STEP for first, last in self._healthy_runs)
+        for first, last in self._healthy_runs:
+            if first.at <= moment < last.at + _STEP:
+                observed_count = sum(first.at <= sample.at <= moment for sample in self.samples)
+                return observed_count > _SAMPLES_PER_MINUTE
+        return False
 
     def shows_symptom(self, sample: SymptomSample | None) -> bool:
         """Return whether a sample is more than half as bad as the one before the write."""

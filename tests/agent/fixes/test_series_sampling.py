@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -85,3 +86,12 @@ def test_no_sampling_takes_the_credit_from_a_working_fix(build_course):
         for series in list_samplings(build_course, seed):
             assert earns_credit(series), seed
             assert series.confirm_recovery(now, TIMEOUTS, now).state == "gone", seed
+
+
+def test_a_gap_is_no_healthy_time():
+    series = scrape_course(lambda second: 670 if second < -70 else 1, 5, 0, random.Random(0))
+    assert series.is_healthy_at(WRITTEN_AT)
+    samples = [
+        sample for sample in series.samples if not -60 < (sample.at - WRITTEN_AT).total_seconds() < -10
+    ]
+    assert not replace(series, samples=samples).is_healthy_at(WRITTEN_AT)
