@@ -14,6 +14,7 @@ from interlock.agent.incidents.incident import Incident, IncidentAlert, Incident
 from interlock.agent.incidents.intake import format_incident_title
 from interlock.agent.incidents.next_step import remove_next_step
 from interlock.core.clock import format_short_age
+from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import truncate_with_ellipsis
 from interlock.surfaces.answers import split_sentences
@@ -39,13 +40,18 @@ def format_incident_opening_message(incident: Incident, *, has_page_link: bool =
     summary_lines = sentences or [
         _truncate_to_one_line(incident.problem or _describe_missing_triage(incident), _MAX_PROBLEM_LENGTH)
     ]
-    lines = [
-        format_incident_headline(incident),
-        *summary_lines,
-        *format_incident_footer(incident, has_page_link=has_page_link).split("\n"),
-    ]
-    text = "\n".join(escape_invisible_chars(line, multiline=False) for line in lines[:MAX_MESSAGE_LINES])
-    return truncate_with_ellipsis(text, MAX_MESSAGE_CHARACTERS)
+    footer_lines = format_incident_footer(incident, has_page_link=has_page_link).split("\n")
+    max_lines = MAX_MESSAGE_LINES - len(footer_lines)
+    lines = [format_incident_headline(incident), *summary_lines]
+    if len(lines) > max_lines:  # the newest finding is last
+        lines[max_lines - 3 : -2] = ["…"]
+    footer = truncate_with_ellipsis(_join_escaped_lines(footer_lines), MAX_MESSAGE_CHARACTERS // 2)
+    summary = shorten_middle(_join_escaped_lines(lines), MAX_MESSAGE_CHARACTERS - len(footer) - 1)
+    return f"{summary}\n{footer}"
+
+
+def _join_escaped_lines(lines: list[str]) -> str:
+    return "\n".join(escape_invisible_chars(line, multiline=False) for line in lines)
 
 
 def format_incident_footer(incident: Incident, *, has_page_link: bool = False) -> str:
@@ -76,7 +82,7 @@ def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> st
             _truncate_to_one_line(event.text),
             *split_sentences(briefs[-1] if briefs else incident.problem),
         ]
-        text = "\n".join(escape_invisible_chars(line, multiline=False) for line in lines[:MAX_MESSAGE_LINES])
+        text = _join_escaped_lines(lines[:MAX_MESSAGE_LINES])
         return truncate_with_ellipsis(text, MAX_MESSAGE_CHARACTERS)
     time_text = f"{event.at:%H:%M} UTC"
     if event.kind == "resolved":

@@ -100,8 +100,9 @@ def select_standing_findings(
 
 
 def join_briefs(findings: Sequence[Turn]) -> str:
-    briefs = dict.fromkeys(str(turn.answer.get("brief", "")) for turn in findings)
-    return reduce(append_brief, briefs, "")
+    """A repeated brief takes its last place, so that the newest finding ends the text."""
+    briefs = dict.fromkeys(str(turn.answer.get("brief", "")) for turn in reversed(findings))
+    return reduce(append_brief, reversed(briefs), "")
 
 
 def append_brief(earlier_brief: str, later_brief: str) -> str:

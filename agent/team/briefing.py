@@ -23,8 +23,8 @@ from interlock.core.formats.json_view import JsonView, view_json
 
 if TYPE_CHECKING:
     from interlock.agent.answers.evidence_list import EvidenceList
-    from interlock.agent.incidents.answers import IncidentServices
     from interlock.agent.question.model import Question
+    from interlock.agent.team.memory import MemoryServices
     from interlock.agent.visibility.data_origins import OriginTracker
     from interlock.core.store.conversations import Turn
     from interlock.tools.tool import Tool
@@ -41,7 +41,7 @@ _NAME_PATTERN = re.compile(r"[a-z0-9-]+")
 class TeamBriefing:
     """The team knowledge for one question. `report_limit` adds a limitation to the answer."""
 
-    runtime: IncidentServices
+    runtime: MemoryServices
     question: Question
     conversation: str
     cluster: str
@@ -63,7 +63,7 @@ class TeamBriefing:
             self.runtime,
             self.question.principal,
             self.cluster,
-            self.origins.add_turn_origins,
+            self.origins,
             find_uncounted_authors,
         )
         return {tool.name: tool} if tool.is_offered() else {}

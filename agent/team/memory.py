@@ -50,6 +50,7 @@ from interlock.core.identity.display_names import load_display_names
 from interlock.core.policy import AuthzRequest
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
+from interlock.core.text.excerpts import shorten_middle
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -62,6 +63,7 @@ if TYPE_CHECKING:
 _EARLIEST = datetime.min.replace(tzinfo=UTC)
 _LATEST = datetime.max.replace(tzinfo=UTC)
 _MAX_LISTED_INCIDENTS = 5_000
+_MAX_ARGS_LENGTH = 600
 
 
 class MemoryServices(IncidentServices, FeedbackServices, Protocol):
@@ -196,11 +198,10 @@ class IncidentMemory:
         """Add the findings that the reader may use. Return False if the first is hidden."""
         if not self._admit_turn(occurrence, findings[0]):
             return False
-        turn_by_brief = {_read_brief(findings[0]): findings[0]}
+        quoted_turns = [findings[0]]
         for turn in findings[1:]:
-            if _read_brief(turn) not in turn_by_brief and self._admit_turn(occurrence, turn):
-                turn_by_brief[_read_brief(turn)] = turn
-        quoted_turns = list(turn_by_brief.values())
+            if _read_brief(turn) != _read_brief(quoted_turns[-1]) and self._admit_turn(occurrence, turn):
+                quoted_turns.append(turn)
         occurrence.cause = strip_citations(join_briefs(quoted_turns))
         if any(map(_is_revision, quoted_turns)):
             subject = "The first finding" if _is_revision(findings[0]) else "A finding"
@@ -227,7 +228,7 @@ class IncidentMemory:
                 milestones = change.follow_up.milestones if change.follow_up else ()
                 verdict = milestones[-1].text if milestones else "none"
                 occurrence.changes.append(
-                    f"{describe_fix_change(change)}, {change.state}; verdict: {verdict}"
+                    f"{describe_fix_change(change)}, {change.state}; verdict: {verdict}{_format_card_args(change)}"
                 )
 
     def _add_notes(self, occurrence: Occurrence, turns: Sequence[Turn]) -> None:
@@ -267,6 +268,12 @@ class IncidentMemory:
         occurrence.calls += [replace(call, ref="") for call in calls]
         occurrence.origins |= origins
         return True
+
+
+def _format_card_args(change: Change) -> str:
+    """Quote the card's arguments, which are redacted. Its diff stays out, because it may quote other sources."""
+    lines = change.card.args if change.card else ()
+    return f"; arguments: {shorten_middle(', '.join(lines), _MAX_ARGS_LENGTH)}" if lines else ""
 
 
 def _select_chat_findings(findings: Sequence[Turn]) -> list[Turn]:

@@ -24,17 +24,23 @@ from interlock.agent.incidents.incident import Incident
 from interlock.agent.question.speakers import LEFT_OUT_TEXT
 from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
+from interlock.agent.team.memory import IncidentMemory, MemoryServices
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.evidence.provenance import report_nested_calls
 from interlock.core.store.conversations import Turn
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
-    from interlock.agent.incidents.answers import IncidentServices
+    from interlock.agent.visibility.data_origins import OriginTracker
     from interlock.core.identity import Principal
 
 MAX_INCIDENTS_SEARCHED, MAX_INCIDENTS_SHOWN = 500, 5
+_SCOPE_NOTE = (
+    "Not searched: faults reported in chat, incidents that fire now, and the rest of earlier recurrences. "
+    "The table incidents of sql_query has them."
+)
 
 
 class PastIncidentsArgs(Args):
@@ -46,7 +52,7 @@ class PastIncidentsArgs(Args):
 class PastIncidents(Tool[PastIncidentsArgs]):
     """Searches past incidents for one user.
 
-    `track_origins` receives the triage of each incident that is shown, for the egress policy.
+    `origins` receives the sources of what is shown, for the egress policy.
     """
 
     name = "past_incidents"
@@ -57,18 +63,13 @@ class PastIncidents(Tool[PastIncidentsArgs]):
 
     def __init__(
         self,
-        runtime: IncidentServices,
+        runtime: MemoryServices,
         principal: Principal,
         cluster: str,
-        track_origins: Callable[[list[Turn]], None],
+        origins: OriginTracker,
         find_uncounted_authors: Callable[[list[Turn]], set[str]],
     ) -> None:
-        self._runtime, self._principal, self._cluster, self._track_origins = (
-            runtime,
-            principal,
-            cluster,
-            track_origins,
-        )
+        self._runtime, self._principal, self._cluster, self._origins = runtime, principal, cluster, origins
         self._find_uncounted_authors = find_uncounted_authors
         self._client = IncidentClient(runtime)
 
@@ -117,14 +118,17 @@ class PastIncidents(Tool[PastIncidentsArgs]):
             matching_incidents[:MAX_INCIDENTS_SHOWN],
             self._client.settings.principal,
         )
-        self._track_origins(
+        self._origins.add_turn_origins(
             [
                 turn
                 for incident in top_incidents
                 if (turn := load_triage_turn(self._runtime, incident, triage_principal))
             ]
         )
-        lines = [_format_incident_line(self._remove_spoken_findings(incident)) for incident in top_incidents]
+        lines = [
+            _format_incident_line(self._remove_spoken_findings(incident), self._recall_fix(incident))
+            for incident in top_incidents
+        ]
         limits = []
         if UNCHECKED_RIGHTS in list_current_gaps():
             lines.append(UNCHECKED_RIGHTS.limit)
@@ -138,12 +142,29 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         return Result(
             kind="table",
             subject="past incidents",
-            data={"lines": [*lines] or ["no past incident that you may see matches"]},
+            data={
+                "lines": [
+                    *(lines or ["no past incident that was searched and that you may see matches"]),
+                    _SCOPE_NOTE,
+                ]
+            },
             locators=tuple(
                 QueryLocator(system=INCIDENTS_SYSTEM, query=incident.id) for incident in top_incidents
             ),
             limits=tuple(limits),
         )
+
+    def _recall_fix(self, incident: Incident) -> str:
+        """Look for a missing fix in memory, because the timeline never copies a note."""
+        if incident.fix or incident.events:
+            return ""
+        memory = IncidentMemory(self._runtime, self._principal)
+        for occurrence in memory.iter_occurrences(incident.thread_conversation):
+            if occurrence.fix:
+                report_nested_calls(occurrence.calls)
+                self._origins.add_origins(occurrence.origins)
+                return f"(recurrence of {occurrence.at:%Y-%m-%d %H:%M} UTC) fix: {occurrence.fix}"
+        return "no fix that you may see was found"
 
     def _remove_spoken_findings(self, incident: Incident) -> Incident:
         """Leave out the findings whose authors could approve a change that is requested here."""
@@ -178,9 +199,9 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         ]
 
 
-def _format_incident_line(incident: Incident) -> str:
+def _format_incident_line(incident: Incident, recalled_fix: str = "") -> str:
     namespace_suffix = f" in {', '.join(incident.namespaces)}" if incident.namespaces else ""
-    fix_description = describe_fix(incident.fix) if incident.fix else "no fix is recorded"
+    fix_description = describe_fix(incident.fix) if incident.fix else recalled_fix
     if incident.events:
         fix_description = f"(earlier recurrence) {incident.events[0].text}"
     line = f"{incident.id} {incident.opened_at:%Y-%m-%d} {incident.title}{namespace_suffix}; {fix_description}; found: {incident.brief or incident.problem or 'nothing'}"

@@ -56,6 +56,8 @@ class RecordRow:
     origins: Origins = field(default_factory=Origins)
     spoken_turns: Sequence[Turn] = ()
     is_by_colleague: bool = False
+    author_ids: Sequence[str] = ()
+    """The requesters of a change that was not approved."""
 
 
 @dataclass
@@ -122,7 +124,9 @@ class RecordView:
         }
         locator = {"system": "changes", "query": change.id}
         calls = [replace(call, locators=(locator,)) for call in record.calls]
-        return RecordRow(record.at, cells, calls, record.origins)
+        is_approved = change.outcome is not None or change.state in ("APPROVED", "CLAIMED")
+        author_ids = () if is_approved else change.requesters
+        return RecordRow(record.at, cells, calls, record.origins, author_ids=author_ids)
 
     def iter_threads(self) -> Iterator[RecordRow]:
         query = select(_TURN.id, IS_OPEN_TO_ALL).where(self.can_open, *self._list_time_conditions())

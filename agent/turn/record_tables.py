@@ -13,7 +13,7 @@ from functools import cached_property
 from itertools import islice
 from typing import cast
 
-from interlock.agent.question.speakers import LEFT_OUT_TEXT
+from interlock.agent.question.speakers import LEFT_OUT_TEXT, is_service_id
 from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.team.conversation_access import build_answer_condition, build_reader_condition
 from interlock.agent.team.triage_readers import keeps_triage_readers
@@ -41,7 +41,7 @@ from interlock.tools.tool import Context
 
 _ID_COLUMNS = ("id", "conversation", "cluster")
 """Only these are compared before the redaction."""
-_SPOKEN_COLUMNS = frozenset({"question", "brief", "answer", "cause"})
+_SPOKEN_COLUMNS = frozenset({"question", "brief", "answer", "cause", "request", "details"})
 _NO_CHANGES_NOTE = "These are colleagues' words, so this answer can neither request nor offer a change."
 _PRIVATE_THREADS_GAP = (
     "private threads, even this channel's (an incident has readers elsewhere; ask outside its thread)"
@@ -180,13 +180,16 @@ class RecordTable:
 
 
 def _remove_spoken_cells(row: RecordRow) -> RecordRow:
-    replacements = dict.fromkeys(_SPOKEN_COLUMNS, LEFT_OUT_TEXT) if row.spoken_turns else {}
+    is_spoken = row.spoken_turns or not all(map(is_service_id, row.author_ids))
+    replacements = dict.fromkeys(_SPOKEN_COLUMNS, LEFT_OUT_TEXT) if is_spoken else {}
     return replace(row, cells={**row.cells, **replacements})
 
 
 def _count_authors(turn: ActiveTurn, rows: Sequence[RecordRow]) -> list[str]:
     """Keep whoever steers a change from approving it. Return the notes that say so."""
-    author_ids = turn.find_uncounted_authors(spoken for row in rows for spoken in row.spoken_turns)
+    spoken_turns = (spoken for row in rows for spoken in row.spoken_turns)
+    requester_ids = (author_id for row in rows for author_id in row.author_ids)
+    author_ids = turn.find_uncounted_authors(spoken_turns, requester_ids)
     record_quoted_authors(turn, author_ids)
     notes = []
     if any(row.is_by_colleague for row in rows):

@@ -316,11 +316,12 @@ class ActiveTurn:
         finally:
             self.limit_cluster_reads(limits.max_seconds)
 
-    def find_uncounted_authors(self, quoted_turns: Iterable[Turn]) -> set[str]:
-        """Return the people behind `quoted_turns` who are no speakers where the answer will be stored."""
+    def find_uncounted_authors(self, quoted_turns: Iterable[Turn], other_ids: Iterable[str] = ()) -> set[str]:
+        """Return the people behind `quoted_turns` or in `other_ids` who are no speakers where the answer will be stored."""
         author_ids = {
             author for quoted in quoted_turns for author in list_answer_authors(self.runtime, quoted)
         }
+        author_ids.update(other_ids)
         if author_ids:
             threads = ThreadStore(self.runtime.store, SystemClock())
             speaker_ids = threads.list_speakers(self.summary_conversation or self.conversation)

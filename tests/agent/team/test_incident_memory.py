@@ -24,6 +24,7 @@ from interlock.core.store.retention import Retention
 from interlock.core.store.shares import share_conversation_up_to_turn
 from interlock.core.store.tables import turn_subject
 from interlock.surfaces.alerts.background import create_incident_worker
+from interlock.surfaces.incidents import format_incident_footer, format_incident_opening_message
 from tests.support.incidents import make_due
 
 pytestmark = pytest.mark.system
@@ -254,3 +255,24 @@ def test_inherited_call_records_stop_growing(product):
         assert f"cart-{number}" in str(calls)
         counts.append(len(calls))
     assert counts[2] == counts[4]
+
+
+def test_a_search_gives_an_earlier_recurrences_note_until_it_is_deleted(product):
+    app = product(policy=ACCESS)
+    note_id = confirm_incident_fix(app, run_incident(app, "The import floods cart."))
+    run_incident(app, "The disk is full.")
+    app.calls = (("past_incidents", {}),)
+    app.ask("seen before?", BO)
+    assert f"fix: {FIX}" in app.told and "Not searched: faults reported in chat" in app.told
+    delete_note(app.runtime, ANA, note_id)
+    app.ask("seen before?", BO)
+    assert FIX not in app.told and "no fix that you may see" in app.told
+
+
+def test_a_long_post_keeps_its_last_finding_and_its_footer(product):
+    incident = replace(run_incident(product(), "A cause."), fix={"source": "person", "text": FIX})
+    for count in range(12):
+        for sentence in ("It fails. ", f"It is {'very ' * 60}slow. "):
+            post = format_incident_opening_message(replace(incident, brief=f"{sentence * count}It is DNS."))
+            assert post.endswith(f"It is DNS.\n{format_incident_footer(incident)}")
+            assert len(post) <= 900 and len(post.splitlines()) <= 10

@@ -11,13 +11,14 @@ from interlock.surfaces.http.pages.chat.change_finding import render_change_find
 from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import CY
 from tests.fakes.slack_rules import shown
-from tests.support.company import list_bot_messages
+from tests.support.company import list_bot_messages, open_company
 from tests.support.slack_incidents import post_alerts
 from tests.surfaces.slack.scripted_threads import (
     NAMES,
     READ_WEB,
     Script,
     build_note_request,
+    execute_change,
     fire_alert,
     open_team,
     read_last_answer,
@@ -135,10 +136,11 @@ def test_several_findings_all_stay_and_each_reply_shows_its_own(slack, tmp_path,
         banana_post, cherry_post = list_bot_messages(team, "COPS")[-2:]
         assert "Banana" in banana_post and "Cherry" in cherry_post
         state_cause(team, "cy", "Damson")
+        state_cause(team, "ana", "Banana")
         reader = Principal(CY)
         client = IncidentClient(team.runtime)
         (incident,) = client.list(reader)
-        assert incident.brief == "Apple. Later: Banana. Later: Cherry. Later: Damson."
+        assert incident.brief == "Apple. Later: Cherry. Later: Damson. Later: Banana."
         assert client.build_postmortem(reader, incident.id).model_finding == incident.brief
         for name, severity in [("A", "warning"), ("A", "critical"), ("B", "warning")]:
             triage_alert(team, name, severity=severity, status="resolved")
@@ -149,3 +151,21 @@ def test_several_findings_all_stay_and_each_reply_shows_its_own(slack, tmp_path,
         assert sorted(result.data["rows"]) == [[incident.brief], ["Fig."]]
         page = render_change_finding(team.runtime, reader, team.list_changes()[0]).markup
         assert incident.brief in page and "Fig" not in page
+
+
+@pytest.mark.parametrize("is_approved", [True, False])
+def test_the_content_of_a_change_travels_with_its_author_until_it_is_approved(tmp_path, is_approved):
+    investigation = ("investigate", {"subject": "web", "symptom": "errors"})
+    with open_company(tmp_path) as team:
+        team.say("ana", "@interlock mend web", calls=[investigation, build_note_request("quokka")])
+        team.runtime.approvals.worker.run_single_pass()
+        (first_change,) = team.list_changes()
+        if is_approved:
+            execute_change(team, first_change)
+        team.root = ""
+        query = ("sql_query", {"query": "SELECT request FROM changes"})
+        team.say("cy", "@interlock web fails again", calls=[investigation, query])
+        assert ("quokka" in team.model.prompts[-1]) == is_approved
+        team.say("cy", "@interlock do that", calls=[build_note_request("wombat")])
+        (change,) = (change for change in team.list_changes() if change.id != first_change.id)
+        assert (first_change.requesters[0] in change.requesters) != is_approved
