@@ -29,6 +29,7 @@ from interlock.tools.registry import ToolRunner
 SETTLING_TIME = timedelta(minutes=1)
 """A series may take this long to show a change, and has recovered once it is healthy for this long."""
 _STEP = timedelta(seconds=5)
+_MAX_HEALTHY_GAP = timedelta(seconds=20)
 _TIME_BEFORE_WRITE = timedelta(minutes=5)
 _PLATEAU_SHARE = 0.9
 _REMNANT_SHARE = 0.1
@@ -208,7 +209,7 @@ class SymptomSeries:
             if self._compute_excess(sample):
                 first = None
             else:
-                if first is None or sample.at - last_by_first[first].at > SETTLING_TIME:
+                if first is None or sample.at - last_by_first[first].at > _MAX_HEALTHY_GAP:
                     first = sample
                 last_by_first[first] = sample
         return list(last_by_first.items())

@@ -95,3 +95,11 @@ def test_a_gap_is_no_healthy_time():
         sample for sample in series.samples if not -60 < (sample.at - WRITTEN_AT).total_seconds() < -10
     ]
     assert not replace(series, samples=samples).is_healthy_at(WRITTEN_AT)
+
+
+def test_dips_between_gaps_do_not_add_up():
+    series = scrape_course(lambda second: 670 if second < -200 else 1, 5, 0, random.Random(0))
+    samples = [sample for sample in series.samples if sample.at.second < 25]
+    patchy_series = replace(series, samples=samples)
+    assert not patchy_series.is_healthy_at(WRITTEN_AT)
+    assert patchy_series.recovery is None
