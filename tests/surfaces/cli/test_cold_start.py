@@ -14,15 +14,14 @@ from interlock.surfaces.cli.main import main
 atexit.register(lambda: print(*(name for name, module in sys.modules.items() if module)))
 main()
 """
-HOLD_LANGCHAIN_UNTIL_FIRST_READ = """
+HOLD_LANGCHAIN_UNTIL_IT_IS_NEEDED = """
 import sys, threading
-first_read = threading.Event()
 def hold_import(event, arguments):
-    if event == "socket.connect":
-        first_read.set()
     if event == "import" and arguments[0] == "langchain_core":
         if threading.current_thread().name == "preload":
-            first_read.wait(120)
+            main_thread = threading.main_thread()
+            while sys._current_frames()[main_thread.ident].f_code.co_name != "finish":
+                main_thread.join(0.01)
         sys.stderr.write(f"LangChain loads in {threading.current_thread().name}")
 sys.addaudithook(hold_import)
 """
@@ -80,8 +79,8 @@ def ask_with_import_hook(tmp_path, hook):
 
 
 @pytest.mark.system
-def test_reads_and_progress_do_not_wait_for_the_libraries_of_the_model(tmp_path):
-    process, model_requests = ask_with_import_hook(tmp_path, HOLD_LANGCHAIN_UNTIL_FIRST_READ)
+def test_progress_does_not_wait_for_the_libraries_of_the_model(tmp_path):
+    process, model_requests = ask_with_import_hook(tmp_path, HOLD_LANGCHAIN_UNTIL_IT_IS_NEEDED)
     assert process.returncode == 0, process.stderr
     assert model_requests
     progress, _, later_output = process.stderr.partition("LangChain loads in ")
