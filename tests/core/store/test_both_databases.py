@@ -310,9 +310,7 @@ def test_the_memory_index_finds_the_turns_that_a_channel_may_open(either_store: 
     conversations = Conversations(either_store, FixedClock(AT))
     for channel in ("public", "own", "other"):
         fields = {"channel": channel, "is_public": channel == "public", "alert": None}
-        conversations.add_turn(
-            Turn(channel, "why?", {}, question_fields=fields, subject_keys=("a",)), ANA
-        )
+        conversations.add_turn(Turn(channel, "why?", {}, question_fields=fields, subject_keys=("a",)), ANA)
     can_open = build_answer_condition(Question("why?", BO, "cv_1", shared=True, channel="own"))
     with either_store.read() as connection:
         assert find_conversations(connection, {"a"}, can_open) == [("own", False), ("public", False)]
