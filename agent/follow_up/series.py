@@ -72,14 +72,15 @@ class SymptomSeries:
         """Say why the course before the write may explain the recovery."""
         assert self.before and self.recovery
         recovered_at = self.recovery.at
-        if recovered_at <= self.written_at or self._was_ending(self.before, recovered_at):
+        # A gap proves no health, but it must not remove a doubt either.
+        possible_runs = self._list_healthy_runs(max_gap=timedelta.max)
+        healthy_since = max(first.at for first, _ in possible_runs if first.at <= recovered_at)
+        if healthy_since <= self.written_at or self._was_ending(self.before, recovered_at):
             return Doubt("it seems that it was already ending before the change")
         symptom_times = [sample.at for sample in self.samples if self.shows_symptom(sample)]
         onset = min(symptom_times, default=self.written_at)
         pauses = [
-            last.at + _STEP - first.at
-            for first, last in self._healthy_runs
-            if onset < first.at <= self.written_at
+            last.at + _STEP - first.at for first, last in possible_runs if onset < first.at <= self.written_at
         ]
         returned_at = next((moment for moment in symptom_times if moment > recovered_at), None)
         relief_duration = (returned_at or self.samples[-1].at) - recovered_at
@@ -202,14 +203,17 @@ class SymptomSeries:
 
     @cached_property
     def _healthy_runs(self) -> list[tuple[SymptomSample, SymptomSample]]:
-        """The first and the last sample of each stretch without an unhealthy value or a long gap."""
+        return self._list_healthy_runs(_MAX_HEALTHY_GAP)
+
+    def _list_healthy_runs(self, max_gap: timedelta) -> list[tuple[SymptomSample, SymptomSample]]:
+        """Return the first and the last sample of each stretch without an unhealthy value or a longer gap."""
         last_by_first: dict[SymptomSample, SymptomSample] = {}
         first = None
         for sample in self.samples:
             if self._compute_excess(sample):
                 first = None
             else:
-                if first is None or sample.at - last_by_first[first].at > _MAX_HEALTHY_GAP:
+                if first is None or sample.at - last_by_first[first].at > max_gap:
                     first = sample
                 last_by_first[first] = sample
         return list(last_by_first.items())

@@ -103,3 +103,18 @@ def test_dips_between_gaps_do_not_add_up():
     patchy_series = replace(series, samples=samples)
     assert not patchy_series.is_healthy_at(WRITTEN_AT)
     assert patchy_series.recovery is None
+
+
+@pytest.mark.parametrize(
+    ("healthy_spans", "gap"),
+    [([(-40, 601)], (10, 40)), ([(-30, 601)], (-10, 20)), ([(-200, -80), (20, 155)], (-165, -115))],
+)
+def test_a_gap_removes_no_doubt(healthy_spans, gap):
+    def read_value(second):
+        return 1 if any(start <= second < end for start, end in healthy_spans) else 670
+
+    series = scrape_course(read_value, 5, 0, random.Random(0))
+    samples = [
+        sample for sample in series.samples if not gap[0] < (sample.at - WRITTEN_AT).total_seconds() < gap[1]
+    ]
+    assert not earns_credit(replace(series, samples=samples))
