@@ -77,6 +77,9 @@ class SymptomSeries:
         healthy_since = max(first.at for first, _ in possible_runs if first.at <= recovered_at)
         if healthy_since <= self.written_at or self._was_ending(self.before, recovered_at):
             return Doubt("it seems that it was already ending before the change")
+        last_unhealthy_at = max(sample.at for sample in self.samples if sample.at < healthy_since)
+        if self.written_at - last_unhealthy_at > _MAX_HEALTHY_GAP:
+            return Doubt("it has no data from the time of the change")
         symptom_times = [sample.at for sample in self.samples if self.shows_symptom(sample)]
         onset = min(symptom_times, default=self.written_at)
         pauses = [

@@ -107,7 +107,12 @@ def test_dips_between_gaps_do_not_add_up():
 
 @pytest.mark.parametrize(
     ("healthy_spans", "gap"),
-    [([(-40, 601)], (10, 40)), ([(-30, 601)], (-10, 20)), ([(-200, -80), (20, 155)], (-165, -115))],
+    [
+        ([(-40, 601)], (10, 40)),
+        ([(-30, 601)], (-10, 20)),
+        ([(-30, 601)], (-40, 20)),
+        ([(-200, -80), (20, 155)], (-165, -115)),
+    ],
 )
 def test_a_gap_removes_no_doubt(healthy_spans, gap):
     def read_value(second):
