@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from pydantic import ValidationError
 
 from interlock import __version__
+from interlock.agent.advice.changed_files import describe_omitted_files, read_whole_files, shorten_preview
 from interlock.agent.advice.forks import may_build_fork
 from interlock.agent.advice.model import Advice
 from interlock.agent.source_contract.registry import list_all_origins
@@ -24,13 +25,16 @@ from interlock.core.formats.text_file import read_text_file
 from interlock.core.text.wording import format_count
 from interlock.index.git.base_files import ReviewBase, open_base_files
 from interlock.tools.drafts.review.report import ChangeReview
+from interlock.tools.knowledge.iac_read import FileText, ReadReport
 
 if TYPE_CHECKING:
     from interlock.agent.advice.proposals import AdviceServices
+    from interlock.agent.advice.session import AdviceSession, ToolScope
 
 _QUESTION = (
     "What will this change of {repository} break? Your tools read only this change, without history or a running "
-    "system. A path starts with its view, as the list of files shows: base/ is the tree before, and head/ after."
+    "system. A path starts with its view, as the list of files shows: base/ is the tree before, and head/ after. "
+    "rendered/ has the differences that the effects only count."
 )
 _CODE_TOOLS = ("iac_read", "iac_grep")
 
@@ -76,19 +80,35 @@ def _ask_about_review(runtime: AdviceServices, evidence: Evidence, review: Chang
         session.origins.add_origins(list_all_origins(runtime.sources))
     if review.preview.gaps:
         session.unread.append(f"{format_count(len(review.preview.gaps), 'part')} without a preview")
+    if review.change:  # only then can the model read what is left out
+        review = review.model_copy(update={"preview": shorten_preview(review.preview)})
     findings = "\n".join(review.iter_lines())
     session.add_change(files=review.preview.files, findings=findings, claim=review.author_claim)
     scope = ToolScope(
         _CODE_TOOLS if review.change else (), {"change": review.change, "repository": review.repository}
     )
+    question = _QUESTION.format(repository=review.repository)
     if review.change:
+        texts = _read_edited_files(session, scope, review)
+        session.add_whole_files(texts)
+        question = f"{question} {describe_omitted_files(review.preview.files, len(texts))}".rstrip()
         listing = session.tool_runner.call_tool("iac_grep", scope.fixed_arguments)
         session.add_evidence(listing)
         if not review.preview.gaps:  # otherwise the listing mostly repeats them
             session.unread += [gap.text for gap in listing.gaps]
-    advice = session.ask_model(_QUESTION.format(repository=review.repository), scope)
+    advice = session.ask_model(question, scope)
     session.audit_advice(advice, repository=review.repository, base=review.base, head=review.head)
     return advice
+
+
+def _read_edited_files(session: AdviceSession, scope: ToolScope, review: ChangeReview) -> dict[str, str]:
+    """Use the model's own tool, so that the same policy, redaction and audit apply."""
+
+    def read_page(path: str) -> FileText:
+        evidence = session.tool_runner.call_tool("iac_read", {"paths": [path], **scope.fixed_arguments})
+        return evidence.parse_data(ReadReport).files[0]
+
+    return read_whole_files(review.preview.files, read_page)
 
 
 def _compute_cache_key(runtime: AdviceServices, review: ChangeReview) -> str:

@@ -13,6 +13,7 @@ from hashlib import sha256
 
 from pydantic import JsonValue
 
+from interlock.agent.advice.changed_files import MAX_WHOLE_BYTES
 from interlock.agent.advice.concerns import CheckedConcerns, ConcernChecker
 from interlock.agent.advice.model import Advice
 from interlock.agent.advice.prompts import ADVICE_PROMPT, ADVICE_REPAIR_PROMPT, FINAL_ADVICE_PROMPT
@@ -84,6 +85,10 @@ class AdviceSession:
         self._add_passages("the effects, and what the rules found", {"the preview": findings})
         if claim.strip():
             self._add_passages("the author's claim", {"the author's unproven words": claim})
+
+    def add_whole_files(self, texts: Mapping[str, str]) -> None:
+        if texts:  # they were chosen to fit, but names, indentation and markers add to them
+            self._add_passages("the edited files, whole", texts, 2 * MAX_WHOLE_BYTES)
 
     def add_evidence(self, evidence: Evidence) -> None:
         self._evidence.add(evidence)

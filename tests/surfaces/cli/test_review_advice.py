@@ -148,3 +148,27 @@ def test_advice_that_git_tracks_is_not_used(interlock, clone):
         commit_files(clone, {})
         interlock(*arguments)
     assert len(model.requests) == 2
+
+
+def test_the_model_first_reads_whole_edited_files_and_the_names_of_deleted_ones(interlock, clone):
+    filler = "".join(f"  key{number}: some ordinary setting\n" for number in range(700))
+    settings = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: env}\ndata:\n  mode: %s\n  size: %s\n"
+    settings += f"{filler}  heap: far-from-the-diff\n  password: Xk4-plum-Orbit9\n"
+    long_text = "a line of a long text\n" * 4000 + "end of the long text\n"
+    old_files = {"prod/env.yaml": settings % ("slow", "small"), "old.txt": "deleted words\n"}
+    commit_files(clone, old_files | {"long.txt": f"one\n{long_text}"})
+    (clone / "old.txt").unlink()
+    commit_change(clone, {"prod/env.yaml": settings % ("fast", "large"), "long.txt": f"two\n{long_text}"})
+    requests = []
+
+    def quote_far_line(request):
+        requests.append(json.dumps(request["messages"], ensure_ascii=False))
+        return Reply(build_reply("heap: far-from-the-diff"))
+
+    with serve_model(clone, quote_far_line):
+        output = interlock(*REVIEW, "--advice").out
+    assert "In head/prod/env.yaml" in output
+    expected_texts = ("old.txt", "1 deleted file", "1 edited file", "data.mode", "1 more differences")
+    assert [text for text in expected_texts if text not in requests[0]] == []
+    omitted_texts = ("plum", "deleted words", "end of the long text", "data.size")
+    assert [text for text in omitted_texts if text in requests[0]] == []
