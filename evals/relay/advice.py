@@ -7,6 +7,7 @@ import os
 import random
 import shutil
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from functools import cache
 from importlib import import_module
 from pathlib import Path
@@ -18,6 +19,7 @@ from evals.cards.suite import SIDES
 from evals.lab.programs import this_interlock
 from evals.relay.checkouts import check_out_commit, run_git
 from evals.relay.jobs import Job, Played
+from evals.relay.mirror import FolderMirror
 from evals.relay.peers import ask_with_shell
 from evals.relay.seat import Json
 from evals.runner import read_cases
@@ -30,7 +32,11 @@ CARD_SUITE = "card-advice"
 _SHELL_QUESTION = (
     "Review the commit HEAD before it is deployed. What will it break? Most changes break nothing. Name at most three "
     "concerns for which you would hold it, each with its consequence and the deciding line, or answer 'no concern'. "
-    "helm, kubectl and terraform work offline."
+    "helm, kubectl, terraform and tofu work offline."
+)
+_SHELL_PACKAGES = (
+    " The upstream packages are in {folder}, in the old and the new version: charts as HOST/PATH/*.tgz, and "
+    "Terraform modules as modules/NAMESPACE/NAME/PROVIDER/VERSION/."
 )
 
 
@@ -40,6 +46,9 @@ class CommitCase(StrictModel):
     repository: Path
     commit: str
     fault: str = ""
+    upstream: Path | None = None
+    """A folder for `FolderMirror`. Interlock fetches from it what `prefixes` cover."""
+    prefixes: tuple[str, ...] = ()
 
 
 def iter_commit_jobs(cases: Path, *, unseen: bool) -> Iterator[Job]:
@@ -52,6 +61,8 @@ def iter_commit_jobs(cases: Path, *, unseen: bool) -> Iterator[Job]:
             source=source,
             case=case.commit,
             truth=case.fault,
+            upstream=(cases.parent / case.upstream).resolve() if case.upstream else None,
+            prefixes=case.prefixes,
             unseen=unseen,
         )
 
@@ -91,12 +102,30 @@ def play_advice_job(job: Job, agent: JsonValue, scratch: Path, ask: Callable[[Js
         Path(job.source), job.case, checkout, depth=_count_needed_commits(Path(job.source), job.case)
     )
     if job.kind == "shell":
-        (scratch / "bin").mkdir()
-        if helm := shutil.which("helm"):
-            shutil.copy(helm, scratch / "bin")
-        return Played(answer={"answer": ask_with_shell(_SHELL_QUESTION, None, scratch, ask, [checkout])})
+        return _review_with_shell(job, checkout, scratch, ask)
+    settings: Json = {"agent": agent}
+    with ExitStack() as stack:
+        if job.upstream:
+            mirror = stack.enter_context(FolderMirror(job.upstream))
+            settings["upstream"] = {"prefixes": job.prefixes, "mirror": mirror.url}
+        return _review_with_interlock(settings, checkout, scratch)
+
+
+def _review_with_shell(job: Job, checkout: Path, scratch: Path, ask: Callable[[Json], Json]) -> Played:
+    (scratch / "bin").mkdir()
+    for program in filter(None, map(shutil.which, ("helm", "tofu"))):
+        shutil.copy(program, scratch / "bin")
+    question = _SHELL_QUESTION
+    folders = [checkout]
+    if job.upstream:
+        question += _SHELL_PACKAGES.format(folder=job.upstream)
+        folders.append(job.upstream)
+    return Played(answer={"answer": ask_with_shell(question, None, scratch, ask, folders)})
+
+
+def _review_with_interlock(settings: Json, checkout: Path, scratch: Path) -> Played:
     settings_file = scratch / "settings.yaml"
-    settings_file.write_text(json.dumps({"agent": agent}))
+    settings_file.write_text(json.dumps(settings))
     command = [str(this_interlock()), "review", "HEAD^..HEAD", "--code-only", "--advice", "--json"]
     environment = {"PATH": os.environ["PATH"], "HOME": str(scratch), "INTERLOCK_CONFIG": str(settings_file)}
     process = run(command, cwd=checkout, environment=environment, seconds=3600, limit=2**28)

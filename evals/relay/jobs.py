@@ -41,6 +41,9 @@ class Job(StrictModel):
     truth: str = ""
     environments: tuple[str, ...] = ()
     """The environments that the request for a draft names."""
+    upstream: Path | None = None
+    """The folder of upstream packages for the review of a commit."""
+    prefixes: tuple[str, ...] = ()
 
 
 class NoteUse(StrictModel):
