@@ -27,7 +27,8 @@ def read_whole_files(files: Sequence[FileDiff], read_page: ReadPage) -> dict[str
             first_pages[path] = read_page(path)
     texts = {}
     free_bytes = MAX_WHOLE_BYTES
-    for path, page in sorted(first_pages.items(), key=lambda entry: entry[1].total_lines):
+    for path, first_page in sorted(first_pages.items(), key=lambda entry: entry[1].total_lines):
+        page = first_page
         text = page.text
         with suppress(InterlockError):
             while page.end < page.total_lines and len(text) <= free_bytes:
