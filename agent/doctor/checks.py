@@ -17,6 +17,7 @@ from interlock.agent.doctor.forges import check_forge_health
 from interlock.agent.doctor.integrations import check_integrations
 from interlock.agent.doctor.own_files import check_own_files
 from interlock.agent.doctor.restrictions import check_restrictions
+from interlock.agent.doctor.sign_in import check_identity_provider
 from interlock.agent.doctor.starting_policy import check_night_rule, check_starting_policy
 from interlock.agent.doctor.stored_results import (
     BROKEN_CHAIN_HINT,
@@ -79,7 +80,7 @@ def run_health_checks(
         "integrations": partial(_check_integrations, runtime),
         "store": partial(_check_store_and_audit_log, runtime, is_for_page=is_for_page),
         "model": partial(_check_all_models, runtime, send_probe=ask_models, is_demo=is_demo),
-        "identity provider": partial(_check_identity_provider, runtime),
+        "identity provider": partial(check_identity_provider, runtime),
         **policy_governed_checks,
         "restrictions": partial(_check_restrictions, runtime, has_policy=not policy_error),
         "redaction": partial(_check_redaction, runtime),
@@ -304,28 +305,6 @@ def _check_signin_addresses(runtime: SourceServices) -> Iterator[Health]:
     people = IdentityMap(runtime.settings.get_section(IdentitySettings).people)
     for problem in IdentityLinks(runtime.store, SystemClock(), people).describe_missing_addresses():
         yield Health("changes", "warn", problem, MISSING_ADDRESS_HINT)
-
-
-def _check_identity_provider(runtime: SourceServices) -> Iterator[Health]:
-    from interlock.core.clock import SystemClock
-    from interlock.core.http.outbound import OutboundClient
-    from interlock.core.identity.oidc import Issuer
-
-    oidc = runtime.settings.get_section(IdentitySettings).oidc
-    if oidc is None:
-        return
-    try:
-        key_count = Issuer(
-            oidc, OutboundClient(timeout_seconds=5, max_attempts=1, route=oidc), SystemClock()
-        ).fetch_key_count()
-    except InterlockError as error:
-        message, hint = (
-            f"{oidc.issuer}: {error.message}",
-            "until it answers nobody can sign in; see identity.oidc",
-        )
-        yield Health("identity provider", "fail", runtime.redactor.clean_text(message), hint)
-    else:
-        yield Health("identity provider", "ok", f"{oidc.issuer} answers, with {key_count} keys")
 
 
 def _check_embedding_model(runtime: SourceServices) -> Iterator[Health]:

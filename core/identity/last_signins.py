@@ -10,21 +10,25 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from sqlalchemy import JSON, ColumnElement, Connection, bindparam, select, text
 
 from interlock.core.clock import Clock
 from interlock.core.identity.display_names import clean_display_name
+from interlock.core.identity.entra import VERIFIED_DOMAIN_CLAIM
 from interlock.core.store import Store
 from interlock.core.store.tables import signin
 
 if TYPE_CHECKING:
     from interlock.core.identity.oidc import Claims
 
+SignInMismatch = Literal["never_signed_in", "expired", "unverified"]
 _ADDRESSES_PER_QUERY = 500
 SIGNIN_TTL = timedelta(days=30)
 _NAME_CLAIMS = ("email", "preferred_username", "upn")
+_TRUE_VALUES = (True, "true")
+"""Cognito sends a flag as text."""
 _INSERT_NAME = text(
     "INSERT INTO signin_name (principal, name) VALUES (:principal, :name) ON CONFLICT DO NOTHING"
 )
@@ -69,8 +73,7 @@ class LastSignIns:
         row = {
             "principal": claims.to_principal("").id,
             "address": address.lower()[:320] if isinstance(address, str) else "",
-            # Cognito sends the flag as text.
-            "verified": bool(email) and claims.raw.get("email_verified", trust_email) in (True, "true"),
+            "verified": bool(email) and _is_email_verified(claims, trust_email=trust_email),
             "groups": list(claims.groups),
             "at": self._format_issue_time(claims),
             "name": clean_display_name(claims.raw.get("name"))
@@ -125,6 +128,17 @@ class LastSignIns:
                     signin_by_address[row.address] = SignIn(row.principal, tuple(row.groups or ()))
         return signin_by_address
 
+    def find_mismatch(self, email: str) -> SignInMismatch:
+        """Say why `find_by_email` finds nobody with this address."""
+        # An access token leaves a row without a name, and never verifies an address.
+        has_id_token = signin.c.name.is_not(None) | signin.c.verified
+        query = select(signin.c.verified).where(signin.c.address == email.lower(), has_id_token)
+        with self._store.read() as connection:
+            is_verified = connection.scalar(query.order_by(signin.c.at.desc()).limit(1))
+        if is_verified is None:
+            return "never_signed_in"
+        return "expired" if is_verified else "unverified"
+
     def get_last_known_groups(self, ids: frozenset[str]) -> frozenset[str]:
         """Return the groups of the person with these ids.
 
@@ -170,6 +184,12 @@ class LastSignIns:
                 select(signin).where(condition, is_recent).order_by(signin.c.at.desc())
             ).first()
         return SignIn(row.principal, tuple(row.groups or ())) if row else None
+
+
+def _is_email_verified(claims: Claims, *, trust_email: bool) -> bool:
+    if "email_verified" in claims.raw:
+        return claims.raw["email_verified"] in _TRUE_VALUES
+    return trust_email or claims.raw.get(VERIFIED_DOMAIN_CLAIM) in _TRUE_VALUES
 
 
 def _record_names(connection: Connection, claims: Claims) -> None:

@@ -16,6 +16,7 @@ from interlock.core.audit import AuditLog
 from interlock.core.clock import Clock
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
+from interlock.core.identity.entra import is_entra_issuer
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy import LocalReadPolicy, Policy
 from interlock.core.policy.budgets import Budgets, DailyBudgets, NoBudgets
@@ -26,8 +27,6 @@ from interlock.core.store import Store
 
 if TYPE_CHECKING:
     from interlock.core.identity.directory import ScimDirectory
-
-ENTRA_ISSUER_HOSTS = ("//login.microsoftonline.", "//sts.windows.net")
 
 
 @dataclass(frozen=True)
@@ -97,12 +96,7 @@ def _build_access_policy(settings: Settings, store: Store, clock: Clock) -> Poli
 
     access, identity = settings.get_section(PolicySettings).access, settings.get_section(IdentitySettings)
     oidc = identity.oidc
-    if (
-        access.approve
-        and oidc
-        and oidc.subject_claim == "sub"
-        and any(host in oidc.issuer for host in ENTRA_ISSUER_HOSTS)
-    ):
+    if access.approve and oidc and oidc.subject_claim == "sub" and is_entra_issuer(oidc.issuer):
         raise BadInput(
             "Entra ID gives a person another sub in each application: they could approve their own request",
             hint="set identity.oidc.subject_claim: oid",

@@ -47,7 +47,7 @@ def require_approver(caller: Caller) -> Approver:
     if not login.auth_time:
         raise Unauthenticated(
             "your login does not say when you proved who you are",
-            hint="sign in again; the identity provider must send auth_time",
+            hint="sign in again; the identity provider must send auth_time, which is an optional claim at Entra ID",
         )
     authenticated_at = datetime.fromtimestamp(login.auth_time, UTC)
     return Approver(

@@ -18,7 +18,8 @@ from interlock.core.errors import PolicyDenied
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.identity.directory import ScimDirectory
-from interlock.core.identity.last_signins import LastSignIns, SignIn
+from interlock.core.identity.entra import VERIFIED_DOMAIN_CLAIM
+from interlock.core.identity.last_signins import SIGNIN_TTL, LastSignIns, SignIn
 from interlock.core.identity.people import IdentityMap
 from interlock.surfaces.slack.accounts import SlackAccounts
 from interlock.surfaces.slack.api import SlackApi
@@ -80,10 +81,7 @@ class SlackPeople:
             self._resolve_canonical_id_and_groups(account, self._find_signins([account])),
         )
         if not canonical_id:
-            hint = f"whoever runs me adds `{alias}` or your e-mail address to identity.people"
-            if self._public_url:
-                hint = f"sign in once at {self._public_url}/login with the e-mail address that you have here; or {hint}"
-            raise PolicyDenied("I do not know you yet", rule="unmapped", hint=hint)
+            raise PolicyDenied("I do not know you yet", rule="unmapped", hint=self._explain_mismatch(account))
         return SlackPerson(
             Principal(canonical_id, groups=groups, surface=SURFACE),
             tuple(dict.fromkeys([canonical_id, alias])),
@@ -157,6 +155,31 @@ class SlackPeople:
                 Principal(canonical_id or self._format_slack_alias(account), groups=groups, surface=SURFACE)
             )
         return readers
+
+    def _explain_mismatch(self, account: JsonView) -> str:
+        """Say why this member matches nobody, and who can mend it."""
+        alias = self._format_slack_alias(account)
+        email = _get_confirmed_email(account)
+        if not email:
+            return (
+                "Slack gives me no confirmed e-mail address for you. Confirm yours in Slack; or whoever runs me "
+                f"gives the app the scope users:read.email, or adds `{alias}` to identity.people"
+            )
+        mapping_hint = f"whoever runs me adds `{alias}` or your e-mail address to identity.people"
+        if not self._public_url or not self._signins:
+            return mapping_hint
+        login_url = f"{self._public_url}/login"
+        match self._signins.find_mismatch(email):
+            case "unverified":
+                return (
+                    "you signed in, but the identity provider did not say that your e-mail address is verified. "
+                    f"Whoever runs me has it send `email_verified`, or at Entra ID `email` and `{VERIFIED_DOMAIN_CLAIM}`; "
+                    f"then sign in again at {login_url}. Or {mapping_hint}"
+                )
+            case "expired":
+                return f"your last sign-in is over {SIGNIN_TTL.days} days old; sign in again at {login_url}"
+            case "never_signed_in":
+                return f"sign in once at {login_url} with the e-mail address that you have here; or {mapping_hint}"
 
     def _find_signins(self, accounts: Iterable[JsonView]) -> dict[str, SignIn]:
         return self._signins.find_by_emails(map(_get_confirmed_email, accounts)) if self._signins else {}

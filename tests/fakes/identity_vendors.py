@@ -9,6 +9,7 @@ secret takes `client_secret_basic` (OpenID Connect Discovery 1.0, section 3).
 from __future__ import annotations
 
 import base64
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import unquote_plus
@@ -128,8 +129,11 @@ class VendorServer(Provider):
         if begun is None or begun["redirect_uri"] != request.form["redirect_uri"]:
             return Reply.of({"error": "invalid_grant"}, 400)
         header = {} if vendor.names_its_key else {"kid": None}
-        claims = {"nonce": begun["nonce"], "aud": CLIENT, "groups": None, **self.claims}
+        claims = {"nonce": begun["nonce"], "aud": CLIENT, "groups": None, **self._select_claims(begun)}
         return Reply.of({"id_token": self.token(header=header, **claims), "token_type": "Bearer"})
+
+    def _select_claims(self, query: dict[str, str]) -> dict[str, Any]:
+        return self.claims
 
     def _collect_proofs(self, request: Request) -> dict[str, tuple[str, str]]:
         """Each way by which the client named its secret; RFC 6749 allows one."""
@@ -156,3 +160,30 @@ class VendorServer(Provider):
             )
         assert path == f"{vendor.path}/keys", path
         return {"keys": [*vendor.other_keys, *self.published()]}
+
+
+class EntraServer(VendorServer):
+    """Entra ID, which sends only the claims that the application has registered or that a scope asks for.
+
+    `claims` is what it knows of the person. The rules are those of Microsoft's "Optional claims reference".
+    """
+
+    def __init__(self, *, optional_claims: Collection[str] = (), sends_groups: bool = False) -> None:
+        super().__init__(ENTRA)
+        self.optional_claims = optional_claims
+        self.sends_groups = sends_groups
+
+    def _select_claims(self, query: dict[str, str]) -> dict[str, Any]:
+        scopes = query["scope"].split()
+        names = {"tid", "ver", "roles", *self.optional_claims}
+        if "profile" in scopes:
+            names |= {"name", "oid", "preferred_username"}
+        if "email" in scopes:
+            names.add("email")
+        if self.sends_groups:
+            names.add("groups")
+        claims = {name: value for name, value in self.claims.items() if name in names}
+        if not claims.get("email"):
+            claims.pop("xms_edov", None)
+        pairwise_subject = f"{self.claims['oid']}-at-{query['client_id']}"
+        return {**claims, "sub": pairwise_subject}

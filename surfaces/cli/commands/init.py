@@ -332,6 +332,7 @@ def _write_team_setup(
     choices: InitChoices,
     clones: Sequence[TerraformClone],
 ) -> None:
+    from interlock.surfaces.cli.discovery.entra_steps import render_group_warning
     from interlock.surfaces.cli.discovery.helm_rollback import describe_helm_rollback
     from interlock.surfaces.cli.discovery.install_script import render_install_script
     from interlock.surfaces.cli.discovery.old_values import describe_value_changes, read_old_values
@@ -367,6 +368,8 @@ def _write_team_setup(
         click.echo("no Terraform plans: to get them, add --workspaces with a clone of your Terraform code")
     click.echo(f"wrote {output} and {script_file}\n\nThat was step 1. Next:")
     click.echo(render_remaining_steps(team, choices, script_file))
+    if group_warning := render_group_warning(team, read_old_values(output)):
+        click.echo(f"\n{group_warning}", err=True)
 
 
 def _write_task_setup(output: Path, existing_file: Path | None, image: str) -> None:

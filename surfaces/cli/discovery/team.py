@@ -18,7 +18,7 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.git_address import GitAddress
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.mappings import merge_mappings
-from interlock.core.policy.active_policy import ENTRA_ISSUER_HOSTS
+from interlock.core.identity.entra import is_entra_issuer
 from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
 from interlock.surfaces.cli.discovery.helm_rollback import build_rollback_tasks, validate_rollback_namespaces
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
@@ -38,10 +38,13 @@ class OidcClient:
     name: str
     subdomain: str
     secret_key: str
+    id_variable: str
 
 
-_CHAT_CLIENT = OidcClient("interlock", "interlock", "oidc-client-secret")
-_APPROVALS_CLIENT = OidcClient("interlock-approvals", "approvals", "approvals-client-secret")
+_CHAT_CLIENT = OidcClient("interlock", "interlock", "oidc-client-secret", "OIDC_CLIENT_ID")
+_APPROVALS_CLIENT = OidcClient(
+    "interlock-approvals", "approvals", "approvals-client-secret", "APPROVALS_CLIENT_ID"
+)
 OIDC_CLIENTS = (_CHAT_CLIENT, _APPROVALS_CLIENT)
 
 
@@ -182,7 +185,7 @@ def render_team_values(
                 {"name": "LOKI_TOKEN", "valueFrom": {"secretKeyRef": {"name": _TEAM, "key": "loki-token"}}}
             ]
         }
-    if any(host in team.issuer for host in ENTRA_ISSUER_HOSTS):
+    if is_entra_issuer(team.issuer):
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
     settings |= _build_chat_settings(choices, hears_replies=team.has_slack and old_values is None)
     settings |= _build_alert_settings(team)

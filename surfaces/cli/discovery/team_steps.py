@@ -9,8 +9,10 @@ from pathlib import Path
 from shlex import quote
 from urllib.parse import unquote, urlsplit
 
+from interlock.core.identity.entra import is_entra_issuer
+from interlock.surfaces.cli.discovery.entra_steps import render_registration
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
-from interlock.surfaces.cli.discovery.team import OIDC_CLIENTS, TeamOptions, needs_model_key
+from interlock.surfaces.cli.discovery.team import OIDC_CLIENTS, OidcClient, TeamOptions, needs_model_key
 from interlock.surfaces.cli.first_settings import InitChoices
 from interlock.surfaces.slack.manifest import build_create_app_link
 
@@ -83,11 +85,7 @@ def _iter_steps(team: TeamOptions, choices: InitChoices) -> Iterator[_Step]:
     yield _Step(f"Point the DNS record *.{team.domain} at your ingress controller.")
     yield _Step(f"Save a certificate for *.{team.domain} here, as tls.crt and tls.key.")
     for client in OIDC_CLIENTS:
-        yield _Step(
-            f"At {team.issuer}, register the confidential client {client.name}, with `groups` in the ID token.\n"
-            f"Redirect address: https://{client.subdomain}.{team.domain}/login/callback",
-            TeamSecret(client.secret_key, f"Secret of the OIDC client {client.name}"),
-        )
+        yield _build_client_step(team, client)
     if team.loki_url:
         yield _Step(
             f"Create a token or password that reads {team.loki_url}.",
@@ -96,6 +94,19 @@ def _iter_steps(team: TeamOptions, choices: InitChoices) -> Iterator[_Step]:
     if team.has_slack:
         yield from _iter_slack_steps()
     yield from _iter_token_steps(team.list_read_forges(choices.sources.forges), choices.sources.forges)
+
+
+def _build_client_step(team: TeamOptions, client: OidcClient) -> _Step:
+    host = f"{client.subdomain}.{team.domain}"
+    secret = TeamSecret(client.secret_key, f"Secret of the OIDC client {client.name}")
+    if is_entra_issuer(team.issuer):
+        commands = render_registration(host, id_variable=client.id_variable, secret_variable=secret.variable)
+        return _Step(commands, secret)
+    return _Step(
+        f"At {team.issuer}, register the confidential client {client.name}, with `groups` in the ID token.\n"
+        f"Redirect address: https://{host}/login/callback",
+        secret,
+    )
 
 
 def _build_database_step(url: str) -> _Step:

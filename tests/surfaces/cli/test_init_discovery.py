@@ -217,6 +217,19 @@ def test_a_team_on_entra_id_gets_the_claim_that_approvals_need(interlock, tmp_pa
 
 
 @pytest.mark.usefixtures("requested_paths")
+def test_a_team_on_entra_id_gets_commands_and_learns_that_a_name_matches_nobody(interlock, tmp_path):
+    options = (*TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--force")
+    options += ("--issuer", "https://login.microsoftonline.com/tenant/v2.0")
+    result = interlock("init", *options)
+    assert "export APPROVALS_CLIENT_SECRET=$(az ad app credential reset" in result.out
+    assert "az ad group show --group sre" in result.err
+    values = yaml.safe_load((tmp_path / "values.yaml").read_text())
+    values["settings"]["identity"]["oidc"]["groups_claim"] = "roles"
+    (tmp_path / "values.yaml").write_text(yaml.safe_dump(values))
+    assert "az ad group show" not in interlock("init", *options).err
+
+
+@pytest.mark.usefixtures("requested_paths")
 def test_a_team_is_told_the_steps_of_the_install_page(interlock, repo_root):
     options = ("--postgres-admin=postgres", "--loki=https://logs.test")
     output = interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", *options).out

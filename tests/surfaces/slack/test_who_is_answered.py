@@ -99,7 +99,16 @@ def test_who_signed_in_once_is_known_by_their_verified_e_mail_with_their_groups(
         assert people.resolve_person("UANA").principal.sees_as == ("oidc:7f3a", ("sre",))
         with pytest.raises(PolicyDenied) as unverified:
             people.resolve_person("UBO")
-        assert "sign in once at https://ops.example/login" in str(unverified.value.hint)
+        assert "did not say that your e-mail address is verified" in str(unverified.value.hint)
+        slack.add_user("UCY", email="cy@example.com")
+        with pytest.raises(PolicyDenied) as unknown:
+            people.resolve_person("UCY")
+        assert "sign in once at https://ops.example/login" in str(unknown.value.hint)
+        old_claims = {"email": "cy@example.com", "email_verified": True, "iat": 1_000}
+        signins.record_signin(Claims("5e2b", ("sre",), 0, None, "", cast("Any", old_claims)))
+        with pytest.raises(PolicyDenied) as expired:
+            people.resolve_person("UCY")
+        assert "over 30 days old" in str(expired.value.hint)
         old = {"email": "bo@example.com", "email_verified": True, "iat": 1_000}
         signins.record_signin(Claims("long-ago", ("sre",), 0, None, "", cast("Any", old)))
         with pytest.raises(PolicyDenied):
