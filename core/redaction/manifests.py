@@ -19,7 +19,7 @@ from interlock.core.redaction.templates import (
 )
 
 _KEY_LINE_PATTERN = re.compile(
-    r"^([ ]*(?:-[ ]+)*)[\"']?(kind|data|stringData)[\"']?:[ \t]*+(?:[&!]\S*+[ \t]*+)?"
+    r"^([ ]*(?:-[ ]+)*)[\"']?(kind|data|stringData|secureJsonData)[\"']?:[ \t]*+(?:[&!]\S*+[ \t]*+)?"
     r"(?:(\{)[^\n]*+|([^\s#]\S*+)?[ \t]*+(?:#[^\n]*+)?)\r?$",
     re.MULTILINE,
 )
@@ -30,6 +30,8 @@ _FLOW_KIND_PATTERN = re.compile(r"[{,] ?kind: ?Secret ?[,}]")
 _ENTRY_KEY_PATTERN = re.compile(r"[ ]*[\"']?[^\s\"':#][^\"':\n]*[\"']?:[ \t]*")
 _QUOTED_VALUE_PATTERN = re.compile(r"\"(?:[^\"\\]|\\.?)*+|'(?:[^']|'')*+")
 _SECRET_KINDS = ("Secret", "SecretList")
+_GRAFANA_KEY = "secureJsonData"
+"""Grafana encrypts every value below this key, in whatever object it stands."""
 _MAX_OBJECT_LINES = 20_000  # enough for any object: API servers refuse objects larger than 1.5 MB
 
 
@@ -40,7 +42,7 @@ def find_yaml_secret_values(text: str) -> Iterator[tuple[int, int, str]]:
     have removed that line, `stringData` and base64-only `data` count without it. References and template code
     are left out.
     """
-    if "data:" not in text and "tringData:" not in text:
+    if "data:" not in text and "Data:" not in text:
         return
     actions = find_template_actions(text)
     for start, end, kind in _iter_secret_value_spans(mask_template_actions(text, actions)):
@@ -60,9 +62,10 @@ def _iter_secret_value_spans(text: str) -> Iterator[tuple[int, int, str]]:
         )
         for match in _KEY_LINE_PATTERN.finditer(text)
     ]
-    if not any(
-        name == "kind" and value in _SECRET_KINDS for _, _, name, value in key_lines
-    ) and not _has_data_key_near_end(key_lines):
+    has_secret = any(
+        name == _GRAFANA_KEY or (name == "kind" and value in _SECRET_KINDS) for _, _, name, value in key_lines
+    )
+    if not has_secret and not _has_data_key_near_end(key_lines):
         return
     for index, (start, column, name, value) in enumerate(key_lines):
         if (
@@ -113,6 +116,8 @@ def _is_secret_data_key(
     The `kind` of the same object decides. If there is no `kind`, `stringData` always counts, and `data`
     counts if it is one of the last two `key_lines` and its values are base64.
     """
+    if key_lines[index][2] == _GRAFANA_KEY:
+        return True
     for step in (1, -1):
         neighbor_index = index + step
         while 0 <= neighbor_index < len(key_lines) and abs(neighbor_index - index) < 64:

@@ -59,6 +59,12 @@ def find_exec_credential_secrets(node: Mapping[str, object]) -> Iterator[SecretP
             yield from (((section, key), "token") for key in ("token", "clientKeyData"))
 
 
+def find_grafana_secure_paths(node: Mapping[str, object]) -> Iterator[SecretPath]:
+    """Yield the path of the settings that Grafana encrypts. Their keys, such as `httpHeaderValue1`, name no secret."""
+    if "secureJsonData" in node:
+        yield ("secureJsonData",), "secret-data"
+
+
 SHAPES: tuple[Shape, ...] = (
     Shape("jwk", "RFC 7517, RFC 7518 section 6", ('"kty',), find_private_jwk_paths, {"kty": "oct", "k": "SECRET-11"}, "SECRET-11"),
     Shape("service-account", "Google Cloud: service account keys", ("service_account", "authorized_user", "external_account"),
@@ -69,4 +75,6 @@ SHAPES: tuple[Shape, ...] = (
           {"SecretAccessKey": "SECRET-11"}, "SECRET-11"),
     Shape("exec-credential", "client.authentication.k8s.io/v1", ("ExecCredential", "TokenRequest", "TokenReview"),
           find_exec_credential_secrets, {"kind": "ExecCredential", "status": {"token": "SECRET-11"}}, "SECRET-11"),
+    Shape("grafana", "Grafana: provisioning of data sources", ("secureJsonData",), find_grafana_secure_paths,
+          {"secureJsonData": {"httpHeaderValue1": "SECRET-11"}}, "SECRET-11"),
 )  # fmt: skip

@@ -108,3 +108,17 @@ def test_kubeconfig_credentials_go_and_the_server_stays() -> None:
     text = f"users:\n- name: a\n  user:\n    client-key-data: {value(5) * 4}\n    token: {token}\n"
     assert token not in Redactor().clean_text(text)
     assert value(5) not in Redactor().clean_text(text)
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        "datasources:\n- name: loki\n  secureJsonData:\n    httpHeaderValue1: {}\n  url: http://loki\n",
+        "kind: GrafanaDatasource\nspec:\n  secureJsonData: {{httpHeaderValue1: {}}}\n  url: http://loki\n",
+        '{{"url": "http://loki", "secureJsonData": {{"httpHeaderValue1": "{}"}}}}',
+    ],
+)
+def test_what_grafana_encrypts_is_hidden_whatever_its_key(template):
+    texts = {Redactor().clean_text(template.format(secret)) for secret in ("quiet-otter", "brown-heron")}
+    (text,) = texts
+    assert "httpHeaderValue1" in text and "http://loki" in text
