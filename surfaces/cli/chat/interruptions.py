@@ -8,8 +8,11 @@ import sys
 import threading
 
 from prompt_toolkit.application import get_app_session
-from prompt_toolkit.input.typeahead import store_typeahead
+from prompt_toolkit.input import Input
+from prompt_toolkit.input.typeahead import get_typeahead, store_typeahead
 from prompt_toolkit.input.vt100_parser import Vt100Parser
+from prompt_toolkit.key_binding import KeyPress
+from prompt_toolkit.keys import Keys
 
 from interlock.agent.question.interruptions import can_join_message, is_stop_request
 from interlock.surfaces.cli.chat.commands import EXIT_WORDS
@@ -17,6 +20,27 @@ from interlock.surfaces.cli.evidence_view import parse_evidence_request
 
 POLL_SECONDS = 0.1
 _MAX_LINE_BYTES = 4096
+_ENTER_KEYS = (Keys.ControlJ, Keys.ControlM)
+
+
+def drop_early_commands(terminal: Input) -> None:
+    """Keep only the questions that were typed ahead. A key pressed before an offer appeared must not request it."""
+    keys = get_typeahead(terminal)
+    with terminal.raw_mode():
+        while new_keys := terminal.read_keys():
+            keys += new_keys
+    keys += terminal.flush_keys()
+    lines: list[list[KeyPress]] = [[]]
+    for key in keys:
+        if key.key in _ENTER_KEYS:
+            lines[-1].append(key)
+            lines.append([])
+        elif key.key == Keys.BracketedPaste or not isinstance(key.key, Keys):
+            lines[-1].append(key)
+    for line in lines:
+        text = "".join(key.data for key in line)
+        if not text.lstrip().startswith("/"):
+            store_typeahead(terminal, line)
 
 
 class TypedInterruption:

@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING
 import click
 from prompt_toolkit import PromptSession
 from prompt_toolkit.application import run_in_terminal
-from prompt_toolkit.input.typeahead import clear_typeahead
 
 from interlock import __version__
 from interlock.core.errors import InterlockError
 from interlock.surfaces.cli.chat.backend import ChatBackend
 from interlock.surfaces.cli.chat.commands import EXIT_WORDS
+from interlock.surfaces.cli.chat.interruptions import drop_early_commands
 from interlock.surfaces.cli.chat.pastes import Pastes
 from interlock.surfaces.cli.chat.prompt import create_prompt_session
 
@@ -51,9 +51,7 @@ def run_chat(source: RuntimeOptions, cluster: str, *, continued: bool) -> None:
                 session.print_error(error)
             click.echo()
             if (open_session := backend.find_session()) and open_session.has_offers:
-                # A key that was pressed before the offer appeared must not request it.
-                termios.tcflush(sys.stdin.fileno(), termios.TCIFLUSH)
-                clear_typeahead(prompt.input)
+                drop_early_commands(prompt.input)
 
 
 class _Greeter:

@@ -2,11 +2,14 @@
 
 import click
 import pytest
+from prompt_toolkit.input import create_pipe_input
+from prompt_toolkit.input.typeahead import get_typeahead
 
 from interlock.agent.runtime import open_runtime
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
+from interlock.surfaces.cli.chat.interruptions import drop_early_commands
 from interlock.surfaces.cli.chat.pastes import Pastes
 from interlock.surfaces.cli.chat.session import ChatSession
 from interlock.surfaces.cli.options import open_replay_folder
@@ -89,6 +92,24 @@ def test_a_long_paste_becomes_a_label_and_a_short_one_stays_text():
     label = pastes.add_paste("a\rb\rc\rd\r")
     assert label == "[paste #1: 4 lines] "
     assert pastes.split_input(f"{label}why?") == ("why?", ["a\nb\nc\nd\n"])
+
+
+@pytest.mark.parametrize(
+    ("typed_text", "kept_text"),
+    [
+        ("why does web fail?\n", "why does web fail?\n"),
+        ("\x06", ""),
+        ("/fix\nand db?\r /fix 2\n\x06half a quest", "and db?\rhalf a quest"),
+        ("\x1b[A\n", "\n"),
+        ("x\x15/fix\n", "x/fix\n"),
+        ("\x1b[200~/fix\x1b[201~\n", ""),
+    ],
+)
+def test_a_question_typed_before_an_offer_stays_and_cannot_request_it(typed_text, kept_text):
+    with create_pipe_input() as terminal:
+        terminal.send_text(typed_text)
+        drop_early_commands(terminal)
+        assert "".join(key.data for key in get_typeahead(terminal)) == kept_text
 
 
 def test_chat_without_a_terminal_points_to_ask(interlock):
