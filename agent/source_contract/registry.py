@@ -10,7 +10,7 @@ from importlib import import_module
 from typing import Any
 
 from interlock.agent.source_contract.interface import SourceInterface
-from interlock.agent.source_contract.source import Source, SourceServices
+from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source, SourceServices
 from interlock.core.policy.egress import Origins
 from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings, import_section_model
@@ -109,3 +109,11 @@ def list_all_origins(sources: Iterable[SourceInterface]) -> Origins:
     for source in sources:
         origins |= source.list_origins()
     return origins
+
+
+def plan_recording_parts(request: RecordingRequest) -> dict[str, RecordPart]:
+    """Return what every source records beside the cluster's objects, by its key in `replay.yaml`."""
+    parts: dict[str, RecordPart] = {}
+    for source_type in list_source_types():
+        parts.update(source_type.plan_recording(request))
+    return parts

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import shutil
 import tempfile
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -18,6 +18,7 @@ from interlock.core.strict_model import StrictModel
 from interlock.replay.recording.recorder import record_cluster
 
 if TYPE_CHECKING:
+    from interlock.agent.source_contract.source import RecordPart
     from interlock.agent.team.feedback import FeedbackServices
     from interlock.core.identity import Principal
 
@@ -47,11 +48,12 @@ def write_eval_case(
     required_patterns: Sequence[str] = (),
     namespaces: Sequence[str] = (),
     progress: Callable[[str], None],
+    plan_parts: Callable[[str], Mapping[str, RecordPart]] = lambda _cluster: {},
 ) -> Path:
     """Write an eval case into a new subfolder of `folder` and return that subfolder.
 
     The case is written completely or not at all. The cluster is recorded in its current state, with the
-    permissions of `principal`.
+    permissions of `principal`. `plan_parts` names what else to record for a cluster, such as its history.
 
     Raises BadInput if a pattern is not a valid regular expression, if there is no cluster, or if the case
     already exists or cannot be written.
@@ -87,6 +89,7 @@ def write_eval_case(
                 redactor=runtime.redactor,
                 clock=runtime.clock,
                 progress=progress,
+                parts=plan_parts(cluster),
             )
             (temp_folder / CASE_FILE).write_text(case.model_dump_json(indent=2) + "\n", encoding="utf-8")
             temp_folder.rename(case_folder)

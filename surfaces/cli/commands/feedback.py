@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -102,10 +104,28 @@ def case(
     id: str, folder: Path, need: tuple[str, ...], namespaces: tuple[str, ...], source: RuntimeOptions
 ) -> None:
     """Write a rated answer to DIR/ID as an eval case, with a redacted recording of the cluster as it is now."""
+    from interlock.agent.source_contract.registry import plan_recording_parts
+    from interlock.agent.source_contract.source import RecordingRequest, RecordPart
     from interlock.agent.team.cases import write_eval_case
     from interlock.agent.team.feedback import FeedbackClient
 
+    print_progress = partial(click.echo, err=True)
     with source.open_runtime() as runtime:
+
+        def plan_parts(cluster: str) -> dict[str, RecordPart]:
+            if runtime.replay:  # the live stores of the settings say nothing about a recorded cluster
+                return {}
+            request = RecordingRequest(
+                settings=runtime.settings,
+                environment=runtime.environment,
+                cluster=cluster,
+                namespaces=namespaces,
+                optional_parts=frozenset(),
+                open_runtime=partial(nullcontext, runtime),
+                report=print_progress,
+            )
+            return plan_recording_parts(request)
+
         stored_feedback = FeedbackClient(runtime).get(runtime.principal, id)
         case_path = write_eval_case(
             runtime,
@@ -114,7 +134,8 @@ def case(
             folder,
             required_patterns=need,
             namespaces=namespaces,
-            progress=lambda text: click.echo(text, err=True),
+            progress=print_progress,
+            plan_parts=plan_parts,
         )
     click.echo(
         f"wrote {case_path}: the cluster as it is now; the answer is of {stored_feedback.turn.at[:16]} UTC"

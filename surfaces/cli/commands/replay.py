@@ -143,7 +143,7 @@ def record(
     """Record a live cluster into DIR, redacted: every listable resource, events, logs, alerts and the usual metrics."""
     from interlock.agent.composition.own_secrets import collect_own_secrets
     from interlock.agent.runtime import open_cluster
-    from interlock.agent.source_contract.registry import list_source_types
+    from interlock.agent.source_contract.registry import plan_recording_parts
     from interlock.agent.source_contract.source import RecordingRequest
     from interlock.core.clock import SystemClock
     from interlock.core.redaction import Redactor
@@ -172,11 +172,7 @@ def record(
             clock=SystemClock(),
             progress=print_progress,
             resume=resume,
-            parts={
-                name: read_part
-                for source in list_source_types()
-                for name, read_part in source.plan_recording(request).items()
-            },
+            parts=plan_recording_parts(request),
         )
     finally:
         reader.close()
