@@ -38,10 +38,15 @@ def build_call_middleware(calls: ModelCalls) -> list[AgentMiddleware]:
 
 
 def ask_current_model(
-    calls: ModelCalls, system_prompt: str, messages: Sequence[AnyMessage], tools: Sequence[BaseTool] = ()
+    calls: ModelCalls,
+    system_prompt: str,
+    messages: Sequence[AnyMessage],
+    tools: Sequence[BaseTool] = (),
+    *,
+    outer_middleware: Sequence[AgentMiddleware] = (),
 ) -> AIMessage:
     """Make one call of the current model. The tools are offered, but never run."""
-    middleware = [ToolLookup(tools), *build_call_middleware(calls)]
+    middleware = [ToolLookup(tools), *outer_middleware, *build_call_middleware(calls)]
     agent = create_agent(
         calls.open_current_model(), tools, system_prompt=system_prompt, middleware=middleware
     )

@@ -25,13 +25,20 @@ _STATE_COLOURS = {"ok": "green", "warn": "yellow", "fail": "red"}
 
 @click.command(
     epilog="\b\nExamples:\n  interlock doctor\n  interlock doctor --replay demo --json\n"
-    "  interlock doctor --since 0.3.0\n  interlock doctor --report report.md"
+    "  interlock doctor --test-alert\n  interlock doctor --since 0.3.0\n  interlock doctor --report report.md"
 )
 @add_data_source_options
 @click.option(
     "--investigate",
     is_flag=True,
     help="Also let your model investigate the demo and answer a follow-up about its code. This costs up to 20 model calls.",
+)
+@click.option(
+    "--test-alert",
+    "sends_test_alert",
+    is_flag=True,
+    help="Also triage a marked test alert, post it to alerts.channel, and check the model's cache and closing call."
+    " It opens no incident.",
 )
 @click.option(
     "--report",
@@ -53,6 +60,7 @@ def doctor(
     report_path: Path | None,
     since: str | None,
     dismiss_notes: bool,
+    sends_test_alert: bool = False,
 ) -> None:
     """Check the settings and every connection.
 
@@ -71,6 +79,8 @@ def doctor(
         raise
     if investigate:
         health_findings += _run_demo_investigation(source, health_findings)
+    if sends_test_alert:
+        health_findings += _run_alert_trial(source)
     _print_findings(health_findings, as_json=as_json)
     _write_report(report_path, health_findings, settings)
     failed_checks = [finding.name for finding in health_findings if finding.state == "fail"]
@@ -144,6 +154,21 @@ def _run_demo_investigation(runtime_options: RuntimeOptions, earlier_findings: l
                 return investigate_demo(runtime, demo_runtime)
     except InterlockError as error:
         return [Health(CHECK_NAME, "fail", error.message, error.hint or "")]
+
+
+def _run_alert_trial(runtime_options: RuntimeOptions) -> list[Health]:
+    from interlock.agent.health import Health
+    from interlock.surfaces.cli.alert_trial import CHECK_NAME, run_alert_trial
+
+    click.echo("Triaging a test alert. With a language model, this can take a minute.", err=True)
+    findings = []
+    try:
+        with runtime_options.open_runtime() as runtime:
+            for finding in run_alert_trial(runtime):
+                findings.append(finding)
+    except InterlockError as error:
+        findings.append(Health(CHECK_NAME, "fail", error.message, error.hint or ""))
+    return findings
 
 
 @contextmanager

@@ -51,6 +51,7 @@ _LABEL_BY_KIND = {
     "file.uploaded": "uploaded a file",
     "conversation.shared": "changed what is shared of a conversation",
     "advice.given": "got a second opinion on a change",
+    "alerts.tested": "posted a test alert",
     "logs.word_search": "had a log store search for whole words",
     "model.call": "asked a model",
     "evidence.shared": "got a colleague's evidence",
