@@ -51,8 +51,9 @@ from interlock.tools.rendering.kubernetes.remote_folders import RemoteFolder
 from interlock.tools.rendering.missing_inputs import select_missing_inputs
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.rendering.terraform.module_code import iter_moves
-from interlock.tools.rendering.terraform.named_files import list_named_documents
+from interlock.tools.rendering.terraform.named_files import is_path_spelled, list_named_documents
 from interlock.tools.rendering.terraform.roots import TerraformRoot
+from interlock.tools.upstream.packages import GitRequest
 
 _HIDDEN_FILE_GAP = "a changed file may be read into a value that is unknown before a plan"
 
@@ -86,6 +87,19 @@ class UnitComparison:
     def certainty(self) -> Certainty:
         """A plan needs a state, and the settings declare each state."""
         return "declared" if self.terraform and self.terraform.is_planned else self.pair.certainty
+
+    @property
+    def is_affected(self) -> bool:
+        """Whether the change reaches it. A unit that only may read a changed file keeps its gap, but does not count."""
+        if self.differences or self.error or (self.terraform and self.terraform.actions):
+            return True
+        return bool(self.gap) and not (self.gap == _HIDDEN_FILE_GAP and self._lacks_named_input())
+
+    def _lacks_named_input(self) -> bool:
+        if self.tree is None:
+            return False
+        files = self.tree.head.files
+        return not any(is_path_spelled(files, self.pair.target, path) for path in self.pair.changed_paths)
 
     @property
     def label(self) -> str:
@@ -217,10 +231,8 @@ def _mark_missing_chart(evaluation: Evaluation) -> Evaluation:
 
 def _find_new_error(pair: TargetPair, before: Evaluation, after: Evaluation) -> str:
     """Return the error that the change introduces, or ''."""
-    if pair.before and isinstance(pair.after, RemoteFolder):
-        old_names = {name for name, _ in pair.before.local_sources}
-        if pair.after.source_name in old_names and pair.after.location.path == pair.before.folder:
-            return f"{pair.before.folder} holds no manifests in this repository"
+    if pair.before and _is_folder_gone(pair.before, pair.after):
+        return f"{pair.before.folder} holds no manifests in this repository"
     if after.fault == "missing_package" and after.error != before.error:
         return after.error
     if before.error:  # Helm checks the schema first, so the old values have passed it
@@ -231,6 +243,16 @@ def _find_new_error(pair: TargetPair, before: Evaluation, after: Evaluation) -> 
     if pair.before is None or lacks_old_result or (pair.before.is_remote and not before.manifests):
         return ""  # nothing shows that it could be rendered here before
     return after.error
+
+
+def _is_folder_gone(before: Target, after: Target | None) -> bool:
+    """Without its folder, an unchanged source looks like another repository."""
+    old_names = {name for name, _ in before.local_sources}
+    if isinstance(after, RemoteFolder):
+        return after.source_name in old_names and after.location.path == before.folder
+    if isinstance(after, HelmRelease) and after.chart and isinstance(after.chart.request, GitRequest):
+        return after.chart.request.url in old_names and after.chart.path == before.folder
+    return False
 
 
 def _list_unread_values(tree: ChangedTree, unit: UnitComparison) -> list[UnreadValue]:

@@ -56,7 +56,21 @@ def _select_main_differences(effect: UnitEffect) -> list[Difference]:
             other.before is None for other in siblings
         )
 
-    return [entry for entry in differences if not is_input(entry.subject) and not is_empty(entry)]
+    # The code of a new block repeats what its added instances say.
+    added_blocks = {remove_indexes(entry.subject) for entry in differences if not entry.key and entry.after}
+    new_blocks = {
+        entry.subject
+        for entry in differences
+        if entry.key in ("count", "for_each")
+        and entry.before is None
+        and remove_indexes(entry.subject) in added_blocks
+    }
+    return [
+        entry
+        for entry in differences
+        if not (is_input(entry.subject) or is_empty(entry))
+        and not (entry.subject in new_blocks and entry.key and entry.before is None)
+    ]
 
 
 def _group_alike_places(effects: Sequence[UnitEffect]) -> list[list[UnitEffect]]:

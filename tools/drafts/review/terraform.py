@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import partial
@@ -168,7 +168,26 @@ def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
         if not after:
             yield from _iter_removal_findings(unit, address, before, added_resources)
         elif before or not (is_moved_here or unit.before.can_hide_setting(address, "")):
-            yield from _apply_rules(address, before, after, unit.pair.target.environment)
+            for finding in _apply_rules(address, before, after, unit.pair.target.environment):
+                if (
+                    finding.rule != "retention"
+                    or before
+                    or not _is_for_new_store(unit, address, added_resources)
+                ):
+                    yield finding
+
+
+def _is_for_new_store(unit: UnitComparison, address: str, added_addresses: Collection[str]) -> bool:
+    """Return whether a new resource is a data store, or its `bucket` is a new one. Neither has data to lose."""
+    block = strip_instance_keys(address)
+    if classify_data_stored_by_type(block.split(".")[-2]):
+        return True
+    old_blocks = {strip_instance_keys(setting.subject) for setting in unit.before.settings}
+    new_blocks = set(map(strip_instance_keys, added_addresses)) - old_blocks
+    return any(
+        strip_instance_keys(reference).rpartition(".")[0] in new_blocks
+        for reference in _list_block_values(unit, block, "bucket")
+    )
 
 
 def _iter_implied_moves(

@@ -160,6 +160,8 @@ def list_environment_spellings(name: str) -> list[str]:
 
 def remove_environment(name: str, environment: str) -> str:
     """Remove an environment's prefix or suffix from a name, so that the name is equal in all environments."""
+    if environment == DEFAULT_ENVIRONMENT:  # it stands for no environment, so the word belongs to the name
+        return name
     spellings = list_environment_spellings(environment)
     if word := find_environment_word(environment):
         spellings += list_environment_spellings(word)

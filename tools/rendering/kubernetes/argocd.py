@@ -8,11 +8,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from functools import partial
-from posixpath import basename
+from posixpath import basename, join
 
 from pydantic import JsonValue
 
 from interlock.core.clusters.gitops import list_value_files
+from interlock.core.errors import BadInput
+from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, may_file_exist
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
@@ -278,6 +280,13 @@ def _build_release(
     if has_nulls:
         helm = JsonView({**helm.raw, "valuesObject": applied_values, "values": ""})
     chart_folder = find_chart_folder(files, folder)
+    if (
+        chart_folder is None
+        and folder
+        and is_known(folder)
+        and not may_file_exist(files, join(folder, CHART_FILE_NAME))
+    ):
+        raise BadInput(f"{folder} holds no chart in this repository")
     for reference, path in list_value_files(source):
         if chart_folder is None and not reference and path in value_files:
             raise Unsupported(f"the values file {path} is outside the repository")

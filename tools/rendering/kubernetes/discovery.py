@@ -127,7 +127,8 @@ def _map_values_files(files: Files, plain_paths: list[str]) -> dict[str, set[str
     paths_by_word: dict[str, set[str]] = {}
     for path in plain_paths:
         is_candidate = path.endswith(_YAML_SUFFIXES) and not _UNDEPLOYED_FOLDER_PATTERN.search(path)
-        if is_candidate and not skim_file(files, path, _has_api_version):
+        is_schema = basename(path).startswith("values.schema.")
+        if is_candidate and not is_schema and not skim_file(files, path, _has_api_version):
             for word in ("", *re.split("[/.]", path)):
                 paths_by_word.setdefault(word, set()).add(path)
     return paths_by_word

@@ -1,0 +1,74 @@
+"""A review says nothing false about new resources, or about the names and folders of Applications."""
+
+import pytest
+
+from interlock.tools.drafts.review.summary import summarize_change
+from tests.support.code_reviews import compare_texts, list_harms
+from tests.support.draft_previews import CHART, CONFIG_MAP
+from tests.tools.values.conftest import programs  # noqa: F401
+
+pytestmark = pytest.mark.system
+BUCKET = 'resource "aws_s3_bucket" "export" {\n  bucket = "export"\n}\n'
+EXPIRY = """\
+resource "aws_s3_bucket_lifecycle_configuration" "export" {
+  bucket = aws_s3_bucket.export.id
+  rule {
+    status = "Enabled"
+    expiration { days = 90 }
+  }
+}
+"""
+QUEUE = 'resource "aws_sqs_queue" "mail" {\n  name = "mail"\n}\n'
+APPLICATION = """\
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: web-default-backend}
+spec:
+  source: {repoURL: "https://git.invalid/infra.git", path: charts/web, helm: {valueFiles: [../../site/web.yaml]}}
+"""
+CHART_FILES = {
+    "charts/web/Chart.yaml": CHART,
+    "charts/web/templates/map.yaml": CONFIG_MAP % "{{ .Values.size }}",
+}
+SITE_FILES = {"apps/web.yaml": APPLICATION, "site/web.yaml": "size: 1\n"}
+
+
+def preview_change(before, after):
+    return compare_texts(before, after).build_preview(accepts_inert_edits=True, is_code_only=True)
+
+
+def test_a_new_counted_resource_is_only_added():
+    alert = 'resource "aws_sns_topic" "alert" {\n  count = 1\n  name = aws_sqs_queue.mail.id\n}\n'
+    preview = preview_change({"app/main.tf": QUEUE}, {"app/main.tf": QUEUE + alert})
+    assert summarize_change(preview) == "In app, this adds aws_sns_topic.alert[0]."
+
+
+@pytest.mark.parametrize(("old_code", "rules"), [(QUEUE, []), (QUEUE + BUCKET, ["retention"])])
+def test_an_expiry_shortens_only_the_retention_of_an_existing_bucket(old_code, rules):
+    comparison = compare_texts({"app/main.tf": old_code}, {"app/main.tf": QUEUE + BUCKET + EXPIRY})
+    assert [harm.rule for harm in list_harms(comparison)] == rules
+
+
+def test_an_application_keeps_the_word_default_in_its_name():
+    files = CHART_FILES | SITE_FILES
+    (effect,) = preview_change(files, files | {"site/web.yaml": "size: 2\n"}).effects
+    assert effect.unit == "web-default-backend"
+
+
+@pytest.mark.parametrize("has_other_application", [False, True])
+def test_deleting_a_deployed_chart_is_invalid(has_other_application):
+    files = dict(SITE_FILES)
+    if has_other_application:  # it shows that the address is this repository's
+        files["apps/till.yaml"] = APPLICATION.replace("web", "till").partition(", helm")[0] + "}\n"
+        files["charts/till/map.yaml"] = CONFIG_MAP % 1
+    preview = preview_change(CHART_FILES | files, files)
+    assert not preview.is_valid
+    assert "charts/web holds no" in preview.warning_texts[0]
+
+
+def test_a_schema_of_values_is_no_environment():
+    files = CHART_FILES | {
+        "charts/web/values.yaml": "size: 1\n",
+        "charts/web/values.schema.yaml": "type: object\n",
+    }
+    assert preview_change(files, files | {"charts/web/values.yaml": "size: 2\n"}).environments == ["default"]
