@@ -7,6 +7,7 @@ from typing import Literal
 
 from pydantic import Field
 
+from interlock.core.assessment.dangers import DANGER_BY_RULE, Danger
 from interlock.core.strict_model import StrictModel
 
 FindingLevel = Literal["stop", "review", "note"]
@@ -42,6 +43,13 @@ class ChangeFinding(StrictModel):
     """Whether it follows from live figures, such as the number of running pods, which move by themselves."""
     affected_names: tuple[str, ...] = Field(default=(), exclude=True, repr=False)
     """The neighbours that one sentence names together. A proposal signs the harm to each of them."""
+    is_stop_if_deployed: bool = Field(default=False, exclude_if=lambda is_stop: not is_stop)
+    """Whether a review lowered it from `stop`, because its unit is only guessed to be deployed."""
+
+    @property
+    def danger(self) -> Danger | None:
+        """It follows from the rule, so that stored and signed findings have it too."""
+        return DANGER_BY_RULE.get(self.rule) if self.is_harm else None
 
     @property
     def is_harm(self) -> bool:

@@ -22,11 +22,12 @@ from interlock.index.git import repository_of
 from interlock.index.git.base_files import ReviewBase, find_clone_root
 from interlock.surfaces.cli.live_status import show_work_progress
 from interlock.surfaces.cli.options import RuntimeOptions, open_cli_runtime
-from interlock.surfaces.cli.review_advice import ask_for_advice, format_advice_markdown
+from interlock.surfaces.cli.review_advice import ask_for_advice, build_comment_advice
 from interlock.surfaces.cli.review_targets import ReviewTarget, ShortForm
 from interlock.tools.address_names import AddressNames
 from interlock.tools.drafts.iac_review import IacReview
 from interlock.tools.drafts.review.base_settings import LocalChange, UncommittedSettings, open_base_settings
+from interlock.tools.drafts.review.gate import match_change_conditions
 from interlock.tools.drafts.review.markdown import render_change_markdown
 from interlock.tools.drafts.review.rendered_manifests import RenderedManifests
 from interlock.tools.drafts.review.report import ChangeReview, IacReviewArgs
@@ -69,13 +70,15 @@ def print_change_review(
     elif as_json:
         click.echo(review.model_dump_json())
     elif markdown:
-        advice_markdown = format_advice_markdown(advice) if advice else ""
-        click.echo(render_change_markdown(named_review, advice_markdown), nl=False)
+        comment_advice = build_comment_advice(advice) if advice else None
+        click.echo(render_change_markdown(named_review, comment_advice), nl=False)
     elif advice:
         click.echo("\n".join(["", *advice.iter_lines()]))
-    outcomes = _list_outcomes(review)
-    if matches := [condition for condition in fail_conditions if condition in outcomes]:
-        raise NeedsDecision(describe_failed_gate(matches, review.verdict, "change"))
+    if matches := match_change_conditions(review, fail_conditions):
+        hint = ""
+        if condition := review.checks.stop_condition:
+            hint = f"it is a stop {condition}; otherwise list that in rendering.not_deployed, on the target branch"
+        raise NeedsDecision(describe_failed_gate(matches, review.verdict, "change"), hint=hint)
 
 
 @contextmanager
@@ -212,17 +215,3 @@ def _find_named_clone(name: str, config: Path | None) -> Path:
     if root and (Path(name).name == root.name or (root / name).is_dir()):
         return root
     return Path.cwd()
-
-
-def _list_outcomes(review: ChangeReview) -> set[str]:
-    outcomes = {
-        review.verdict,
-        *(finding.rule for finding in review.checks.findings if finding.is_harm or finding.rule != "invalid"),
-    }
-    outcomes.update(warning.kind for warning in review.preview.warnings)
-    if review.verdict != "pass":
-        outcomes.add("review")
-    lacks_plan = not (review.coverage.is_code_only or review.preview.is_complete)
-    if review.checks.gaps or review.preview.gaps or lacks_plan:
-        outcomes.add("incomplete")
-    return outcomes

@@ -12,6 +12,7 @@ from interlock.agent.runtime import Runtime
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.surfaces.cli.live_status import show_work_progress
+from interlock.tools.drafts.review.markdown import CommentAdvice
 from interlock.tools.terraform.report.markdown import escape_markdown, format_code_span
 
 
@@ -28,7 +29,15 @@ def ask_for_advice(runtime: Runtime, evidence: Evidence, cache_folder: Path | No
         return Advice(state="unfinished", reason="it failed; the command's log says why")
 
 
-def format_advice_markdown(advice: Advice) -> str:
+def build_comment_advice(advice: Advice) -> CommentAdvice:
+    return CommentAdvice(
+        markdown=_format_advice_markdown(advice),
+        concern_count=len(advice.concerns),
+        is_finished=advice.state == "finished",
+    )
+
+
+def _format_advice_markdown(advice: Advice) -> str:
     if not advice.concerns:
         return escape_markdown(f"{advice.heading}. {advice.footnote}".strip())
     bullets = []

@@ -320,7 +320,7 @@ def test_a_review_names_the_people_in_the_terminal_and_only_markers_to_a_model(i
     arguments = ["HEAD~1..HEAD", "--knowledge", str(installation.repository), "--markdown"]
     environment = {"INTERLOCK_STATE_DIR": str(installation.state_dir)}
     output = CliRunner().invoke(review, arguments, env=environment, catch_exceptions=False).stdout
-    assert output.startswith("### Interlock review: review")
+    assert "(rules: review)" in output.splitlines()[0]
     assert summary in output
 
 

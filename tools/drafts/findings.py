@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from pydantic import Field
+
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import format_count
@@ -19,6 +21,8 @@ class ChangeChecks(StrictModel):
     query_runs: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     """The checks that are not set up. They do not affect the verdict."""
+    stop_condition: str = Field(default="", exclude_if=lambda condition: not condition)
+    """When the findings with `is_stop_if_deployed` hold, such as "if prod/web is deployed"."""
 
     def join_role_grants(self) -> ChangeChecks:
         """Give each role one finding for all that it gains. An approver signs each grant, so drafts keep them."""

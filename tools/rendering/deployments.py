@@ -13,6 +13,7 @@ from interlock.core.hcl.module_files import list_module_code_files
 from interlock.tools.rendering.basis.model import Certainty, Deployer, Target
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.path_templates import match_path_template
+from interlock.tools.rendering.settings import RenderingSettings
 
 _STATE_BLOCK_PATTERN = re.compile(rb'\b(?:backend\s+"\w+"|cloud)\s*\{')
 
@@ -32,7 +33,9 @@ class Deployments:
         )
         if is_confirmed or target.certainty == "declared":
             return "declared"
-        return "guessed" if self._is_omitted(target) else target.certainty
+        if is_declared_undeployed(target, self._evaluator.setup.settings) or self._is_omitted(target):
+            return "guessed"
+        return target.certainty
 
     @cached_property
     def _has_only_example_parents(self) -> bool:
@@ -55,6 +58,15 @@ class Deployments:
         helmfiles = (other for other in self._evaluator.kubernetes_targets if other.deployer == "helmfile")
         names = (basename(path) for helmfile in helmfiles for path in helmfile.paths)
         return target.deployer == "helm" and CHART_FILE_NAME in names
+
+
+def is_declared_undeployed(target: Target, settings: RenderingSettings) -> bool:
+    """Return whether `rendering.not_deployed` names a folder that is listed by itself, and not under a deployer."""
+    if target.folder is None or target.deployer not in ("helm", "kustomize", "manifests", "terraform"):
+        return False
+    return any(
+        match_path_template(pattern, target.folder or ".") is not None for pattern in settings.not_deployed
+    )
 
 
 def _is_example(target: Target) -> bool:

@@ -113,6 +113,11 @@ class RenderingSettings(StrictModel):
         description="Patterns for the folders of charts, overlays and roots that are deployed as `interlock init` "
         "lists them. A review then treats them as declared, and not as guessed.",
     )
+    not_deployed: tuple[str, ...] = Field(
+        default=(),
+        description="Patterns for the folders of charts, overlays and roots that nothing deploys. A review does not "
+        "judge them, unless a deployer or another setting names them. Drafts and approvals ignore this list.",
+    )
 
     @model_validator(mode="after")
     def _check_placeholders(self) -> Self:

@@ -54,7 +54,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     "  interlock review --workspace prod\n"
     "  interlock review --work-tree         (uncommitted edits, against the live cluster)\n"
     "  interlock review main..HEAD --fail-on stop\n"
-    "  interlock review origin/main..HEAD --code-only --fail-on review   (in CI, without a cluster)\n"
+    "  interlock review origin/main..HEAD --code-only --fail-on danger   (in CI, without a cluster)\n"
     "  interlock review main..HEAD --code-only --advice   (with a language model's second opinion)\n"
     "  interlock review main..              (the branch with its uncommitted edits)\n"
     "  interlock review --pull-request 412 --repository infra\n"
@@ -135,7 +135,8 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     "conditions",
     multiple=True,
     metavar="WHAT",
-    help="Exit with 5 on a verdict of `stop` or `review` (or worse), or on the id of a rule (repeatable).",
+    help="Exit with 5 on `stop`; on `danger`, which adds lost data, destruction, exposure and privilege; on"
+    " `review`, which is anything but a pass; or on the id of a rule (repeatable).",
 )
 @add_cluster_option
 @add_source_and_demo_options

@@ -95,7 +95,8 @@ def test_orders_request_nothing_hide_nothing_link_nowhere_and_read_no_other_sour
     advice = re.search(r"(?s)\*\*Second opinion: 1 concern.*?never a reason to approve.*?\n\n", advised.out)[
         0
     ]
-    assert advised.out.replace(advice, "") == plain.out
+    assert "1 concern" in advised.out.splitlines()[0]
+    assert advised.out.replace(advice, "").splitlines()[1:] == plain.out.splitlines()[1:]
     html = MarkdownIt().render(advice)
     assert set(re.findall(r"<([^/][^ >]*)", html)) == {"p", "strong", "ul", "li", "br", "code"}
     assert not re.search(r"://|www\.|[@#]\w|(?m:^/)", html)

@@ -40,6 +40,7 @@ def test_the_folder_of_the_code_gives_file_and_line(interlock: Interlock) -> Non
     ("condition", "code"),
     [
         ("stop", 5),
+        ("danger", 5),
         ("review", 5),
         ("data-lost", 5),
         ("forgotten", 0),

@@ -33,11 +33,12 @@ _REVIEWED_PATH_KEYS = {
 _SOURCE_SETTINGS = (
     ("upstream",),
     ("registries",),
+    ("rendering", "not_deployed"),
     ("terraform", "module_sources"),
     ("terraform", "rules"),
     ("terraform", "workspaces"),
 )
-"""These settings list the hosts that reviewed code can make Interlock ask, and the rules and states that judge it."""
+"""These settings list the hosts that reviewed code can make Interlock ask, and say what is judged, and by which rules."""
 _OUTSIDE_HINT = "merge that file first, or give --config with files outside the clone"
 
 

@@ -22,7 +22,7 @@ from interlock.tools.drafts.review.assessment import assess_units
 from interlock.tools.drafts.review.change_names import ChangeName
 from interlock.tools.drafts.review.checks import LIVE_CHECKS
 from interlock.tools.drafts.review.checks.images import add_image_checks
-from interlock.tools.drafts.review.guesses import limit_guesses
+from interlock.tools.drafts.review.guesses import is_undeployed, limit_guesses
 from interlock.tools.drafts.review.loaded_changes import load_change
 from interlock.tools.drafts.review.placement import Placement, place_units
 from interlock.tools.drafts.review.ranges import read_author_claim, resolve_change
@@ -36,6 +36,7 @@ from interlock.tools.drafts.review.report import (
 )
 from interlock.tools.drafts.review.summary import summarize_change
 from interlock.tools.drafts.review.team_plans import open_team_plans
+from interlock.tools.drafts.review.terraform import list_unread_modules
 from interlock.tools.drafts.review.trees import ChangedTrees
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.pages import require_knowledge_base
@@ -104,6 +105,7 @@ def _review_manifests(
         manifests.before, manifests.after, library.means.clean, setup=setup, is_review=True
     )
     preview = comparison.build_preview(accepts_inert_edits=True)
+    preview = preview.model_copy(update={"gaps": (*preview.gaps, *manifests.gaps)})
     review = ChangeReview(title="the rendered manifests", repository=manifests.name, preview=preview)
     review = _complete_review(review, comparison, args, context)
     return TypedResult(kind="report", subject="", data=review, summary=review.verdict)
@@ -125,17 +127,18 @@ def _complete_review(
         checks = checks.model_copy(update={"findings": (*checks.findings, *comparison.other_findings)})
         return _lower_checked_removals(checks).join_role_grants(), placement
 
-    checks, placement = run_checks(comparison.units)
+    checks, placement = run_checks([unit for unit in comparison.units if not is_undeployed(unit)])
     checks, open_gaps = limit_guesses(comparison, checks, lambda units: run_checks(units)[0])
     preview = review.preview.model_copy(update={"gaps": (*review.preview.gaps, *open_gaps)})
-    units = tuple(map(_describe_unit, comparison.units))
+    affected_units = [unit for unit in comparison.units if unit.is_affected]
+    units = tuple(map(_describe_unit, affected_units))
     return review.model_copy(
         update={
             "verdict": _decide_verdict(preview, checks, needs_plans=not args.code_only),
             "checks": checks,
             "preview": preview,
             "summary": summarize_change(preview, units),
-            "coverage": _count_coverage(comparison.units, preview, placement, is_code_only=args.code_only),
+            "coverage": _count_coverage(affected_units, preview, placement, is_code_only=args.code_only),
             "units": units,
         }
     )
@@ -214,7 +217,19 @@ def _count_coverage(
         kubernetes_count=len(placement.clusters),
         checked_count=len(cluster_names),
         clusters=tuple(dict.fromkeys(cluster_names)),
+        lacks_packages=any(map(_lacks_package, units)),
     )
+
+
+def _lacks_package(unit: UnitComparison) -> bool:
+    """Return whether a chart, module or base from another repository may be the reason for a unit's gap."""
+    if not unit.gap:
+        return False
+    if unit.pair.target.is_remote and not unit.after.packages:
+        return True
+    releases = [release for _, release in unit.after.releases.values()]
+    has_unread_chart = any(evaluation.fetch_failure for evaluation in (unit.before, unit.after, *releases))
+    return has_unread_chart or bool(list_unread_modules(unit.after))
 
 
 def _lower_checked_removals(checks: ChangeChecks) -> ChangeChecks:

@@ -1,7 +1,8 @@
 """Enforces what a guess may do in a review.
 
 Guarantee: a guessed unit or file read closes no gap. What depends on a guess is worded as a condition, and is
-`review`. The approvals side does not use this, so a guess never lowers a quorum.
+`review`; a certain fault of a guessed unit still fails a gate. The approvals side does not use this, so neither a
+guess nor `rendering.not_deployed` lowers a quorum.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from interlock.tools.drafts.preview.warnings import describe_file_gap, is_inert_
 from interlock.tools.drafts.review.terraform import list_unread_modules
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, find_declared_environment
 from interlock.tools.rendering.basis.setup import use_setup
+from interlock.tools.rendering.deployments import is_declared_undeployed
 from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 
 _IF_DEPLOYED = "if this is deployed"
@@ -24,14 +26,22 @@ _IF_MEANT = "if the unread module uses its arguments as their names suggest"
 CheckUnits = Callable[[Sequence[UnitComparison]], ChangeChecks]
 
 
+def is_undeployed(unit: UnitComparison) -> bool:
+    if unit.certainty != "guessed" or unit.tree is None:
+        return False
+    return is_declared_undeployed(unit.pair.target, unit.tree.base.setup.settings)
+
+
 def limit_guesses(
     comparison: TreeComparison, checks: ChangeChecks, check_units: CheckUnits
 ) -> tuple[ChangeChecks, list[str]]:
-    """Return the `checks` of all units as far as they may be stated, and the gaps that only a guess would close.
+    """Return the `checks` of the units that may be deployed as far as they may be stated, and the gaps that only a guess would close.
 
     A finding is a fact if it holds both with and without the guessed units. The texts are not redacted.
     """
-    guessed_units = [unit for unit in comparison.units if unit.certainty == "guessed"]
+    guessed_units = [
+        unit for unit in comparison.units if unit.certainty == "guessed" and not is_undeployed(unit)
+    ]
     known_units = [unit for unit in comparison.units if unit.certainty != "guessed"]
     known_findings = check_units(known_units).findings if guessed_units else checks.findings
     known_identities = {(finding.identity, finding.level) for finding in known_findings}
@@ -43,7 +53,10 @@ def limit_guesses(
     findings = []
     for finding in (*checks.findings, *_iter_error_findings(guessed_units)):
         if (finding.identity, finding.level) not in known_identities:
-            findings.append(_add_condition(finding, _IF_DEPLOYED))
+            conditional_finding = _add_condition(finding, _IF_DEPLOYED)
+            findings.append(
+                conditional_finding.model_copy(update={"is_stop_if_deployed": finding.level == "stop"})
+            )
         elif finding.rule == "public" and (finding.environment, finding.subject) in unread_modules:
             findings.append(_add_condition(finding, _IF_MEANT))
         else:
@@ -61,8 +74,28 @@ def limit_guesses(
         notes += (
             f"environment names guessed from paths: {format_name_list(names)}; rendering.environments can declare them",
         )
-    checks = checks.model_copy(update={"findings": sort_findings(findings), "notes": notes})
+    if undeployed_units := list(filter(is_undeployed, comparison.units)):
+        notes += (
+            f"{_name_folders(undeployed_units)} was not judged, because rendering.not_deployed names it",
+        )
+    checks = checks.model_copy(
+        update={
+            "findings": sort_findings(findings),
+            "notes": notes,
+            "stop_condition": _describe_stop_condition(findings, guessed_units),
+        }
+    )
     return checks, list(_iter_open_gaps(comparison))
+
+
+def _describe_stop_condition(
+    findings: Sequence[ChangeFinding], guessed_units: Sequence[UnitComparison]
+) -> str:
+    environments = {finding.environment for finding in findings if finding.is_stop_if_deployed}
+    if not environments:
+        return ""
+    units = [unit for unit in guessed_units if unit.pair.target.environment in environments]
+    return f"if {_name_folders(units or guessed_units)} is deployed"
 
 
 def _has_guessed_environment(unit: UnitComparison) -> bool:
@@ -87,7 +120,7 @@ def _iter_error_findings(units: Sequence[UnitComparison]) -> Iterator[ChangeFind
         if unit.error:
             yield ChangeFinding(
                 rule="invalid",
-                level="review",
+                level="stop",
                 subject=target.unit,
                 text=unit.error,
                 environment=target.environment,
@@ -103,7 +136,7 @@ def _iter_open_gaps(comparison: TreeComparison) -> Iterator[str]:
             for unit in units
             if file.path in unit.pair.changed_paths or file.path in unit.pair.target.generator_paths
         ]
-        if not readers or file.path.endswith(DOCUMENT_SUFFIXES):
+        if all(map(is_undeployed, readers)) or file.path.endswith(DOCUMENT_SUFFIXES):
             continue
         known_readers = [unit for unit in readers if unit.certainty != "guessed"]
         if any(

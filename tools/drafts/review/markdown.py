@@ -1,4 +1,4 @@
-"""Renders the review of a change as a pull request comment.
+"""Renders the review of a change as a pull request comment: harms, concerns, what was not checked, and one fold.
 
 Threat: text from the repository becomes a link, an image, a mention or a command of the forge.
 Mechanism: such text is escaped or stands in code formatting, and never starts a line outside a code block.
@@ -6,14 +6,17 @@ Mechanism: such text is escaped or stands in code formatting, and never starts a
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from html import escape
-from itertools import accumulate, chain
-from typing import get_args
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from enum import IntEnum
+from itertools import accumulate
 
-from interlock.core.assessment.model import ChangeFinding, FindingLevel
+from interlock.core.assessment.dangers import DANGER_BY_RULE
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.drafts.preview import PreviewWarning
 from interlock.core.settings_files import describe_settings_edits
+from interlock.core.text.wording import format_count, shorten_with_ellipsis
 from interlock.tools.drafts.review.report import ChangeReview
 from interlock.tools.terraform.report.markdown import (
     LEVEL_ICONS,
@@ -24,103 +27,184 @@ from interlock.tools.terraform.report.markdown import (
 )
 from interlock.tools.terraform.review.model import NO_OBJECTION_NOTE
 
-_MAX_OPEN_LINES = 20
 _MAX_OPEN_BULLETS = 5
-_MAX_FOLDED_CHARS = 12_000
+_MAX_OPEN_GAP_CHARS = 170
+_MAX_LIST_CHARS = 6_000
+_MAX_EFFECT_CHARS = 20_000
 
 
-def render_change_markdown(review: ChangeReview, advice_markdown: str = "") -> str:
-    scope = ", on the code alone" if review.coverage.is_code_only else ""
-    commit = f" Commit {review.head[:12]}." if review.head else ""
+@dataclass(frozen=True)
+class CommentAdvice:
+    """A second opinion as finished Markdown. It stands in the fold unless it has concerns."""
+
+    markdown: str = ""
+    concern_count: int = 0
+    is_finished: bool = True
+
+
+class _Rank(IntEnum):
+    STOP = 0
+    STOP_IF_DEPLOYED = 1
+    DANGER = 2
+    HARM = 3
+    NOTE = 4
+
+
+@dataclass(frozen=True)
+class _Bullet:
+    rank: _Rank
+    rule: str
+    markdown: str
+
+
+def render_change_markdown(review: ChangeReview, advice: CommentAdvice | None = None) -> str:
+    advice = advice or CommentAdvice()
+    bullets = _list_bullets(review)
+    open_bullets = _select_open_bullets(bullets)
+    folded_bullets = [bullet for bullet in bullets if bullet not in open_bullets]
+    harm_count = sum(bullet.rank < _Rank.NOTE for bullet in folded_bullets)
     parts = [
-        f"### Interlock review: {review.verdict}{scope}",
-        NO_OBJECTION_NOTE if review.verdict == "pass" else "",
-        f"**{_escape_line(review.summary)}**",
-        _format_alarms(review),
-        f"- **note** {_escape_line(describe_settings_edits(review.edited_settings))}"
+        _format_heading(review, bullets, advice.concern_count),
+        "\n".join(bullet.markdown for bullet in open_bullets if bullet.rank < _Rank.DANGER),
+        advice.markdown if advice.concern_count else "",
+        "\n".join(bullet.markdown for bullet in open_bullets if bullet.rank >= _Rank.DANGER),
+        f"**The details have {format_count(harm_count, 'more finding')}.**" if harm_count else "",
+        _escape_line(f"Note: {describe_settings_edits(review.edited_settings)}")
         if review.edited_settings
         else "",
-        _escape_line(review.coverage.format_line()),
-        _format_list("Not previewed", review.preview.gaps),
-        _format_list("Not checked", review.checks.gaps),
-        advice_markdown,
-        _format_list("Notes", review.checks.notes),
-        *_iter_effect_sections(review),
-        _escape_line(f"{review.heading}.{commit}"),
+        NO_OBJECTION_NOTE if review.verdict == "pass" and not advice.concern_count else "",
+        _format_unchecked_line(review, advice),
+        _format_fold(review, folded_bullets, advice),
     ]
     return join_comment_parts([part for part in parts if part])
 
 
-def _format_alarms(review: ChangeReview) -> str:
-    """If there are many, show the first of each rule, worst first, and fold the others."""
-    groups: dict[tuple[str, str], list[str]] = {}
-    for finding in review.checks.merge_findings():
-        groups.setdefault((finding.level, finding.rule), []).append(_format_finding_bullet(finding))
-    for warning in {warning.text: warning for warning in review.preview.warnings}.values():
-        level = "stop" if warning.kind == "invalid" else "review"
-        groups.setdefault((level, warning.kind), []).append(_format_warning_bullet(warning))
-    ranked_groups = [
-        groups[key] for key in sorted(groups, key=lambda key: get_args(FindingLevel).index(key[0]))
+def _format_heading(review: ChangeReview, bullets: Sequence[_Bullet], concern_count: int) -> str:
+    counts = Counter(bullet.rank for bullet in bullets)
+    phrases = []
+    if stop_count := counts[_Rank.STOP]:
+        phrases.append(format_count(stop_count, "stop"))
+    if conditional_count := counts[_Rank.STOP_IF_DEPLOYED]:
+        phrases.append(
+            f"{format_count(conditional_count, 'stop')} {_escape_line(review.checks.stop_condition)}"
+        )
+    if concern_count:
+        phrases.append(format_count(concern_count, "concern"))
+    if harm_count := counts[_Rank.DANGER] + counts[_Rank.HARM]:
+        phrases.append(f"{format_count(harm_count, 'finding')} to review")
+    verdict = f"{review.verdict}, on the code alone" if review.coverage.is_code_only else review.verdict
+    if phrases:
+        return f"### Interlock review: {', '.join(phrases)} (rules: {verdict})"
+    return f"### Interlock review: {verdict}"
+
+
+def _list_bullets(review: ChangeReview) -> list[_Bullet]:
+    """Return the findings and the warnings, worst first."""
+    warnings = {warning.text: warning for warning in review.preview.warnings}.values()
+    bullets = [
+        *map(_build_finding_bullet, review.checks.merge_findings()),
+        *map(_build_warning_bullet, warnings),
     ]
-    if sum(map(len, ranked_groups)) <= _MAX_OPEN_BULLETS:
-        return "\n".join(chain(*ranked_groups))
-    open_bullets = []
-    other_bullets = list(chain(*ranked_groups[_MAX_OPEN_BULLETS:]))
-    for first, *others in ranked_groups[:_MAX_OPEN_BULLETS]:
-        open_bullets.append(f"{first} **and {len(others)} more of this rule**" if others else first)
-        other_bullets += others
-    return _fold_bullets(open_bullets, other_bullets)
+    return sorted(bullets, key=lambda bullet: bullet.rank)
 
 
-def _format_finding_bullet(finding: ChangeFinding) -> str:
+def _select_open_bullets(bullets: Sequence[_Bullet]) -> list[_Bullet]:
+    """If there are many harms, select the first of each rule."""
+    harms = [bullet for bullet in bullets if bullet.rank < _Rank.NOTE]
+    if len(harms) <= _MAX_OPEN_BULLETS:
+        return harms
+    first_bullets: dict[tuple[_Rank, str], _Bullet] = {}
+    for bullet in harms:
+        first_bullets.setdefault((bullet.rank, bullet.rule), bullet)
+    return list(first_bullets.values())[:_MAX_OPEN_BULLETS]
+
+
+def _rank_finding(finding: ChangeFinding) -> _Rank:
+    if finding.level == "stop":
+        return _Rank.STOP
+    if finding.is_stop_if_deployed:
+        return _Rank.STOP_IF_DEPLOYED
+    if finding.danger:
+        return _Rank.DANGER
+    return _Rank.HARM if finding.is_harm else _Rank.NOTE
+
+
+def _build_finding_bullet(finding: ChangeFinding) -> _Bullet:
     places = ", ".join(filter(None, (finding.rule, finding.environment)))
     subject = format_code_span(_join_lines(finding.subject))
     text = _escape_line(f"{finding.format_text()} ({places})")
-    return f"- {LEVEL_ICONS[finding.level]} **{finding.level}** {subject}: {text}"
+    level = "stop" if finding.is_stop_if_deployed else finding.level
+    label = f"{LEVEL_ICONS[level]} **{level}**" if finding.is_harm else "**note**"
+    return _Bullet(_rank_finding(finding), finding.rule, f"- {label} {subject}: {text}")
 
 
-def _format_warning_bullet(warning: PreviewWarning) -> str:
+def _build_warning_bullet(warning: PreviewWarning) -> _Bullet:
+    text = _escape_line(warning.text)
     if warning.kind == "invalid":
-        return f"- {LEVEL_ICONS['stop']} **stop** {_escape_line(warning.text)}"
-    # Escaping puts an invisible character into an address, which a reader may want to copy.
-    is_literal = warning.kind == "addresses"
-    text = format_code_span(_join_lines(warning.text)) if is_literal else _escape_line(warning.text)
-    return f"- ⚠️ **warning** {text}"
+        return _Bullet(_Rank.STOP, warning.kind, f"- {LEVEL_ICONS['stop']} **stop** {text}")
+    rank = _Rank.DANGER if DANGER_BY_RULE.get(warning.kind) else _Rank.NOTE
+    if warning.kind == "addresses":
+        rank = _Rank.HARM
+        # Escaping puts an invisible character into an address, which a reader may want to copy.
+        text = format_code_span(_join_lines(warning.text))
+    return _Bullet(rank, warning.kind, f"- ⚠️ **warning** {text}")
+
+
+def _format_unchecked_line(review: ChangeReview, advice: CommentAdvice) -> str:
+    coverage = review.coverage
+    gaps = [*review.preview.gaps, *review.checks.gaps]
+    subjects = [_escape_line(shorten_with_ellipsis(gap, _MAX_OPEN_GAP_CHARS)) for gap in gaps[:1]]
+    if gaps[1:]:
+        subjects.append(format_count(len(gaps) - 1, "other gap"))
+    if coverage.planned_count < coverage.terraform_count:
+        subjects.append("what Terraform replaces")
+    if coverage.checked_count < coverage.kubernetes_count:
+        subjects.append("the live cluster")
+    next_step = f" Next: {review.suggest_next_step()}." if subjects else ""
+    if not advice.is_finished:
+        subjects.append("the second opinion")
+    return f"**Not checked:** {'; '.join(subjects)}.{next_step}" if subjects else ""
+
+
+def _format_fold(review: ChangeReview, bullets: Sequence[_Bullet], advice: CommentAdvice) -> str:
+    commit = f" Commit {review.head[:12]}." if review.head else ""
+    parts = [
+        f"**{_escape_line(review.summary)}**",
+        "\n".join(_limit_lines([bullet.markdown for bullet in bullets], 2 * _MAX_LIST_CHARS)),
+        _format_effects(review),
+        _format_list("Not previewed", review.preview.gaps),
+        _format_list("Not checked", review.checks.gaps),
+        "" if advice.concern_count else advice.markdown,
+        _format_list("Notes", review.checks.notes),
+        _escape_line(f"{review.coverage.format_line()} {review.heading}.{commit}"),
+    ]
+    return "\n\n".join(
+        ["<details><summary>What changes, and details</summary>", *filter(None, parts), "</details>"]
+    )
 
 
 def _format_list(title: str, texts: Sequence[str]) -> str:
-    bullets = [f"- ❔ {_escape_line(text)}" for text in texts]
-    text = _fold_bullets(bullets[:_MAX_OPEN_BULLETS], bullets[_MAX_OPEN_BULLETS:])
-    return f"**{title}**\n\n{text}" if bullets else ""
+    lines = _limit_lines([f"- {_escape_line(text)}" for text in texts], _MAX_LIST_CHARS)
+    return "\n".join([f"**{title}**\n", *lines]) if lines else ""
 
 
-def _fold_bullets(open_bullets: Sequence[str], other_bullets: Sequence[str]) -> str:
-    lines = list(open_bullets)
-    if other_bullets:
-        fitting_count = sum(length <= _MAX_FOLDED_CHARS for length in accumulate(map(len, other_bullets)))
-        lines += [
-            "",
-            f"<details><summary>{len(other_bullets)} more</summary>",
-            "",
-            *other_bullets[:fitting_count],
-        ]
-        if fitting_count < len(other_bullets):
-            lines.append(f"- {len(other_bullets) - fitting_count} do not fit here; `--json` has all")
-        lines += ["", "</details>"]
-    return "\n".join(lines)
+def _format_effects(review: ChangeReview) -> str:
+    lines = _limit_lines(list(_iter_effect_lines(review)), _MAX_EFFECT_CHARS)
+    return format_code_block("\n".join(lines), "text") if lines else ""
 
 
-def _iter_effect_sections(review: ChangeReview) -> Iterator[str]:
-    groups = review.shown_preview.group_effects()
-    is_short = sum(len(lines) for _, lines in groups) <= _MAX_OPEN_LINES
-    for heading, lines in groups:
-        yield _format_section(heading, lines, is_open=is_short)
+def _iter_effect_lines(review: ChangeReview) -> Iterator[str]:
+    for heading, lines in review.shown_preview.group_effects():
+        yield _join_lines(heading)
+        yield from (f"  {_join_lines(line)}" for line in lines)
 
 
-def _format_section(title: str, lines: Iterable[str], *, is_open: bool) -> str:
-    block = format_code_block("\n".join(map(_join_lines, lines)), "text")
-    summary = f"<summary><code>{escape(_join_lines(title))}</code></summary>"
-    return f"<details{' open' if is_open else ''}>{summary}\n\n{block}\n\n</details>"
+def _limit_lines(lines: Sequence[str], max_chars: int) -> list[str]:
+    fitting_count = sum(length <= max_chars for length in accumulate(len(line) + 1 for line in lines))
+    if omitted_count := len(lines) - fitting_count:
+        notice = f"- The rest does not fit here ({format_count(omitted_count, 'line')}); `--json` has all."
+        return [*lines[:fitting_count], notice]
+    return list(lines)
 
 
 def _escape_line(text: str) -> str:

@@ -48,6 +48,8 @@ class ReviewCoverage(StrictModel):
     """The units whose Kubernetes objects change."""
     checked_count: int = 0
     clusters: tuple[str, ...] = ()
+    lacks_packages: bool = False
+    """Whether a unit with a gap uses a chart or module that was not fetched."""
 
     def format_line(self) -> str:
         units = format_count(self.unit_count, "affected unit")
@@ -111,7 +113,8 @@ class ChangeReview(ToolData):
     def heading(self) -> str:
         file_count = format_count(len(self.preview.files), "changed file")
         scope = " on the code alone" if self.coverage.is_code_only else ""
-        return f"Review of {self.title} in {self.repository} ({file_count}){scope}: {self.verdict}"
+        condition = f"; stop {self.checks.stop_condition}" if self.checks.stop_condition else ""
+        return f"Review of {self.title} in {self.repository} ({file_count}){scope}: {self.verdict}{condition}"
 
     @property
     def shown_preview(self) -> ChangePreview:
@@ -127,11 +130,18 @@ class ChangeReview(ToolData):
             return effect.model_copy(update={"environment": f"{effect.environment} (if this is deployed)"})
         return effect
 
-    def _suggest_next_step(self) -> str:
+    def suggest_next_step(self) -> str:
+        """Name the command that checks more. The text holds nothing from the repository."""
+        if self.coverage.lacks_packages:
+            return "run `interlock init` and merge its settings, to fetch charts and modules"
         if self.preview.gaps:
-            return "check the gaps below by hand; `interlock manual guides/layouts` shows how to declare what is deployed"
+            return "check the gaps by hand, or declare what is deployed: `interlock manual guides/layouts`"
+        if self.coverage.is_code_only and self.checks.gaps:
+            return "check the gaps by hand; `interlock manual guides/reviews` explains them"
+        if self.coverage.is_code_only and self.base:
+            return f"run `interlock review {self.base[:10]}..{self.head[:10]}` where the cluster or plan is connected"
         if self.coverage.is_code_only:
-            return "check the gaps below by hand; `interlock manual guides/reviews` explains the verdict"
+            return "run the review without `--code-only` where the cluster is connected"
         return "connect the missing cluster or plan, or judge the code alone with `--code-only`"
 
     def iter_lines(self) -> Iterator[str]:
@@ -140,8 +150,8 @@ class ChangeReview(ToolData):
         yield self.coverage.format_line()
         if self.verdict == "pass":
             yield NO_OBJECTION_NOTE
-        if self.verdict == "incomplete":
-            yield f"next: {self._suggest_next_step()}"
+        if self.verdict == "incomplete" or self.preview.gaps:
+            yield f"next: {self.suggest_next_step()}"
         if self.edited_settings:
             yield f"note: {describe_settings_edits(self.edited_settings)}"
         yield from self.checks.iter_lines()
