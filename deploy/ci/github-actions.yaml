@@ -29,7 +29,7 @@ jobs:
         env:
           ANTHROPIC_API_KEY: ${{ secrets.ANTHROPIC_API_KEY }} # or the key of your agent.model
         # The file is outside the checkout, where a pull request could supply its own.
-        run: interlock review "origin/$GITHUB_BASE_REF..HEAD" --code-only --markdown --fail-on review --advice --advice-cache "$RUNNER_TEMP/advice" > "$RUNNER_TEMP/comment.md"
+        run: interlock review "origin/$GITHUB_BASE_REF..HEAD" --code-only --markdown --fail-on danger --advice --advice-cache "$RUNNER_TEMP/advice" > "$RUNNER_TEMP/comment.md"
       - uses: actions/cache/save@v4
         if: ${{ !cancelled() }}
         with:
@@ -47,3 +47,11 @@ jobs:
         run: |
           git show "origin/$GITHUB_BASE_REF:ci/update_comment.py" > "$RUNNER_TEMP/update_comment.py"
           python3 "$RUNNER_TEMP/update_comment.py" github "$GITHUB_API_URL" "$GITHUB_REPOSITORY" "$NUMBER" "$RUNNER_TEMP/comment.md" --author 'github-actions[bot]'
+      - name: Gate on the team's plan
+        # It posts nothing. Set the variable once interlock.yaml names your plans, and start this job after they are made.
+        env:
+          PLANNED_FOLDERS: ${{ vars.PLANNED_FOLDERS }} # such as: terraform modules
+        run: |
+          if [ -n "$PLANNED_FOLDERS" ] && ! git diff --quiet "origin/$GITHUB_BASE_REF...HEAD" -- $PLANNED_FOLDERS; then
+            interlock review "origin/$GITHUB_BASE_REF..HEAD" --fail-on review
+          fi

@@ -20,8 +20,14 @@ interlock-review:
     - git fetch --quiet origin "+refs/heads/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME:refs/remotes/$BASE"
     - FOLDER=$(mktemp -d)
     - STATUS=0
-    - interlock review "$BASE..HEAD" --code-only --markdown --fail-on review --advice --advice-cache .interlock-advice > "$FOLDER/comment.md" || STATUS=$?
+    - interlock review "$BASE..HEAD" --code-only --markdown --fail-on danger --advice --advice-cache .interlock-advice > "$FOLDER/comment.md" || STATUS=$?
     - SCRIPT=$FOLDER/update_comment.py
     - git show "$BASE:ci/update_comment.py" > "$SCRIPT"
     - python3 "$SCRIPT" gitlab "$CI_API_V4_URL" "$CI_MERGE_REQUEST_PROJECT_ID" "$CI_MERGE_REQUEST_IID" "$FOLDER/comment.md"
+    # The gate on the team's plan posts nothing. Set PLANNED_FOLDERS, such as "terraform modules", once
+    # interlock.yaml names your plans, and start this job after they are made.
+    - |
+      if [ -n "$PLANNED_FOLDERS" ] && ! git diff --quiet "$BASE...HEAD" -- $PLANNED_FOLDERS; then
+        interlock review "$BASE..HEAD" --fail-on review
+      fi
     - exit "$STATUS"

@@ -2,11 +2,13 @@
 
 `CASES` is a YAML file. `repositories` gives each name a `clone` and a `settings` file. Each of `commits` has a `set`,
 a `repository`, a `commit`, and `missing_upstream` if a package could not be had. The set `broken` also names a `fault`.
+`settings` is optional. A commit of another set counts as harmless, unless it names a `fault` too.
 """
 
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import statistics
 import subprocess  # noqa: TID251 - the CPU time of the program is read before it is reaped
@@ -25,9 +27,12 @@ from evals.install.lab import at_most, measured
 from evals.lab.programs import this_interlock
 from evals.result import current_result
 from interlock.core.strict_model import StrictModel
+from interlock.tools.drafts.review.gate import match_change_conditions
+from interlock.tools.drafts.review.markdown import render_change_markdown
 from interlock.tools.drafts.review.report import ChangeReview
 
 _BROKEN_SET = "broken"
+_RECIPE_FILE = Path(__file__).parents[2] / "deploy/ci/github-actions.yaml"
 _LATE_TEXT = "the time limit was reached"
 _FILE = click.Path(exists=True, dir_okay=False, resolve_path=True, path_type=Path)
 
@@ -48,9 +53,10 @@ class Outcome(StrictModel):
 class _Case:
     name: str
     clone: Path
-    settings: Path
+    settings: Path | None
     commit: str
     lacks_upstream: bool
+    is_broken: bool
 
 
 @click.command()
@@ -79,7 +85,11 @@ def main(cases_file: Path, out: Path, set_name: str, peer: Path | None, unseen: 
     grades = yaml.safe_load(grades_file.read_text()) if grades_file.exists() else {}
     current_result().cases = set_name
     current_result().unseen = unseen
-    figures = [*_count_outcomes(cases, outcomes, set_name), *_count_grades(cases, grades, set_name)]
+    figures = [
+        *_count_outcomes(cases, outcomes, set_name),
+        *_count_recipe_results(cases, outcomes),
+        *_count_grades(cases, grades, set_name),
+    ]
     report(figures)
 
 
@@ -91,16 +101,19 @@ def _iter_cases(cases_file: Path, set_name: str) -> Iterator[_Case]:
             yield _Case(
                 name=f"{entry['repository']}-{str(entry['commit'])[:10]}",
                 clone=cases_file.parent / repository["clone"],
-                settings=cases_file.parent / repository["settings"],
+                settings=cases_file.parent / repository["settings"] if "settings" in repository else None,
                 commit=entry["commit"],
                 lacks_upstream=bool(entry.get("missing_upstream")),
+                is_broken=set_name == _BROKEN_SET or bool(entry.get("fault")),
             )
 
 
 def _review_commit(case: _Case, out: Path, peer: Path | None) -> None:
     """With a peer, review twice: the second time, the packages are cached and nothing else is."""
     arguments = ["review", f"{case.commit}^..{case.commit}", "--json"]
-    command = [str(this_interlock()), *arguments, "--code-only", "--config", str(case.settings)]
+    command = [str(this_interlock()), *arguments, "--code-only"]
+    if case.settings:
+        command += ["--config", str(case.settings)]
     for _ in range(2 if peer else 1):
         output, errors, seconds = _run_program(command, case.clone, out / "cache")
     peer_seconds = _run_program([str(peer), *arguments], case.clone, out / "cache")[2] if peer else None
@@ -108,6 +121,8 @@ def _review_commit(case: _Case, out: Path, peer: Path | None) -> None:
     outcome = Outcome(review=review, seconds=seconds, peer_seconds=peer_seconds)
     (out / f"{case.name}.json").write_text(outcome.model_dump_json())
     (out / f"{case.name}.txt").write_text("\n".join(review.iter_lines()) + "\n" if review else errors)
+    if review:
+        (out / f"{case.name}.md").write_text(render_change_markdown(review))
     verdict = review.verdict if review else "no review"
     click.echo(
         f"{case.name}: {verdict}, {'rendered' if outcome.is_rendered else 'with gaps'}, {seconds:.1f} s"
@@ -160,6 +175,31 @@ def _count_outcomes(
         ratio = statistics.median(own_times) / statistics.median(peer_times)
         yield at_most("median CPU beside the peer's", ratio, 0.5, "times")
         yield measured("measured beside the peer", len(pairs), unit)
+
+
+def _count_recipe_results(cases: Sequence[_Case], outcomes: Mapping[str, Outcome]) -> Iterator[Figure]:
+    """Apply the gate of the shipped recipe's first step. The comments have no second opinion."""
+    conditions = re.findall(r"--markdown --fail-on (\S+)", _RECIPE_FILE.read_text())
+    failed_cases = []
+    for case in cases:
+        review = outcomes[case.name].review
+        has_failed = review is None or bool(match_change_conditions(review, conditions))
+        if has_failed:
+            failed_cases.append(case)
+        if has_failed or case.is_broken:
+            label = "broken" if case.is_broken else "harmless"
+            click.echo(f"{case.name} ({label}): {'fails' if has_failed else 'passes'} the recipe")
+    if harmless_count := sum(not case.is_broken for case in cases):
+        failed_count = sum(not case.is_broken for case in failed_cases)
+        yield at_most(
+            "harmless, and fails the recipe", failed_count, 0.1 * len(cases), f"of {harmless_count}"
+        )
+    if broken_count := sum(case.is_broken for case in cases):
+        failed_count = sum(case.is_broken for case in failed_cases)
+        yield measured("broken, and fails the recipe", failed_count, f"of {broken_count}")
+    comments = [render_change_markdown(outcome.review) for outcome in outcomes.values() if outcome.review]
+    if lengths := [len(comment.partition("<details>")[0]) for comment in comments]:
+        yield at_most("median comment outside its fold", statistics.median(lengths), 500, "characters")
 
 
 def _count_grades(cases: Sequence[_Case], grades: Mapping[str, Any], set_name: str) -> Iterator[Figure]:

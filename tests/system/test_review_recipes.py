@@ -15,7 +15,7 @@ from tests.fakes.comment_server import TOKEN, CommentServer
 from tests.fakes.http_service import served
 from tests.support.git_files import commit_files, run_git
 from tests.support.preloaded.program import find_preloaded_program
-from tests.tools.drafts.review_shop import MANIFESTS
+from tests.tools.drafts.review_shop import MANIFESTS, TERRAFORM
 
 pytestmark = pytest.mark.system
 RECIPES = Path(__file__).parents[2] / "deploy/ci"
@@ -79,7 +79,7 @@ def test_a_recipe_passes_a_harmless_change_fails_a_harmful_one_and_keeps_one_com
     outcomes = []
     with served(server.answer_request) as url:
         environment = build_job_environment(tmp_path, url)
-        for edit in (("api:1", "api:2"), ("api, tier: back", "api")):
+        for edit in (("api:1", "api:2"), ("targetPort: http", "targetPort: web")):
             commit_files(clone, {"prod/api.yaml": MANIFESTS.replace(*edit)})
             codes = [
                 subprocess.run(["sh", "-ec", step], cwd=clone, env=environment, check=False).returncode
@@ -90,9 +90,23 @@ def test_a_recipe_passes_a_harmless_change_fails_a_harmful_one_and_keeps_one_com
             )
     assert outcomes == [
         (0, ["### Interlock review: pass, on the code alone"]),
-        (5, ["### Interlock review: review, on the code alone"]),
+        (5, ["### Interlock review: 1 stop (rules: stop, on the code alone)"]),
     ]
     assert all(comment["body"].endswith("not ours") for comment in server.comments[:120])
+
+
+@pytest.mark.parametrize("list_steps", [list_github_steps, list_jenkins_steps])
+def test_the_last_step_demands_a_plan_only_for_the_planned_folders(tmp_path, list_steps):
+    clone = tmp_path / "clone"
+    commit_files(clone, {"cloud/main.tf": TERRAFORM})
+    run_git(clone, "update-ref", "refs/remotes/origin/main", "HEAD")
+    commit_files(clone, {"cloud/main.tf": TERRAFORM.replace("50", "60")})
+    codes = []
+    for folders in ("", "dns", "dns cloud"):
+        environment = build_job_environment(tmp_path, "") | {"PLANNED_FOLDERS": folders}
+        step = subprocess.run(["sh", "-ec", list_steps()[-1]], cwd=clone, env=environment, check=False)
+        codes.append(step.returncode)
+    assert codes == [0, 0, 5]
 
 
 def test_a_job_that_fails_before_the_review_posts_no_file_of_the_pull_request(tmp_path):
