@@ -23,6 +23,7 @@ class PlanRun:
     workflow: str = WORKFLOW
     event: str = "pull_request"
     head_repository: str = REPOSITORY
+    is_archived: bool = True
 
 
 class PlanPipelines(Service):
@@ -46,8 +47,8 @@ class PlanPipelines(Service):
             case ["jobs", number, "artifacts", "plan.json"] | ["runs", number, "plan", "json-output"]:
                 return Reply(307, headers={"location": f"{self.url}/storage/json/{number}?sig=1"})
             case ["storage", kind, number] if "authorization" not in request.headers:
-                plan = self.runs[int(number)].plan
-                return Reply(200, _zip_plan(plan) if kind == "zip" else plan)
+                run = self.runs[int(number)]
+                return Reply(200, _zip_plan(run.plan) if kind == "zip" and run.is_archived else run.plan)
             case steps:
                 for describe in (self._describe_github, self._describe_gitlab, self._describe_hcp):
                     if (document := describe(steps)) is not None:

@@ -24,6 +24,7 @@ from interlock.tools.terraform.pipeline.model import PlanFile, PlannedCommit, Pl
 from interlock.tools.terraform.settings import PipelineSettings
 
 _MAX_RECORDS = 500
+_ZIP_SIGNATURE = b"PK"
 _CHECKOUT_EVENTS = ("push", "pull_request", "merge_group", "workflow_dispatch", "schedule")
 """After other events, a workflow often checks out another commit than the one that its run names."""
 _GITLAB_STORAGE_HOSTS = (
@@ -164,6 +165,9 @@ def _select_newest_record(records: Sequence[JsonView], name: str) -> JsonView | 
 
 
 def _extract_file(content: bytes, name: str) -> bytes:
+    """GitHub serves an artifact that was uploaded with `archive: false` as the file itself."""
+    if not content.startswith(_ZIP_SIGNATURE):
+        return content
     try:
         with open_zip(io.BytesIO(content)) as archive, archive.open(name) as file:
             plan = file.read(MAX_RESPONSE_BYTES + 1)
