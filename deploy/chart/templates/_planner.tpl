@@ -71,11 +71,32 @@ binary: {{ ternary "terraform" "tofu" $plansItself }}
 {{- end }}
 {{- end }}
 
-{{/* The planner's interlock.yaml. Modules and rules are the chat's business, and their settings name the chat's files. */}}
+{{/* The planner's interlock.yaml. Modules are the chat's business, and their settings name the chat's files. */}}
 {{- define "interlock.plannerSettings" -}}
-{{- $terraform := omit (include "interlock.settings" (list . "chat") | fromYaml).terraform "module_sources" "rules" -}}
+{{- $terraform := omit (include "interlock.settings" (list . "chat") | fromYaml).terraform "module_sources" -}}
 {{- $_ := unset $terraform.planner "url" -}}
 {{ dict "terraform" $terraform | toYaml }}
+{{- end }}
+
+{{/* The chat's mounts of ConfigMaps that hold `terraform.rules`, with their volumes. Only the planner sees a plan's secret values. */}}
+{{- define "interlock.plannerRules" -}}
+{{- $rules := (include "interlock.plannerSettings" . | fromYaml).terraform.rules | default "" -}}
+{{- $ownPaths := list -}}
+{{- range .Values.planner.extra.volumeMounts }}{{ $ownPaths = append $ownPaths (clean .mountPath) }}{{ end -}}
+{{- $mounts := list }}{{ $volumes := dict -}}
+{{- range $mount := .Values.extra.volumeMounts -}}
+{{- $folder := printf "%s/" (clean $rules) }}{{ $mounted := printf "%s/" (clean $mount.mountPath) -}}
+{{- if and $rules (or (hasPrefix $mounted $folder) (hasPrefix $folder $mounted)) (not (has (clean $mount.mountPath) $ownPaths)) -}}
+{{- range $index, $volume := $.Values.extra.volumes -}}
+{{- if and (eq $volume.name $mount.name) $volume.configMap -}}
+{{- $name := printf "team-rules-%d" $index -}}
+{{- $mounts = append $mounts (merge (dict "name" $name "readOnly" true) $mount) -}}
+{{- $_ := set $volumes $name (dict "name" $name "configMap" $volume.configMap) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{ dict "mounts" $mounts "volumes" $volumes | toYaml }}
 {{- end }}
 
 {{- define "interlock.plannerKey" -}}

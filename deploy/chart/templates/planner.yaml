@@ -4,6 +4,7 @@
 {{- $planner := .Values.planner }}
 {{- $settings := include "interlock.plannerSettings" . }}
 {{- $terraform := ($settings | fromYaml).terraform }}
+{{- $rules := include "interlock.plannerRules" . | fromYaml }}
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- include "interlock.metadata" $this | nindent 2 }}
@@ -56,6 +57,9 @@ spec:
           livenessProbe: {httpGet: {path: /healthz, port: http}, periodSeconds: 20, timeoutSeconds: 10, failureThreshold: 6}
           {{- include "interlock.plannerContainer" . | nindent 10 }}
             - {name: providers, mountPath: {{ quote $terraform.mirror }}, readOnly: true}
+            {{- range $rules.mounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - {name: settings, configMap: {name: {{ .Release.Name }}-planner}}
         - name: secrets
@@ -68,6 +72,9 @@ spec:
         - {name: ca, configMap: {name: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}}
         {{- end }}
         - {{ merge (dict "name" "providers") ($planner.providerVolume | default (dict "emptyDir" dict)) | toJson }}
+        {{- range $rules.volumes }}
+        - {{ toJson . }}
+        {{- end }}
         {{- with $planner.extra.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
 ---
 # Headless, so that the chat sees each replica and can choose a free one. After its handshake the port does not speak HTTP.

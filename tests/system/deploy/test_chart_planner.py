@@ -67,6 +67,28 @@ def test_the_planner_gets_one_key_and_nothing_of_the_chat() -> None:
         assert text not in json.dumps(planner_objects)
 
 
+def test_the_planner_gets_the_rules_of_the_team_and_no_other_volume_of_the_chat() -> None:
+    extra = {
+        "volumes": [
+            {"name": "rules", "configMap": {"name": "terraform-rules"}},
+            {"name": "other", "configMap": {"name": "planted"}},
+            {"name": "secret", "secret": {"secretName": "planted"}},
+        ],
+        "volumeMounts": [
+            {"name": "rules", "mountPath": "/rules"},
+            {"name": "other", "mountPath": "/rules-of-others"},
+            {"name": "secret", "mountPath": "/rules/secret"},
+        ],
+    }
+    release = render_release(build_values(extra=extra, settings={"terraform": {"rules": "/rules"}}))
+    pod = release.pods()["planner"]
+    mounts = {mount["mountPath"]: mount["name"] for mount in pod["containers"][0]["volumeMounts"]}
+    volumes = {volume["name"]: volume for volume in pod["volumes"]}
+    assert read_terraform_settings(release, "planner").rules == "/rules"
+    assert volumes[mounts["/rules"]]["configMap"] == {"name": "terraform-rules"}
+    assert "planted" not in json.dumps(pod)
+
+
 def test_only_the_planner_mounts_the_secret_of_a_variable() -> None:
     variables = {"db_password": {"secret": "planted", "secretKey": "db"}, "token": {"secret": "planted"}}
     workspaces = {"staging": {"repository": "infra", "secretVariables": variables}}

@@ -13,6 +13,7 @@ from interlock.core.errors import BadInput
 from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.review.assemble import review_plan
 from interlock.tools.terraform.review.model import Review
+from interlock.tools.terraform.review.team_rules import hash_team_rules
 from tests.tools.terraform.planned import change
 
 SECRET = "Kq7-horse-battery"
@@ -85,3 +86,11 @@ def test_a_folder_without_rules_is_refused(tmp_path: Path) -> None:
     document = read_plan(io.BytesIO(b'{"format_version": "1.2", "resource_changes": []}'), "the plan")
     with pytest.raises(BadInput, match="holds no rules"):
         review_plan(document, rules_folder=tmp_path)
+
+
+def test_a_mounted_config_map_holds_the_same_rules_as_a_plain_folder(tmp_path: Path) -> None:
+    version_folder = tmp_path / "..2026_03_02"
+    version_folder.mkdir()
+    (version_folder / "rules.rego").write_text(OLD, encoding="utf-8")
+    (tmp_path / "rules.rego").symlink_to(version_folder / "rules.rego")
+    assert hash_team_rules(tmp_path) == hash_team_rules(version_folder)

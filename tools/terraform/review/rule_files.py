@@ -12,9 +12,11 @@ from interlock.core.process.confined_calls import delegate_to_parent
 
 @delegate_to_parent
 def read_team_rules(folder: Path) -> dict[str, str]:
-    files = sorted(
-        path for path in folder.rglob("*.rego") if path.is_file() and not path.name.endswith("_test.rego")
+    """A mounted ConfigMap holds each file a second time, in a folder whose name starts with two dots."""
+    paths = (
+        path for path in folder.rglob("*.rego") if not path.relative_to(folder).parts[0].startswith("..")
     )
+    files = sorted(path for path in paths if path.is_file() and not path.name.endswith("_test.rego"))
     if not files:
         raise BadInput(
             f"{folder} holds no rules",
