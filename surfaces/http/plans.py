@@ -5,7 +5,7 @@ Threat: a plan contains secrets in plain text, and a forged plan would mislead r
 Mechanism: the caller needs a token with the scope `plans` and must be a principal that the workspace names.
 Both are checked before the body is read. The plan is reviewed in memory.
 
-Guarantee: only the redacted review is stored, in the same transaction as its audit record.
+Guarantee: only the redacted review and an outline without secrets are stored, in the same transaction as their audit record.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.text.wording import parse_time_or_none
 from interlock.surfaces.auth.authn import Authenticator, Caller
 from interlock.surfaces.auth.security_middleware import MAX_PLAN_BYTES, PLANS_PATH
-from interlock.tools.terraform.pipeline.model import list_plan_blocks
+from interlock.tools.terraform.pipeline.outline import list_plan_outlines
 from interlock.tools.terraform.plan.document import PlanDocument, read_plan
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review.posted_plans import PlanOrigin, PostedPlan, store_posted_plan
@@ -98,7 +98,7 @@ class PlansApi:
             planned_at=min(parse_time_or_none(review.created) or now, now),
             review=review,
             posted_by=caller.principal.id,
-            root_blocks=tuple(map(runtime.redactor.clean_text, list_plan_blocks(document))),
+            outlines=list_plan_outlines(document),
             rules_digest=hash_team_rules(Path(self._settings.rules)) if self._settings.rules else "",
         )
         with runtime.store.write() as connection:

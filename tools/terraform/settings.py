@@ -231,7 +231,8 @@ class PipelineSettings(LazyModel):
         "any other workflow adds findings, but closes no gap.",
     )
     hcp_runs: bool = Field(
-        default=False, description="Read the plans from the runs of the `cloud` or `remote` backend."
+        default=False,
+        description="Read the plans from the runs of the `cloud` or `remote` backend. Its token needs admin access to the workspace, and so can also apply.",
     )
 
 

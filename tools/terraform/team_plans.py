@@ -1,14 +1,14 @@
 """Finds and reviews the plans that a team made of exactly one commit.
 
 Threat: the author of a change shapes its plan, or an older harmless plan stands in for it.
-Mechanism: each route ties a plan to its commit and its producer. A route that fails is reported, never skipped.
+Mechanism: each route ties a plan to its commit and its producer, and a review compares it with the change. A route that fails is reported, never skipped.
 Guarantee: drafts and the approvals side do not call this module, so such a plan never lowers a quorum.
 """
 
 from __future__ import annotations
 
 import io
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
@@ -24,8 +24,8 @@ from interlock.tools.terraform.pipeline.model import (
     PlannedCommit,
     PlanProducer,
     TeamPlan,
-    list_plan_blocks,
 )
+from interlock.tools.terraform.pipeline.outline import PlanOutline, list_plan_outlines
 from interlock.tools.terraform.plan.document import PlanDocument, read_plan, read_plan_file
 from interlock.tools.terraform.review.assemble import review_with_team_files
 from interlock.tools.terraform.review.model import Review
@@ -37,6 +37,8 @@ from interlock.tools.terraform.workspaces import Workspaces
 
 if TYPE_CHECKING:
     from interlock.tools.terraform.review.posted_plans import PlanOrigin
+
+_NO_OUTLINE_DOUBT = "an older release stored it without what a comparison needs, so post it again"
 
 
 @dataclass
@@ -57,6 +59,8 @@ class TeamPlans:
     list_repositories: Callable[[], Iterable[str]] = tuple
     """Lists the repositories of the knowledge sources."""
     clone_root: Path | None = None
+    find_doubt: Callable[[Sequence[PlanOutline]], str] | None = None
+    """Says why a plan does not agree with the change. Only a review has the change to compare it with."""
 
     def describe_unknown_repository(self, place: StatePlace) -> str:
         """Name the fix if a workspace's `pipeline.repository` matches no source, or return ''."""
@@ -113,7 +117,9 @@ class TeamPlans:
                 producer = PlanProducer(plan.posted_by or " or ".join(posters), plan.planned_at, is_named)
                 is_outdated = rules_folder and plan.rules_digest != hash_team_rules(rules_folder)
                 doubt = "terraform.rules have changed since, so post it again" if is_outdated else ""
-                yield TeamPlan(producer, plan.review, plan.root_blocks, doubt)
+                if self.find_doubt and not doubt:
+                    doubt = self.find_doubt(plan.outlines) if plan.outlines else _NO_OUTLINE_DOUBT
+                yield TeamPlan(producer, plan.review, doubt)
 
     def _is_wanted_commit(self, origin: PlanOrigin) -> bool:
         if not origin.commit:
@@ -130,7 +136,7 @@ class TeamPlans:
             document = read_plan_file(path)
             review = self._review_document(name, document)
             producer = PlanProducer(f"whoever saved {Path(pattern).name}", parse_time_or_none(review.created))
-            yield TeamPlan(producer, review, list_plan_blocks(document))
+            yield TeamPlan(producer, review, self._compare_document(document))
 
     def _iter_artifacts(self, name: str) -> Iterator[TeamPlan]:
         settings = self.workspaces.settings.workspaces[name].pipeline
@@ -152,7 +158,12 @@ class TeamPlans:
     def _review_files(self, name: str, files: Iterable[PlanFile]) -> Iterator[TeamPlan]:
         for file in files:
             document = read_plan(io.BytesIO(file.content), "the pipeline's plan")
-            yield TeamPlan(file.producer, self._review_document(name, document), list_plan_blocks(document))
+            yield TeamPlan(
+                file.producer, self._review_document(name, document), self._compare_document(document)
+            )
+
+    def _compare_document(self, document: PlanDocument) -> str:
+        return self.find_doubt(list_plan_outlines(document)) if self.find_doubt else ""
 
     def _review_document(self, name: str, document: PlanDocument) -> Review:
         """The workspace's folder supplies only the acceptances, because its code may be of another commit."""

@@ -19,7 +19,9 @@ RULE = 'package main\n\ndeny contains "frozen" if input.%s\n'
 
 @pytest.fixture
 def review_change(interlock, tmp_path, monkeypatch):
-    def read_verdict(edit, prod_plan, *, prod_folder="tf/app", base_files=(), later_files=()):
+    def read_verdict(
+        edit, prod_plan, *, dev_plan=HARMLESS_PLAN, prod_folder="tf/app", base_files=(), later_files=()
+    ):
         workspaces = {name: {"plan": f"{tmp_path}/{name}-{{commit}}.json"} for name in ("dev", "prod")}
         for name, folder in (("dev", "tf/app"), ("prod", prod_folder)):
             if folder:
@@ -34,7 +36,7 @@ def review_change(interlock, tmp_path, monkeypatch):
             commit_files(clone, later_files)
         run_git(clone, "switch", "-q", "change")
         commit_files(clone, edit)
-        for name, plan in (("dev", HARMLESS_PLAN), ("prod", prod_plan)):
+        for name, plan in (("dev", dev_plan), ("prod", prod_plan)):
             if plan:
                 (tmp_path / f"{name}-{repository_of(clone).commit}.json").write_bytes(plan)
         monkeypatch.chdir(clone)
@@ -63,9 +65,12 @@ def test_an_old_branch_meets_the_newest_rules(review_change):
     assert review_change(EDIT, HARMLESS_PLAN, later_files={"rules/a.rego": RULE % "format_version"}) == "stop"
 
 
-def test_a_deletion_that_no_plan_shows_needs_a_person(review_change):
+@pytest.mark.parametrize(("planned_name", "verdict"), [(b"orders", "stop"), (b"users", "review")])
+def test_a_deletion_is_milder_only_if_the_state_lacks_its_resource(review_change, planned_name, verdict):
     edit = {"tf/app/main.tf": (CODE % "a").replace("tags", "count = 0\n  tags")}
-    assert review_change(edit, HARMLESS_PLAN) == "review"
+    base_files = {"tf/app/users.tf": (CODE % "a").replace("orders", "users")}
+    plan = HARMLESS_PLAN.replace(b"orders", planned_name)
+    assert review_change(edit, plan, dev_plan=plan, base_files=base_files) == verdict
 
 
 def test_an_acceptance_applies_to_a_workspace_without_code(review_change):

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import io
 import random
 from contextlib import contextmanager
-from datetime import datetime
 
 import pytest
 
@@ -18,13 +16,10 @@ from interlock.index.git import repository_of
 from interlock.tools.drafts.report import DraftReport
 from interlock.tools.drafts.review.report import ChangeReview
 from interlock.tools.platforms.shapes import PullRequest
-from interlock.tools.terraform.plan.document import read_plan
-from interlock.tools.terraform.review.assemble import review_plan
-from interlock.tools.terraform.review.posted_plans import PlanOrigin, PostedPlan, store_posted_plan
-from tests.fakes.plan_pipelines import CREATED_AT, REPOSITORY, TRIAL_MERGE, WORKFLOW, PlanPipelines, PlanRun
+from tests.fakes.plan_pipelines import REPOSITORY, TRIAL_MERGE, WORKFLOW, PlanPipelines, PlanRun
 from tests.support.database.migrated import migrated
 from tests.support.git_files import commit_files, run_git
-from tests.support.team_plans import CODE, HARMFUL_PLAN, HARMLESS_PLAN, STATE_VALUE, build_plan
+from tests.support.team_plans import CODE, HARMFUL_PLAN, HARMLESS_PLAN, STATE_VALUE, build_plan, post_plan
 from tests.tools.drafts.conftest import build_edit
 from tests.tools.terraform.runs import terraform
 
@@ -82,21 +77,10 @@ def open_team(clone, server, tmp_path_factory):
             for run in runs:
                 (scratch / f"ben-{run.workspace}-{run.commit}.json").write_bytes(run.plan)
                 if route == "posted":
-                    post_plan(runtime, run)
+                    post_plan(runtime, run.workspace, run.commit, run.plan)
             yield runtime
 
     return open_runtime
-
-
-def post_plan(runtime, run):
-    plan = PostedPlan(
-        origin=PlanOrigin(repository=REPOSITORY, commit=run.commit, pull_request=7),
-        planned_at=datetime.fromisoformat(CREATED_AT),
-        review=review_plan(read_plan(io.BytesIO(run.plan), "the plan")),
-        posted_by="svc:ben",
-    )
-    with runtime.store.write() as connection:
-        store_posted_plan(connection, run.workspace, plan, plan.planned_at)
 
 
 def review_pull_request(runtime):
@@ -141,6 +125,19 @@ def test_a_plan_of_an_older_commit_is_not_used(open_team, server, route):
         assert "pass" not in " ".join(list_thread_texts(runtime, server.head))
         with pytest.raises(NotFound, match=server.head[:10]):
             ask_for_plan(runtime)
+
+
+@pytest.mark.parametrize("route", ROUTES)
+def test_a_plan_that_disagrees_with_the_change_closes_no_gap_by_any_route(open_team, server, route):
+    with open_team(route, [PlanRun("prod", server.head, build_plan("create"))]) as runtime:
+        review = review_pull_request(runtime)
+    assert review.verdict == "incomplete"
+    assert "which the base already has" in str(list(review.iter_lines()))
+
+
+def test_an_artifact_that_is_no_archive_is_the_plan_itself(open_team, server):
+    with open_team("github", [PlanRun("prod", server.head, HARMFUL_PLAN, is_archived=False)]) as runtime:
+        assert ask_for_plan(runtime).data["review"]["verdict"] == "stop"
 
 
 def test_a_posted_plan_of_the_trial_merge_counts_for_the_head(open_team):

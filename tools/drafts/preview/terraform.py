@@ -5,8 +5,8 @@ Guarantee: a root counts as planned only if every configured state of it is.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from posixpath import basename, dirname
@@ -15,20 +15,20 @@ from typing import TYPE_CHECKING
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.drafts.preview import PreviewWarning, TerraformCheck, UnitEffect
 from interlock.core.errors import InterlockError
-from interlock.core.formats.file_tree import join_repository_path, list_folder_files
+from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
 from interlock.core.hcl.module_files import list_variable_files
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.preview.differences import get_block_address
 from interlock.tools.drafts.preview.inert_files import TERRAFORM_LOCK_NAME
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
+from interlock.tools.drafts.preview.terraform_agreement import RenderedChange
 from interlock.tools.drafts.preview.terraform_runs import ChangedWorkspace, ChangeRunner, get_run_folder
 from interlock.tools.drafts.preview.terraform_states import (
     StateOutcome,
-    list_root_blocks,
     merge_state_outcomes,
 )
-from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.preview.units import UnitComparison, compare_unit
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, SHARED_NAMES
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
@@ -80,7 +80,7 @@ class TerraformChecker:
         outcomes = [
             StateOutcome(name, name if shows_names else unit.pair.target.environment) for name in names
         ]
-        check = self._check_states(unit, outcomes)
+        check = self._check_states(unit, outcomes, unit)
         if places and not names:
             notes = ("no plan: no workspace has the `var_files` of this environment", *check.notes)
             return check.model_copy(update={"notes": notes})
@@ -101,7 +101,8 @@ class TerraformChecker:
                 roots = (pair.target for pair in pairs if pair.target.deployer in TERRAFORM_DEPLOYERS)
                 is_rendered = any(self._matches_target(place, root) for root in roots)
                 if unit.terraform and not is_rendered:
-                    check = self._check_states(unit, [StateOutcome(place.name, place.name)])
+                    outcome = StateOutcome(place.name, place.name)
+                    check = self._check_states(unit, [outcome], self._render_state(place, unit))
                     yield self._build_state_effect(place, unit.pair.target.unit, check)
                 else:
                     yield from self._iter_unexpected_harms(place, unit.pair.target.unit)
@@ -220,14 +221,40 @@ class TerraformChecker:
         self.other_findings += check.findings
         return UnitEffect(environment=place.name, unit=unit_name, deployer="terraform", terraform=check)
 
-    def _check_states(self, unit: UnitComparison, outcomes: Sequence[StateOutcome]) -> TerraformCheck:
-        """Plan beside the team too, because the author of a change can shape the team's plan."""
+    def _render_state(self, place: StatePlace, unit: UnitComparison) -> UnitComparison:
+        """Render a root again with the variable files of a state that has no unit, to compare the team's plan."""
+
+        def replace_variable_files(target: Target | None, files: Files) -> Target | None:
+            if not isinstance(target, TerraformRoot):
+                return target
+            folder = get_run_folder(target)
+            own_paths = (join_repository_path(folder, path) for path in place.var_files)
+            paths = (*list_variable_files(files, folder), *(path for path in own_paths if path in files))
+            return replace(target, variable_files=paths, paths=target.paths.union(paths))
+
+        if not self.team_plans:
+            return unit
+        before = replace_variable_files(unit.pair.before, self.tree.base.files)
+        after = replace_variable_files(unit.pair.after, self.tree.head.files)
+        return compare_unit(self.tree, replace(unit.pair, before=before, after=after), ())
+
+    def _check_states(
+        self, unit: UnitComparison, outcomes: Sequence[StateOutcome], rendering: UnitComparison
+    ) -> TerraformCheck:
+        """Plan beside the team too, because the author of a change can shape the team's plan.
+
+        `rendering` is the unit with the variable files of these states.
+        """
         validation = None
         target = unit.pair.after
         for outcome in outcomes:
-            is_permitted = self._read_team_plans(
-                outcome, list_root_blocks(unit.before) | list_root_blocks(unit.after)
+            change = RenderedChange(
+                rendering.before,
+                rendering.after,
+                moves=rendering.moves,
+                can_override_defaults=len(outcomes) > 1 or self._has_unrendered_variables(outcome.name),
             )
+            is_permitted = self._read_team_plans(outcome, change)
             if is_permitted and target and (changed := self._open_workspace(unit, outcome)):
                 validation = validation or self._runner.validate_root(target, changed)
                 if validation.is_valid:
@@ -236,11 +263,16 @@ class TerraformChecker:
             validation = self._runner.validate_root(target, None)
         return self._merge_outcomes(validation or TerraformCheck(), outcomes)
 
+    def _has_unrendered_variables(self, name: str) -> bool:
+        settings = self.workspaces.settings.workspaces[name]
+        has_hcp_variables = bool(settings.pipeline and settings.pipeline.hcp_runs)
+        return has_hcp_variables or any(key.startswith("TF_VAR_") for key in settings.environment)
+
     def _merge_outcomes(self, validation: TerraformCheck, outcomes: Sequence[StateOutcome]) -> TerraformCheck:
         check = merge_state_outcomes(validation, outcomes)
         return check.model_copy(update={"notes": tuple(map(self.redact, check.notes))})
 
-    def _read_team_plans(self, outcome: StateOutcome, root_blocks: Collection[str] = ()) -> bool:
+    def _read_team_plans(self, outcome: StateOutcome, change: RenderedChange | None = None) -> bool:
         """Return whether the asker may read the workspace."""
         self._outcomes[outcome.name] = outcome
         try:
@@ -249,7 +281,7 @@ class TerraformChecker:
             outcome.own_problem = error.message
             return False
         if self.team_plans and self.team_plans.wanted.commit:
-            outcome.add_team_plans(self.team_plans, root_blocks)
+            outcome.add_team_plans(self.team_plans, change or RenderedChange())
         return True
 
     def _open_workspace(self, unit: UnitComparison, outcome: StateOutcome) -> ChangedWorkspace | None:
@@ -335,9 +367,14 @@ class TerraformChecker:
 
     @cached_property
     def _runner(self) -> ChangeRunner:
-        is_review = self.team_plans is not None
         return ChangeRunner(
-            self.tree, self.changes, self.workspaces, self.permit, self.redact, is_review=is_review
+            self.tree,
+            self.changes,
+            self.workspaces,
+            self.permit,
+            self.redact,
+            is_review=self.team_plans is not None,
+            is_committed=bool(self.team_plans and self.team_plans.wanted.commit),
         )
 
 

@@ -310,4 +310,5 @@ def _join_module(
         origins={**evaluation.origins, **module.origins},
         chart_calls={**evaluation.chart_calls, **module.chart_calls},
         provider_scopes={**evaluation.provider_scopes, **module.provider_scopes},
+        ignored_paths={**evaluation.ignored_paths, **module.ignored_paths},
     )

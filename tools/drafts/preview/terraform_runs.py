@@ -11,7 +11,7 @@ import io
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from posixpath import dirname, join, normpath, relpath
+from posixpath import basename, dirname, join, normpath, relpath
 
 from interlock.core.assessment.terraform import mask_instance_keys
 from interlock.core.drafts.model import apply_hunks
@@ -35,9 +35,11 @@ from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.planner.errors import PlannerUnavailable
-from interlock.tools.terraform.run.inputs import Inputs
+from interlock.tools.terraform.run.inputs import Inputs, is_plan_input_file
 from interlock.tools.terraform.run.messages import CLOUD_ERROR_PATTERN, PREVENTED_DESTRUCTION_PATTERN
 from interlock.tools.terraform.run.model import Runner, TerraformRun
+from interlock.tools.terraform.run.protected_code import list_untracked_names
+from interlock.tools.terraform.run.providers import LOCK_FILE
 from interlock.tools.terraform.workspaces import Workspaces
 
 _MAX_REASON_CHARS = 200
@@ -70,6 +72,8 @@ class ChangeRunner:
     permit: Permit
     redact: RedactText
     is_review: bool
+    is_committed: bool = False
+    """Whether the change is a range of commits, and so has nothing of a work tree."""
     _errors_by_folder: dict[str, list[str]] = field(default_factory=dict)
 
     def has_same_code(self, name: str, unit: UnitComparison) -> bool:
@@ -91,7 +95,8 @@ class ChangeRunner:
         folder = get_run_folder(unit.pair.target)
         addresses = frozenset(package.address for package in (*unit.before.packages, *unit.after.packages))
         limited_workspaces = replace(self.workspaces, allowed_modules=addresses)
-        local_job = self.workspaces.load_local_files(name).job
+        local_workspace = self.workspaces.load_local_files(name)
+        local_job = local_workspace.job
         local_files = local_job.inputs.files
         changes = {_to_job_path(local_job, folder, change.path): change for change in self.changes}
         is_edited = any(
@@ -100,12 +105,40 @@ class ChangeRunner:
         workspaces = limited_workspaces if is_edited else self.workspaces
         workspace = workspaces.open_workspace(name, permit=self.permit)
         job = replace(workspace.job.drop_secret_environment(self.redact), refresh=False, network=None)
+        if self.is_committed:
+            job = _replace_files(
+                job, local_files, dict.fromkeys(self._list_foreign_names(local_workspace, folder))
+            )
         old_job = _replace_files(job, local_files, {path: change.before for path, change in changes.items()})
         new_job = _replace_files(job, local_files, {path: change.after for path, change in changes.items()})
         workspace = replace(workspace, job=new_job)
         if self.is_review:
             workspace = limited_workspaces.fetch_modules(workspace)
         return ChangedWorkspace(workspace, old_job)
+
+    def _list_foreign_names(self, workspace: Workspace, folder: str) -> list[str]:
+        """Return the clone's files that the commits lack: untracked ones, and code of another commit.
+
+        The lock file, downloaded modules and the `var_files` that the settings name stay.
+        """
+        job = workspace.job
+        kept_names = {
+            _to_job_path(job, folder, path) for path in {*self.tree.base.files, *self.tree.head.files}
+        }
+        kept_names.update(normpath(join(job.folder, path)) for path in job.var_files)
+        names = [
+            name
+            for name in job.inputs.files.keys() - kept_names
+            if is_plan_input_file(name) and basename(name) != LOCK_FILE
+        ]
+        foreign_names = list_untracked_names(workspace.root, names)
+        for name in {
+            *job.inputs.list_auto_loaded_files(job.folder),
+            *list_module_code_files(job.inputs.files, job.folder),
+        }:
+            if not self.tree.head.is_excluded(join(folder, basename(name))):
+                foreign_names.add(name)
+        return [name for name in names if name in foreign_names]
 
     def validate_root(self, target: Target, changed: ChangedWorkspace | None) -> TerraformCheck:
         folder = get_run_folder(target)
@@ -181,14 +214,17 @@ class ChangeRunner:
         from interlock.tools.terraform.plan.document import read_plan
         from interlock.tools.terraform.review.assemble import review_plan
 
+        lacks_state = self.is_review and not job.state_digest and bool(list_root_blocks(unit.before))
         try:
             plan = read_plan(io.BytesIO(self._create_runner().make_plan(job).document), "the plan")
-            outcome.add_review(review_plan(plan, rules_folder=self.workspaces.rules_folder))
+            outcome.add_review(
+                review_plan(plan, rules_folder=self.workspaces.rules_folder), is_doubted=lacks_state
+            )
             outcome.has_own_plan = True
         except InterlockError as error:
             _record_failed_plan(error, unit, outcome)
             return
-        if self.is_review and not job.state_digest and list_root_blocks(unit.before):
+        if lacks_state:
             outcome.has_own_plan = False
             outcome.own_problem = (
                 f"{workspace.name} has no state, so all looks new; set its `state` or `backend`"

@@ -5,8 +5,8 @@ Guarantee: a further plan or state never improves the verdict. Only actions, rul
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from interlock.core.assessment.model import ChangeFinding, sort_findings
@@ -18,6 +18,7 @@ from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.review.model import Review
 
 if TYPE_CHECKING:
+    from interlock.tools.drafts.preview.terraform_agreement import RenderedChange
     from interlock.tools.terraform.team_plans import TeamPlans
 
 
@@ -41,15 +42,20 @@ class StateOutcome:
         """Our plan is not refreshed, so it does not make up for a plan of the team that is missing."""
         return (self.has_own_plan or self.has_team_plan) and not self.team_problem
 
-    def add_review(self, review: Review) -> None:
+    def add_review(self, review: Review, *, is_doubted: bool = False) -> None:
+        """A plan without the right state or code only adds its harms, so nothing that exists is listed as new."""
         self.findings += list_plan_harms(review, self.environment)
-        self.actions += [(mask_instance_keys(change.address), change.action) for change in review.changes]
+        self.actions += [
+            (mask_instance_keys(change.address), change.action)
+            for change in review.changes
+            if not is_doubted or change.action in ("replace", "delete")
+        ]
 
-    def add_team_plans(self, team_plans: TeamPlans, root_blocks: Collection[str]) -> None:
+    def add_team_plans(self, team_plans: TeamPlans, change: RenderedChange) -> None:
         commit = team_plans.wanted.commit
-        search = team_plans.search_plans(self.name)
-        for plan in (plan.compare_with_root(root_blocks) for plan in search.plans):
-            self.add_review(plan.review)
+        search = replace(team_plans, find_doubt=change.find_doubt).search_plans(self.name)
+        for plan in search.plans:
+            self.add_review(plan.review, is_doubted=bool(plan.doubt))
             self.origins.append(f"the plan of {self.name} was {plan.describe_origin(commit)}")
             self.has_team_plan |= plan.is_sufficient
         settings = team_plans.workspaces.settings.workspaces[self.name]
@@ -57,8 +63,13 @@ class StateOutcome:
             self.has_failed_route = True
             self.team_problem = f"your team's plan of {self.name} was not read: {search.errors[0].message}"
         elif settings.has_commit_plans and not self.has_team_plan:
-            self.team_problem = (
-                f"no named producer has made a whole plan of {self.name} at commit {commit[:10]}"
+            doubts = (
+                f"your team's plan of {self.name} closes no gap: {plan.doubt}"
+                for plan in search.plans
+                if plan.doubt
+            )
+            self.team_problem = next(
+                doubts, f"no named producer has made a whole plan of {self.name} at commit {commit[:10]}"
             )
 
     def add_refused_destruction(self, address: str) -> None:

@@ -86,6 +86,8 @@ class ModuleEvaluation(Evaluation):
     origins: Mapping[tuple[str, str], Origin] = field(default_factory=dict)
     chart_calls: Mapping[str, ChartCall] = field(default_factory=dict)
     provider_scopes: Mapping[str, str] = field(default_factory=dict)
+    ignored_paths: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    """The `ignore_changes` of each instance, also of one without arguments."""
     used_outputs: frozenset[str] = frozenset()
     skipped_prefixes: tuple[str, ...] = ()
     """The local module calls that could not be evaluated."""
@@ -106,6 +108,7 @@ class _Run:
     origins: dict[str, dict[str, Origin]] = field(default_factory=dict)
     chart_calls: dict[str, ChartCall] = field(default_factory=dict)
     provider_scopes: dict[str, str] = field(default_factory=dict)
+    ignored_paths: dict[str, frozenset[str]] = field(default_factory=dict)
     faults: list[CodeFault] = field(default_factory=list)
     remote_calls: dict[str, RemoteCall] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
@@ -154,6 +157,7 @@ def evaluate_root_module(
         },
         chart_calls={name: call for name, call in run.chart_calls.items() if f"{name}." in prefixes},
         provider_scopes=run.provider_scopes,
+        ignored_paths=run.ignored_paths,
         used_outputs=frozenset(run.used_outputs),
         skipped_prefixes=tuple(run.skipped_prefixes),
         has_masked_values=run.has_masked_values,
@@ -267,6 +271,7 @@ class _ModuleInstance:
                 origins["count" if "count" in arguments else "for_each"] = instance_origin
             self._run.origins[subject] = origins
             self._run.provider_scopes[subject] = self._provider_scope + self._code.providers.get(address, "")
+            self._run.ignored_paths[subject] = self._code.ignored_paths.get(address, frozenset())
             if address.startswith(RELEASE_PREFIX):
                 release_values = own_values | self._resolve_namespace(arguments, translation, values)
                 self._add_chart_call(subject, arguments, release_values, text_inputs, translation)

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
 _LOCAL_SOURCE_PATTERN = re.compile(rb'source(?<!\wsource)\s*=\s*"(\.\.?(?:/[^"]*)?)"')
 _PROVISIONER_PATTERN = re.compile(r"provisioner[.\[]")
+_PATH_STEP_PATTERN = re.compile(r'"([^"]*)"|([A-Za-z_][\w-]*)')
 _SKIPPED_BLOCKS = frozenset({"lifecycle", "connection", "precondition"})
 REQUIREMENTS_ADDRESS = "terraform.required_providers"
 _SKIPPED_ARGUMENTS = frozenset({"depends_on", "provider", "providers"})
@@ -39,7 +40,7 @@ class Argument:
 class ModuleCode:
     """`blocks` has the arguments of resources, data sources, module calls and outputs, by address and key.
 
-    `providers` has the code with which a block chooses its providers.
+    `providers` has the code with which a block chooses its providers. `ignored_paths` has each block's `ignore_changes`.
     """
 
     folder: str
@@ -47,6 +48,7 @@ class ModuleCode:
     locals: dict[str, Argument] = field(default_factory=dict)
     blocks: dict[str, dict[str, Argument]] = field(default_factory=dict)
     providers: dict[str, str] = field(default_factory=dict)
+    ignored_paths: dict[str, frozenset[str]] = field(default_factory=dict)
     has_provider_blocks: bool = False
 
 
@@ -77,12 +79,24 @@ def read_module_code(folder: str, code_files: Files, fetched_paths: Container[st
                     for argument in _iter_arguments(path, block, "", ())
                     if path in fetched_paths or not _PROVISIONER_PATTERN.match(argument.key)
                 }
+                code.ignored_paths[address] = frozenset(_iter_ignored_paths(block))
                 if choice := block.attributes.get("provider") or block.attributes.get("providers"):
                     code.providers[address] = read_node_text(choice.expression)
             elif block.kind == "provider":
                 code.has_provider_blocks = True
         _add_provider_arguments(code, path, blocks if path in fetched_paths else ())
     return code
+
+
+def _iter_ignored_paths(block: Block) -> Iterator[str]:
+    """Yield `all`, or dotted paths without indexes: `tags["owner"]` becomes `tags.owner`."""
+    for lifecycle in block.find_nested_blocks("lifecycle"):
+        if attribute := lifecycle.attributes.get("ignore_changes"):
+            text = re.sub(r"(?<![\w:/])(?:#|//).*", "", read_node_text(attribute.expression))
+            for entry in text.split(","):
+                steps = (quoted or name for quoted, name in _PATH_STEP_PATTERN.findall(entry))
+                if path := ".".join(steps):
+                    yield path
 
 
 def _add_provider_arguments(code: ModuleCode, path: str, blocks: Iterable[Block]) -> None:

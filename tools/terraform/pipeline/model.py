@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Protocol
 
 from interlock.core.clock import format_time
 
 if TYPE_CHECKING:
-    from interlock.tools.terraform.plan.document import PlanDocument
     from interlock.tools.terraform.review.model import Review
     from interlock.tools.terraform.settings import PipelineSettings
 
@@ -51,16 +50,8 @@ class TeamPlan:
 
     producer: PlanProducer
     review: Review
-    root_blocks: Collection[str] | None = None
-    """The resources and modules at its top level, also the unchanged ones."""
     doubt: str = ""
     """Why it closes no gap, whoever made it."""
-
-    def compare_with_root(self, root_blocks: Collection[str]) -> TeamPlan:
-        """Doubt a plan that has nothing in common with the code."""
-        if self.root_blocks is not None and root_blocks and set(root_blocks).isdisjoint(self.root_blocks):
-            return replace(self, doubt="it has none of this root's resources, so it closes no gap")
-        return self
 
     @property
     def is_sufficient(self) -> bool:
@@ -74,8 +65,9 @@ class TeamPlan:
         planned_at = self.producer.planned_at
         time_text = format_time(planned_at) if planned_at else "an unknown time"
         origin = f"made of commit {commit[:10]} at {time_text} by {self.producer.title}"
-        doubt = self.doubt if self.producer.is_named else UNNAMED_PRODUCER
-        return f"{origin}; {doubt}" if doubt else origin
+        if not self.producer.is_named:
+            return f"{origin}; {UNNAMED_PRODUCER}"
+        return f"{origin}; it closes no gap: {self.doubt}" if self.doubt else origin
 
 
 class Pipelines(Protocol):
@@ -92,12 +84,6 @@ def name_root_blocks(addresses: Iterable[str]) -> set[str]:
     """Return `TYPE.NAME` or `module.NAME` for each address of a managed resource."""
     matches = map(_ROOT_BLOCK_PATTERN.match, addresses)
     return {match[0] for match in matches if match}
-
-
-def list_plan_blocks(document: PlanDocument) -> tuple[str, ...]:
-    plans = (document, *document.other_plans)
-    changes = (change for plan in plans for change in plan.root.get_children("resource_changes"))
-    return tuple(sorted(name_root_blocks(change.get_text("address") for change in changes)))
 
 
 def select_worst_plan(plans: Sequence[TeamPlan]) -> TeamPlan:

@@ -1,7 +1,7 @@
 """Stores the plans that pipelines post.
 
-Only the newest plan of each workspace and pull request is stored. Only its review is stored, never the plan
-itself.
+Only the newest plan of each workspace and pull request is stored. Only its review and its outline are stored,
+never the plan itself.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from interlock.core.store import Store
 from interlock.core.store.tables import posted_plan
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import format_name_list
+from interlock.tools.terraform.pipeline.outline import PlanOutline
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.settings import MAX_PULL_REQUEST_NUMBER
 
@@ -49,7 +50,9 @@ class PostedPlan(StrictModel):
     posted_by: str = ""
     """This and the next fields are empty in the plans that older releases stored."""
     root_blocks: tuple[str, ...] | None = None
+    """Only older releases wrote it."""
     rules_digest: str = ""
+    outlines: tuple[PlanOutline, ...] = ()
 
 
 def store_posted_plan(connection: Connection, workspace: str, plan: PostedPlan, now: datetime) -> bool:

@@ -12,7 +12,7 @@ This module does not control who may move the ref in this clone.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from posixpath import basename, dirname, join, normpath
@@ -49,6 +49,16 @@ def select_committed_inputs(
         links={name: target for name, target in inputs.links.items() if name not in unread_names},
         executables=tuple(name for name, (mode, _) in entries.items() if mode == _EXECUTABLE_MODE),
     )
+
+
+def list_untracked_names(root: Path, names: Collection[str]) -> set[str]:
+    """Return the files under `root` that neither its commit nor a submodule holds. Outside Git, there are none."""
+    repository = repository_of(root)
+    if repository is None:
+        return set()
+    entries = dict(_iter_git_tree_entries(repository, root, repository.commit))
+    submodules = tuple(f"{name}/" for name, (mode, _) in entries.items() if mode == _SUBMODULE_MODE)
+    return {name for name in names if name not in entries and not name.startswith(submodules)}
 
 
 def require_code_matches_protected_ref(root: Path, inputs: Inputs, refs: Sequence[str]) -> str:
