@@ -7,11 +7,18 @@ with the merge commit or a later one. Only the cluster of the change and its hub
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from functools import cache
 from typing import TYPE_CHECKING
 
 from interlock.approvals.framework.repositories import matches_repository_name
 from interlock.core.clusters.directory import ClusterDirectory
+from interlock.core.clusters.flux_sources import (
+    ARTIFACT_KIND,
+    FluxSource,
+    get_applied_commit,
+    resolve_git_source,
+)
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATIONS,
     GIT_REPOSITORIES,
@@ -19,8 +26,7 @@ from interlock.core.clusters.gitops import (
     KUSTOMIZATIONS,
     list_sync_revisions,
 )
-from interlock.core.errors import NotServed
-from interlock.core.formats.file_tree import join_repository_path
+from interlock.core.errors import Forbidden, NotServed
 from interlock.core.policy import AuthzRequest
 from interlock.tools.rendering.kubernetes.deliveries import (
     Delivery,
@@ -50,12 +56,18 @@ class ApplicationStatus:
     synced_commits: Collection[str]
     has_failed: bool
     kube_object: KubeObject
+    flux_source: FluxSource | None = None
+    gap: str = ""
+    """Why it is unknown what the application deploys. It then has no deliveries."""
 
 
 def list_affected_applications(
     tool_runner: ToolRunner, change: Change, pull: PullRequest, preview: ChangePreview
 ) -> list[ApplicationStatus]:
-    """Return the applications that deploy a changed file or a previewed folder. Raises if they cannot be read."""
+    """Return the applications that deploy a changed file or a previewed folder. Raises if they cannot be read.
+
+    If there is none, return those with a `gap`.
+    """
     directory = tool_runner.get_backend(ClusterDirectory)
     settings = directory.get_settings(change.cluster) if directory else None
     applications: list[ApplicationStatus] = []
@@ -65,11 +77,12 @@ def list_affected_applications(
     paths = {file.path for file in preview.files} | {
         effect.folder for effect in preview.effects if effect.folder
     }
-    return [
+    affected_applications = [
         application
         for application in applications
         if any(_is_affected(delivery, pull, paths, change.namespace) for delivery in application.deliveries)
     ]
+    return affected_applications or [application for application in applications if application.gap]
 
 
 def list_application_statuses(reader: ClusterReads, *, with_charts: bool = False) -> list[ApplicationStatus]:
@@ -120,30 +133,37 @@ def _parse_argo_status(application: KubeObject) -> ApplicationStatus:
 
 
 def _iter_flux_statuses(reader: ClusterReads, *, with_charts: bool) -> Iterator[ApplicationStatus]:
-    sources = {
-        (source.namespace, source.name): source for source in list_served_objects(reader, GIT_REPOSITORIES)
-    }
-    releases = list_served_objects(reader, HELM_RELEASES) if with_charts and sources else ()
-    for flux_object in (*list_served_objects(reader, KUSTOMIZATIONS), *releases):
-        chart = flux_object.get_child("spec", "chart", "spec")
-        reference = chart.get_child("sourceRef") or flux_object.get_child("spec", "sourceRef")
-        source = sources.get(
-            (reference.get_text("namespace") or flux_object.namespace, reference.get_text("name"))
-        )
-        if source is None or reference.get_text("kind") != "GitRepository":
-            continue
-        delivery = parse_flux_delivery(
-            flux_object, source.get_text("spec", "url"), source.get_text("spec", "ref", "branch")
-        )
-        if chart:
-            delivery = replace(delivery, path=join_repository_path("", chart.get_text("chart")))
+    @cache
+    def list_resource(resource: str) -> Sequence[KubeObject]:
+        return list_served_objects(reader, resource)
+
+    def list_sources(resource: str, namespace: str) -> list[KubeObject]:
+        try:
+            return [source for source in list_resource(resource) if source.namespace == namespace]
+        except Forbidden:
+            if resource == GIT_REPOSITORIES:
+                raise
+            return []  # an older role lacks the generators, which leaves a gap for their users alone
+
+    kustomizations = list_served_objects(reader, KUSTOMIZATIONS)
+    has_charts = with_charts and list_resource(GIT_REPOSITORIES)
+    releases = list_served_objects(reader, HELM_RELEASES) if has_charts else ()
+    for flux_object in (*kustomizations, *releases):
+        source = resolve_git_source(flux_object, list_sources)
+        gap = source.describe_commit_gap()
+        if flux_object.kind == "HelmRelease":
+            if source.gap and source.ref.kind != ARTIFACT_KIND:  # an upstream chart
+                continue
+            gap = source.gap
         yield ApplicationStatus(
             system="Flux",
             name=flux_object.name,
-            deliveries=[delivery],
-            synced_commits=[flux_object.get_text("status", "lastAppliedRevision").rpartition(":")[2]],
+            deliveries=[] if gap else [parse_flux_delivery(flux_object, source)],
+            synced_commits=[get_applied_commit(flux_object)],
             has_failed=flux_object.get_condition("Ready").get_text("status") == "False",
             kube_object=flux_object,
+            flux_source=source,
+            gap=gap and f"whether {flux_object} deploys these files, since {gap}",
         )
 
 

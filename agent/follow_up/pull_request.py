@@ -190,6 +190,8 @@ def _poll_draft_sync(
     if not applications:
         text = f"I see no application of Argo CD or Flux in {change.cluster} that deploys these files, so I stop here."
         return progress.copy_with_milestone("merged", now, text), False
+    if gap := applications[0].gap:
+        return progress.copy_with_milestone("merged", now, f"I cannot tell {gap}, so I stop here."), False
     systems = " and ".join(sorted({application.system for application in applications}))
     failed_names = [application.name for application in applications if application.has_failed]
     failure_note = (

@@ -171,13 +171,6 @@ def get_flux_owner(labels: Mapping[str, str], resource: str) -> tuple[str, str]:
     return labels.get(f"{prefix}/namespace", ""), labels.get(f"{prefix}/name", "")
 
 
-def get_flux_source_ref(kustomization: KubeObject) -> tuple[str, str, str]:
-    """Return the kind, name and namespace of a Flux Kustomization's source."""
-    reference = kustomization.get_child("spec", "sourceRef")
-    namespace = reference.get_text("namespace") or kustomization.namespace
-    return reference.get_text("kind"), reference.get_text("name"), namespace
-
-
 def matches_argo_tracking_name(application: KubeObject, tracking_name: str) -> bool:
     """Return whether the name in an Argo CD tracking annotation or label refers to this Application.
 

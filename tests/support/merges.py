@@ -36,6 +36,7 @@ CUSTOM_KINDS = {
     "kustomizations": ("Kustomization", "kustomize.toolkit.fluxcd.io"),
     "helmreleases": ("HelmRelease", "helm.toolkit.fluxcd.io"),
     "gitrepositories": ("GitRepository", "source.toolkit.fluxcd.io"),
+    "artifactgenerators": ("ArtifactGenerator", "source.extensions.fluxcd.io"),
 }
 
 

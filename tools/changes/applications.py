@@ -8,16 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
+from interlock.core.clusters.flux_sources import resolve_git_source
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATION_SETS,
     ARGO_APPLICATIONS,
-    GIT_REPOSITORIES,
     HELM_RELEASES,
     KUSTOMIZATIONS,
     get_argo_tracking_name,
     get_flux_owner,
-    get_flux_source_ref,
     matches_argo_tracking_name,
 )
 from interlock.core.clusters.gitops_site import GitOpsSite
@@ -117,27 +117,15 @@ class ApplicationReader:
     def _parse_flux_kustomization(
         self, kustomization: KubeObject, holder: ClusterReads, live_objects: Sequence[KubeObject]
     ) -> Application:
-        kind, name, namespace = get_flux_source_ref(kustomization)
-        repositories = (
-            self._list_objects_or_empty(holder, GIT_REPOSITORIES, namespace)
-            if kind == "GitRepository"
-            else ()
-        )
-        repository_url = next(
-            (repository.get_text("spec", "url") for repository in repositories if repository.name == name), ""
-        )
-        if not repository_url:
+        source = resolve_git_source(kustomization, partial(self._list_objects_or_empty, holder))
+        if reason := source.describe_commit_gap():
             self._limits.append(
-                report_gap(
-                    "changes",
-                    "absent",
-                    f"commits of {kustomization}, since its {kind} {name} leads to no Git repository",
-                )
+                report_gap("changes", "absent", f"commits of {kustomization}, since {reason}")
             )
         if gap := flux.describe_history_gap(kustomization):
             self._limits.append(report_gap("changes", "failed", gap))
         return replace(
-            flux.parse_flux_kustomization(kustomization, live_objects, repository_url), cluster=holder.name
+            flux.parse_flux_kustomization(kustomization, live_objects, source), cluster=holder.name
         )
 
     def _iter_flux_helm_releases(self, live_objects: Sequence[KubeObject]) -> Iterator[Application]:

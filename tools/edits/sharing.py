@@ -28,6 +28,7 @@ from interlock.tools.rendering.kubernetes.deliveries import (
     parse_argocd_deliveries,
     parse_flux_delivery,
 )
+from interlock.tools.rendering.kubernetes.flux_sources import resolve_declared_source
 from interlock.tools.rendering.kubernetes.kustomizations import (
     collect_kustomization_files,
     find_kustomization_file,
@@ -156,7 +157,8 @@ def _iter_deliveries_in_files(files: Files) -> Iterator[Delivery]:
                     if kind == (_ARGO_API_GROUP, "Application"):
                         deliveries = parse_argocd_deliveries(KubeObject(manifest.document))
                     elif kind == (_FLUX_API_GROUP, "Kustomization"):
-                        deliveries = [parse_flux_delivery(KubeObject(manifest.document))]
+                        source = resolve_declared_source(files, manifest)
+                        deliveries = [parse_flux_delivery(KubeObject(manifest.document), source)]
                     for delivery in deliveries:
                         yield replace(delivery, declared_by=f"{delivery.declared_by} in {path}")
 

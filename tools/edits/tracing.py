@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from functools import cache, partial
 
 from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
 from interlock.approvals.framework.repositories import (
@@ -14,21 +15,20 @@ from interlock.approvals.framework.repositories import (
     Repository,
     matches_repository_name,
 )
+from interlock.core.clusters.flux_sources import ARTIFACT_KIND, resolve_git_source, resolve_source
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATIONS,
-    GIT_REPOSITORIES,
     HELM_RELEASES,
     KUSTOMIZATIONS,
     get_argo_tracking_name,
     get_flux_owner,
-    get_flux_source_ref,
 )
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import ManagedBy
-from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed, UnknownName
+from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, UnknownName
 from interlock.tools.edits.chart_values import map_change_to_helm_value
 from interlock.tools.edits.fields import EditRefused
 from interlock.tools.edits.model import EditSearch
@@ -186,14 +186,28 @@ def _build_flux_edit_job(
     changes: Sequence[FieldChange],
     forges: Forges,
 ) -> EditJob:
-    delivery = _fetch_flux_delivery(cluster, kustomization)
-    other_deliveries = [
-        parse_flux_delivery(other_kustomization, delivery.repository_url, delivery.revision)
-        for other_kustomization in cluster.list_objects(KUSTOMIZATIONS).objects
-        if other_kustomization.uid != kustomization.uid
-        and get_flux_source_ref(other_kustomization) == get_flux_source_ref(kustomization)
-    ]
-    return _build_delivery_edit_job(delivery, other_deliveries, subject, changes, forges)
+    list_objects = cache(partial(_list_served_objects, cluster))
+    source = resolve_git_source(kustomization, list_objects)
+    if source.gap:
+        raise EditRefused(f"{kustomization} cannot be traced to Git: {source.gap}")
+    source = replace(source, revision=source.revision or "master")  # Flux's default
+    other_deliveries = []
+    gaps = []
+    for other in cluster.list_objects(KUSTOMIZATIONS).objects:
+        if str(other) == str(kustomization):
+            continue
+        try:
+            other_source = resolve_source(other, list_objects)
+        except Forbidden:
+            gaps.append(f"whether {other} reads the same file: its ArtifactGenerator may not be read")
+            continue
+        if other_source.ref == source.ref:
+            other_deliveries.append(parse_flux_delivery(other, replace(source, folder=other_source.folder)))
+        elif other_source.ref.kind == ARTIFACT_KIND:
+            gaps.append(f"whether {other} reads the same file: {other_source.gap}")
+    delivery = parse_flux_delivery(kustomization, source)
+    job = _build_delivery_edit_job(delivery, other_deliveries, subject, changes, forges)
+    return replace(job, gaps=tuple(gaps))
 
 
 def _build_delivery_edit_job(
@@ -265,8 +279,14 @@ def _find_argocd_application(site: GitOpsSite, subject: KubeObject) -> tuple[Kub
 
 
 def _list_applications(cluster: ClusterReads) -> Sequence[KubeObject]:
+    return _list_served_objects(cluster, ARGO_APPLICATIONS)
+
+
+def _list_served_objects(
+    cluster: ClusterReads, resource: str, namespace: str | None = None
+) -> Sequence[KubeObject]:
     try:
-        return cluster.list_objects(ARGO_APPLICATIONS).objects
+        return cluster.list_objects(resource, namespace).objects
     except (NotServed, UnknownName):
         return ()
 
@@ -285,15 +305,3 @@ def _list_deliveries_or_empty(app: KubeObject) -> list[Delivery]:
         return parse_argocd_deliveries(app)
     except BadInput:  # values that are not valid YAML deploy nothing
         return []
-
-
-def _fetch_flux_delivery(cluster: ClusterReads, kustomization: KubeObject) -> Delivery:
-    kind, name, namespace = get_flux_source_ref(kustomization)
-    if kind != "GitRepository":
-        raise EditRefused(f"{kustomization} is delivered from the {kind} {name}, not from Git")
-    source = cluster.get(GIT_REPOSITORIES, name, namespace)
-    reference = source.get_child("spec", "ref")
-    # The keys are in Flux's order of precedence. If none is set, Flux follows master.
-    revisions = (reference.get_text(key) for key in ("commit", "name", "semver", "tag", "branch"))
-    revision = next(filter(None, revisions), "master").removeprefix("refs/heads/")
-    return parse_flux_delivery(kustomization, source.get_text("spec", "url"), revision)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import permutations
 
+from interlock.core.clusters.flux_sources import FluxSource, parse_commit
 from interlock.core.clusters.gitops import HELM_RELEASES, KUSTOMIZATIONS, get_flux_owner
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.text.linear_regex import compile_linear
@@ -17,7 +18,6 @@ from interlock.tools.platforms.gitops import (
     GitRange,
     Sync,
     describe_revisions,
-    normalize_folder_path,
 )
 
 _USUAL_INTERVAL, _COMMIT_CLOCK_TOLERANCE = timedelta(minutes=10), timedelta(minutes=1)
@@ -55,14 +55,14 @@ class _Snapshot:
 
 
 def parse_flux_kustomization(
-    kustomization: KubeObject, live_objects: Sequence[KubeObject], repository_url: str
+    kustomization: KubeObject, live_objects: Sequence[KubeObject], source: FluxSource
 ) -> Application:
-    """Parse a Flux Kustomization whose Git repository is at `repository_url`.
+    """Parse a Flux Kustomization with its resolved source.
 
     Flux stores its history from version 2.7 on.
     """
     ready_condition = kustomization.get_condition("Ready")
-    syncs = sorted(_iter_history_syncs(kustomization, repository_url), key=lambda sync: sync.ended_at)
+    syncs = sorted(_iter_history_syncs(kustomization, source), key=lambda sync: sync.ended_at)
     if ready_condition.get_text("status") == "False" and (
         at := ready_condition.get_time("lastTransitionTime")
     ):
@@ -86,7 +86,7 @@ def parse_flux_kustomization(
             )
         )
     objects = {
-        *_iter_inventory_objects(kustomization),
+        *iter_inventory_objects(kustomization),
         *_iter_objects_labelled_with_owner(kustomization, KUSTOMIZATIONS, live_objects),
     }
     namespace = kustomization.get_text("spec", "targetNamespace")
@@ -148,7 +148,9 @@ def _parse_history(kustomization: KubeObject) -> list[_Snapshot]:
             digest=entry.get_text("digest"),
             first_at=first_at,
             last_at=entry.get_time("lastReconciled") or first_at,
-            revision=_extract_commit_hash(entry.get_text("metadata", "revision")),
+            revision=parse_commit(
+                entry.get_text("metadata", "originRevision") or entry.get_text("metadata", "revision")
+            ),
             outcome=entry.get_text("lastReconciledStatus"),
             duration=_parse_go_duration(entry.get_text("lastReconciledDuration")),
             is_repeated=entry.get_int("totalReconciliations") != 1,
@@ -158,12 +160,9 @@ def _parse_history(kustomization: KubeObject) -> list[_Snapshot]:
     ]
 
 
-def _iter_history_syncs(kustomization: KubeObject, repository_url: str) -> Iterator[Sync]:
+def _iter_history_syncs(kustomization: KubeObject, source: FluxSource) -> Iterator[Sync]:
     """Yield the sync that first reached each state, and the last sync that returned to it."""
-    snapshots, folder = (
-        _parse_history(kustomization),
-        normalize_folder_path(kustomization.get_text("spec", "path")),
-    )
+    snapshots = _parse_history(kustomization)
     interval = _parse_go_duration(kustomization.get_text("spec", "interval")) or _USUAL_INTERVAL
     applied = sorted(
         (snapshot for snapshot in snapshots if snapshot.is_applied), key=lambda snapshot: snapshot.last_at
@@ -181,13 +180,18 @@ def _iter_history_syncs(kustomization: KubeObject, repository_url: str) -> Itera
             CommitPeriod(since, ended_at + _COMMIT_CLOCK_TOLERANCE) if snapshot.is_repeated or since else None
         )
         git_range = GitRange(
-            repository_url, folder, snapshot.revision, previous_revision, period, can_include_other_paths=True
+            source.url,
+            source.folder,
+            snapshot.revision,
+            previous_revision,
+            period,
+            can_include_other_paths=True,
         )
         return Sync(
             f"a revision up to {version}" if snapshot.is_repeated and version else version,
             started_at,
             ended_at,
-            (git_range,) if repository_url else (),
+            () if source.describe_commit_gap() else (git_range,),
             failure="" if snapshot.outcome == "ReconciliationSucceeded" else snapshot.outcome,
         )
 
@@ -229,7 +233,7 @@ def _iter_objects_labelled_with_owner(
     )
 
 
-def _iter_inventory_objects(kustomization: KubeObject) -> Iterator[ObjectRef]:
+def iter_inventory_objects(kustomization: KubeObject) -> Iterator[ObjectRef]:
     """Yield the objects in a Kustomization's inventory.
 
     The id of an entry has the form `NAMESPACE_NAME_GROUP_KIND`.
@@ -238,11 +242,6 @@ def _iter_inventory_objects(kustomization: KubeObject) -> Iterator[ObjectRef]:
         parts = entry.get_text("id").split("_")
         if len(parts) == 4:
             yield ObjectRef(parts[3], parts[0], parts[1])
-
-
-def _extract_commit_hash(revision: str) -> str:
-    """Return the hash from a Flux revision, which has the form `main@sha1:HASH`."""
-    return revision.rpartition(":")[2]
 
 
 def _parse_go_duration(text: str) -> timedelta:

@@ -16,6 +16,7 @@ from interlock.agent.follow_up.draft_sync import (
     list_served_objects,
 )
 from interlock.agent.watches.merges.commits import Merge
+from interlock.core.clusters.flux_sources import parse_commit
 from interlock.core.clusters.gitops import HELM_RELEASES
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
@@ -81,11 +82,18 @@ class DeployerFinder:
 
     def list_deployers(self) -> list[Deployer]:
         deployers: list[Deployer] = []
+        unknown_statuses: list[ApplicationStatus] = []
         for holder in self._site.iter_controller_clusters():
-            for status, paths in self._iter_affected_applications(holder):
+            statuses = list_application_statuses(holder, with_charts=True)
+            unknown_statuses += [status for status in statuses if status.gap]
+            for status, paths in self._iter_affected_applications(statuses):
                 deployer = self._build_deployer(status, paths, holder)
                 deployers += [deployer, *self._iter_changed_releases(deployer, holder)]
-        return deployers or list(self._iter_plain_rollouts())
+        deployers = deployers or list(self._iter_plain_rollouts())
+        for status in unknown_statuses:
+            if self._may_deploy_merge(status, deployers):
+                report_gap("code", "failed", status.gap)
+        return deployers
 
     def select_changed_objects(self, deployer: Deployer, files: Sequence[FileEdit]) -> set[ObjectRef]:
         """Return the objects that the files declare. For values, the cluster tells which have changed."""
@@ -167,12 +175,18 @@ class DeployerFinder:
         listings = (self._site.cluster.list_objects(kind, namespace) for kind in WORKLOAD_RESOURCES)
         return [workload for listing in listings for workload in listing.objects]
 
+    def _may_deploy_merge(self, status: ApplicationStatus, deployers: Sequence[Deployer]) -> bool:
+        """An unknown source matters if nothing else deploys the merge, or if it has an object of the merge."""
+        edits = [edit for file in self._merge.files for edit in file.objects]
+        refs = flux.iter_inventory_objects(status.kube_object)
+        return not deployers or any(is_declared_by(ref, edit.ref) for ref in refs for edit in edits)
+
     def _iter_affected_applications(
-        self, holder: ClusterReads
+        self, statuses: Sequence[ApplicationStatus]
     ) -> Iterator[tuple[ApplicationStatus, list[str]]]:
         merge = self._merge
         searched_count = 0
-        for status in list_application_statuses(holder, with_charts=True):
+        for status in statuses:
             paths: list[str] = []
             for delivery in status.deliveries:
                 if not follows_branch(delivery, merge.repository, merge.branch):
@@ -206,10 +220,10 @@ class DeployerFinder:
             return Deployer(title, "elsewhere", None, frozenset(), paths)
         if kube_object.kind == "HelmRelease":
             return self._build_release_deployer(kube_object, paths)
-        if kube_object.kind == "Application":
-            application = gitops.parse_argo_application(kube_object, ())
+        if status.flux_source:
+            application = flux.parse_flux_kustomization(kube_object, (), status.flux_source)
         else:
-            application = flux.parse_flux_kustomization(kube_object, (), status.deliveries[0].repository_url)
+            application = gitops.parse_argo_application(kube_object, ())
         hashes = self._merge.containing_hashes
         syncs = [
             (max(sync.started_at, self._merge.merged_at), source.revision)
@@ -241,7 +255,7 @@ class DeployerFinder:
                 is_syncing=is_syncing,
                 unsynced_objects=unsynced_objects,
             )
-        attempted_commit = kube_object.get_text("status", "lastAttemptedRevision").rpartition(":")[2]
+        attempted_commit = parse_commit(kube_object.get_text("status", "lastAttemptedRevision"))
         has_started = bool(syncs) or attempted_commit in hashes
         state: DeployState = "failed" if last_sync and last_sync.failure else "pending"
         return Deployer(title, state, started_at if has_started else None, application.objects, paths)

@@ -272,7 +272,8 @@ def test_a_template_that_reads_the_folder_of_its_release_reads_no_other():
 
 def test_a_flux_path_in_a_generated_artifact_is_the_folder_that_was_copied():
     artifact = {"name": "till", "copy": [{"from": "@code/apps/**", "to": "@artifact/"}]}
-    generator = build_object("source.extensions.fluxcd.io", "ArtifactGenerator", artifacts=[artifact])
+    spec = {"sources": [{"alias": "code", "kind": "GitRepository", "name": "main"}], "artifacts": [artifact]}
+    generator = build_object("source.extensions.fluxcd.io", "ArtifactGenerator", **spec)
     files = build_folder("clusters/prod", generator, build_flux_kustomization("ExternalArtifact", "./till"))
     files |= build_folder("apps/till", CONFIG_MAP % "1.0.0")
     (effect,) = compare_replacement(files, *VERSIONS, None).build_preview().effects

@@ -32,7 +32,7 @@ from interlock.tools.rendering.basis.environments import (
     find_environment_word,
     matches_environment,
 )
-from interlock.tools.rendering.basis.model import Target
+from interlock.tools.rendering.basis.model import FailedTarget, Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 from interlock.tools.rendering.kubernetes.deployment import UNKNOWN_CLUSTER_NOTE
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
@@ -160,8 +160,22 @@ def iter_gaps(
         gap = describe_file_gap(file, units, is_review=is_review)
         if gap == _UNREAD_GAP:
             gap += _explain_unread_file(file, failed_parents)
+        gap = gap or _describe_unknown_source(file, units, failed_parents)
         if gap:
             yield f"{file.path}: {gap}"
+
+
+def _describe_unknown_source(
+    file: ChangedFile, units: Sequence[UnitComparison], failed_parents: Sequence[tuple[Target, str]]
+) -> str:
+    """A Flux source that cannot be followed may hold any manifest that neither Flux nor Argo CD is known to deploy."""
+    for parent, reason in failed_parents:
+        if isinstance(parent, FailedTarget) and parent.deployer == "flux" and parent.is_unsupported:
+            deployers = {unit.pair.target.deployer for unit in list_readers(file, units)}
+            is_unclaimed = deployers.isdisjoint({"flux", "argocd"})
+            if is_unclaimed and is_manifest_file({file.path: file.after or file.before or b""}, file.path):
+                return f"{parent.unit} in {parent.environment} may deploy it, but {reason}"
+    return ""
 
 
 def _explain_unread_file(file: ChangedFile, failed_parents: Sequence[tuple[Target, str]]) -> str:

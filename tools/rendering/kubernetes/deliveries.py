@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from pydantic import JsonValue
 from pydantic_core import to_jsonable_python
 
+from interlock.core.clusters.flux_sources import FluxSource
 from interlock.core.clusters.gitops import list_application_sources, list_value_files
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.documents import parse_yaml
@@ -80,14 +81,14 @@ def parse_argocd_deliveries(app: KubeObject) -> list[Delivery]:
     ]
 
 
-def parse_flux_delivery(kustomization: KubeObject, repository_url: str = "", branch: str = "") -> Delivery:
-    """Return the delivery of a Flux Kustomization whose GitRepository has this URL and branch."""
+def parse_flux_delivery(kustomization: KubeObject, source: FluxSource) -> Delivery:
+    """Return the delivery of a Flux Kustomization, or of a HelmRelease's chart, from its resolved source."""
     spec = kustomization.get_child("spec")
     return Delivery(
         str(kustomization),
-        repository_url,
-        branch,
-        join_repository_path("", spec.get_text("path")),
+        source.url,
+        source.revision,
+        source.folder,
         recurse=True,
         is_flux=True,
         name_affixes=(spec.get_text("namePrefix"), spec.get_text("nameSuffix")),

@@ -7,10 +7,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
+from interlock.core.clusters.flux_sources import ARTIFACT_KIND
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.basis.model import Evaluation, Target, Unsupported
 from interlock.tools.rendering.basis.unknowns import COMPUTED
 from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, find_chart_folder, list_chart_paths
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject, build_overlay
@@ -19,8 +20,8 @@ from interlock.tools.rendering.kubernetes.flux_sources import (
     Reference,
     find_declared_source,
     find_neighbour,
-    iter_generated_folders,
     read_source_request,
+    resolve_declared_source,
 )
 from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, VALUES_SUBJECT, HelmRelease
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput
@@ -46,16 +47,17 @@ def iter_kustomization_targets(
 ) -> Iterator[Target]:
     """Yield what a Kustomization deploys. A path that exists here is taken to mean this repository."""
     spec = owner.spec
-    reference = _read_source_reference(owner)
-    folder = get_flux_path(owner.manifest) or ""
-    if reference.kind == "ExternalArtifact":
-        folder = next(iter_generated_folders(neighbours, reference.name, folder), folder)
+    source = resolve_declared_source(files, owner.manifest, neighbours, owner.parent.environment)
+    if source.gap and source.ref.kind:
+        raise Unsupported(source.gap)
+    reference = Reference.from_source(source)
+    folder = source.folder
     if folder == owner.parent.folder:
         return
     overrides = {key: spec.get_value(key) for key in _OVERRIDE_KEYS}
     overrides["namespace"] = spec.get_text("targetNamespace")
     substitution = read_substitution(owner.manifest, [neighbour.manifest for neighbour in neighbours])
-    if location := _locate_remote_folder(files, owner, neighbours, folder):
+    if location := _locate_remote_folder(files, owner, neighbours, reference, folder):
         environment, unit = owner.name_child([folder])
         fields = {key: value for key, value in overrides.items() if value}
         overlay = Overlay(
@@ -83,10 +85,13 @@ def _read_source_reference(owner: DeployingObject) -> Reference:
 
 
 def _locate_remote_folder(
-    files: Files, owner: DeployingObject, neighbours: Sequence[DeployingObject], folder: str
+    files: Files,
+    owner: DeployingObject,
+    neighbours: Sequence[DeployingObject],
+    reference: Reference,
+    folder: str,
 ) -> RemotePath | None:
     """Return None for this repository: Flux was bootstrapped from it, or the source is used with its paths."""
-    reference = _read_source_reference(owner)
     if reference.name == _BOOTSTRAP_SOURCE_NAME or (folder and list_folder_files(files, folder)):
         return None
     if not folder and reference.kind == "GitRepository" and find_kustomization_file(files, ""):
@@ -167,6 +172,10 @@ def _locate_chart(
     """Return the spec of the release's HelmChart, and the folder or package of the chart."""
     template = owner.spec.get_child("chart", "spec")
     holder = owner.manifest
+    if owner.spec.get_text("chartRef", "kind") == ARTIFACT_KIND:
+        origin = resolve_declared_source(files, holder, environment=owner.parent.environment)
+        is_in_git = origin.ref.kind == "GitRepository"
+        return template, find_chart_folder(files, origin.folder) if is_in_git else None
     if owner.spec.get_value("chartRef"):
         source = find_object(Reference.from_field(owner.spec.get_child("chartRef"), holder))
         if source is None:

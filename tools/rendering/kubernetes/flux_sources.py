@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from posixpath import commonpath
 
-from interlock.core.formats.file_tree import Files, is_in_folder, join_repository_path, skim_file
+from interlock.core.clusters.flux_sources import FluxSource, get_git_revision, resolve_source
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.file_tree import Files, skim_file
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.environments import find_environment_word, matches_environment
 from interlock.tools.rendering.basis.layers import decode_file
@@ -18,7 +20,7 @@ from interlock.tools.upstream.packages import ArtifactRequest, GitRequest
 SOURCE_GROUP = "source.toolkit.fluxcd.io"
 RELEASE_GROUP = "helm.toolkit.fluxcd.io"
 _KIND_PATTERN = re.compile(
-    rb"""(?m)^["']?kind["']?: *["']?((?:Git|OCI|Helm)Repository|HelmChart|HelmRelease|ConfigMap)\b"""
+    rb"""(?m)^["']?kind["']?: *["']?((?:Git|OCI|Helm)Repository|HelmChart|HelmRelease|ArtifactGenerator|ConfigMap)\b"""
 )
 _NAME_PATTERN = re.compile(rb"""\bname["']?: *["']?([\w.-]{1,253})""")
 
@@ -36,6 +38,10 @@ class Reference:
         return cls(
             field.get_text("kind"), field.get_text("name"), field.get_text("namespace") or owner.namespace
         )
+
+    @classmethod
+    def from_source(cls, source: FluxSource) -> Reference:
+        return cls(source.ref.kind, source.ref.name, source.ref.namespace)
 
     def __str__(self) -> str:
         return f"{self.kind} {self.name}"
@@ -64,22 +70,11 @@ def map_naming_files(files: Files) -> dict[tuple[str, str], set[str]]:
 
 def find_declared_source(files: Files, owner: DeployingObject, reference: Reference) -> Manifest | None:
     """Return a source as its file declares it. Of several, take the one that is closest to the owner."""
-
-    def measure_closeness(manifest: Manifest) -> tuple[bool, int]:
-        environment = find_environment_word(manifest.path)
-        can_share_cluster = not environment or matches_environment(owner.parent.environment, [environment])
-        return can_share_cluster, len(commonpath([manifest.path, owner.manifest.path]))
-
-    paths = sorted(map_naming_files(files).get((reference.kind, reference.name), ()))
-    manifests = (
-        manifest for path in paths for manifest in parse_manifests(path, decode_file(files, path))[0]
-    )
-    sources = [
-        manifest
-        for manifest in manifests
-        if reference.matches_object(manifest) and manifest.get_string("spec", "url")
-    ]
-    return max(sources, key=measure_closeness, default=None)
+    kind_and_name = (reference.kind, reference.name)
+    for manifest in _list_closest_manifests(files, kind_and_name, owner.manifest, owner.parent.environment):
+        if reference.matches_object(manifest) and manifest.get_string("spec", "url"):
+            return manifest
+    return None
 
 
 def read_source_request(source: Manifest) -> GitRequest | ArtifactRequest | None:
@@ -95,29 +90,42 @@ def read_source_request(source: Manifest) -> GitRequest | ArtifactRequest | None
         return ArtifactRequest(url, version, ref.get_text("digest"))
     if source.kind != "GitRepository":
         return None
-    revisions = (ref.get_text(key) for key in ("commit", "name", "semver", "tag", "branch"))
-    revision = next(filter(None, revisions), "")
-    return GitRequest(url, revision.removeprefix("refs/heads/").removeprefix("refs/tags/"))
+    return GitRequest(url, get_git_revision(JsonView(source.document)).removeprefix("refs/tags/"))
 
 
-def iter_generated_folders(
-    neighbours: Iterable[DeployingObject], artifact_name: str, folder: str
-) -> Iterator[str]:
-    """Yield the folders that an ArtifactGenerator copies to `folder` of an artifact."""
-    generators = (neighbour for neighbour in neighbours if neighbour.manifest.kind == "ArtifactGenerator")
-    artifacts = (
-        artifact for generator in generators for artifact in generator.spec.get_children("artifacts")
-    )
-    for artifact in artifacts:
-        if artifact.get_text("name") != artifact_name:
-            continue
-        for step in artifact.get_children("copy"):
-            origin = step.get_text("from").partition("/")[2]
-            destination = join_repository_path("", step.get_text("to").partition("/")[2])
-            if origin.endswith("**") and is_in_folder(folder, destination):
-                yield join_repository_path(
-                    origin.removesuffix("**"), folder.removeprefix(destination).lstrip("/")
-                )
+def resolve_declared_source(
+    files: Files, user: Manifest, neighbours: Sequence[DeployingObject] = (), environment: str = ""
+) -> FluxSource:
+    """Return the source of a Flux object. Its generator is a neighbour, or else the closest one in the files."""
+
+    def iter_generators(_resource: str, _namespace: str) -> Iterator[KubeObject]:
+        manifests = [neighbour.manifest for neighbour in neighbours]
+        yield from _iter_generators(manifests)
+        name = user.get_string("spec", "chartRef", "name") or user.get_string("spec", "sourceRef", "name")
+        yield from _iter_generators(
+            _list_closest_manifests(files, ("ArtifactGenerator", name), user, environment)
+        )
+
+    return resolve_source(KubeObject(user.document), iter_generators)
+
+
+def _iter_generators(manifests: Iterable[Manifest]) -> Iterator[KubeObject]:
+    return (KubeObject(manifest.document) for manifest in manifests if manifest.kind == "ArtifactGenerator")
+
+
+def _list_closest_manifests(
+    files: Files, kind_and_name: tuple[str, str], user: Manifest, environment: str
+) -> list[Manifest]:
+    """Return the objects of the files that may declare this one, the closest to its user first."""
+
+    def measure_closeness(path: str) -> tuple[bool, int]:
+        word = find_environment_word(path)
+        can_share_cluster = not word or matches_environment(environment, [word])
+        return can_share_cluster, len(commonpath([path, user.path]))
+
+    paths = sorted(map_naming_files(files).get(kind_and_name, ()))
+    paths.sort(key=measure_closeness, reverse=True)
+    return [manifest for path in paths for manifest in parse_manifests(path, decode_file(files, path))[0]]
 
 
 def _list_kinds_and_names(_path: str, content: bytes) -> frozenset[tuple[str, str]]:
