@@ -137,6 +137,8 @@ def check_fixed_fields(change: ClusterChange) -> Iterator[Harm]:
     for ref, before, after in change.iter_versions():
         if not before or not after or _RECREATING_ANNOTATIONS & after.annotations.keys():
             continue
+        if after.get_text("metadata", "generateName") == ref.name:  # each deployment creates a new object
+            continue
         fields = _FIXED_FIELDS.get(ref.kind, ())
         if before.get_bool("immutable"):
             fields = ("data", "binaryData")

@@ -71,7 +71,22 @@ def test_a_top_folder_of_rendered_output_is_one_environment(interlock, tmp_path,
     arguments = ("review", "--rendered", "out/old", "out/new", "--code-only", "--json")
     assert json.loads(interlock(*arguments).out)["verdict"] == verdict
     (tmp_path / "out/new" / new_path).write_text(f"{json.dumps(CLAIM)}\n---\n{json.dumps([CLAIM])}")
-    assert "is no Kubernetes object" in interlock(*arguments).err
+    review = json.loads(interlock(*arguments).out)
+    assert review["verdict"] != "pass"
+    assert f"a document in out/new/{new_path} that is no Kubernetes object" in review["preview"]["gaps"]
+
+
+@pytest.mark.parametrize("form", ["[%s]", "Pulled: charts.test/a:1\nDigest: sha256:ab\n---\n%s"])
+@pytest.mark.parametrize(("key", "is_stopped"), [("name", True), ("generateName", False)])
+def test_only_a_named_job_is_immutable_in_any_form_of_output(interlock, tmp_path, form, key, is_stopped):
+    for side in ("old", "new"):
+        pod = {"restartPolicy": "Never", "containers": [{"name": "a", "image": f"migrate:{side}"}]}
+        job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {key: "migrate"}}
+        (tmp_path / side).write_text(form % json.dumps(job | {"spec": {"template": {"spec": pod}}}))
+    paths = (str(tmp_path / "old"), str(tmp_path / "new"))
+    review = json.loads(interlock("review", "--rendered", *paths, "--code-only", "--json").out)
+    assert review["preview"]["effects"]
+    assert (review["verdict"] == "stop") == is_stopped
 
 
 def test_deeper_folders_that_repeat_an_object_are_environments(interlock, tmp_path):

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
@@ -26,7 +27,7 @@ from interlock.tools.rendering.basis.manifests import parse_manifests
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 
 _MAX_FILE_BYTES = 20_000_000
-_FORMS_HINT = "check that your deployer wrote YAML documents, a JSON object or a `kind: List`"
+_FORMS_HINT = "check that your deployer wrote YAML documents, JSON objects or a `kind: List`"
 
 
 @dataclass(frozen=True, repr=False)
@@ -36,26 +37,50 @@ class RenderedManifests:
     name: str
     before: Files
     after: Files
+    gaps: tuple[str, ...] = ()
 
     @classmethod
     def from_paths(cls, before: Path, after: Path) -> RenderedManifests:
         if before.is_dir() != after.is_dir():
             raise BadInput("--rendered takes two files or two folders")
-        sides = _separate_environment_files([_read_output(before), _read_output(after)])
+        old_output = _read_output(before)
+        new_output = _read_output(after)
+        sides = _separate_environment_files([old_output, new_output])
         if not any(is_manifest_file(files, path) for files in sides for path in files):
             raise BadInput(
                 f"neither {before} nor {after} holds a Kubernetes object",
                 hint=_FORMS_HINT,
             )
-        for name, content in sorted(sides[0].items() ^ sides[1].items()):
-            if name.endswith((".yaml", ".yml")) and _has_other_document(content):
-                raise BadInput(f"{name} has a document that is no Kubernetes object", hint=_FORMS_HINT)
         depth = max(map(_find_environment_depth, sides))
-        return cls(str(after), *(_join_environment_files(files, depth) for files in sides))
+        old_files, new_files = (_join_environment_files(files, depth) for files in sides)
+        gaps = (
+            *_iter_foreign_documents(before, old_output, new_output),
+            *_iter_foreign_documents(after, new_output, old_output),
+        )
+        return cls(str(after), old_files, new_files, gaps)
 
     def map_environments(self) -> dict[str, tuple[str, ...]]:
         folders = sorted({dirname(path) for path in (*self.before, *self.after)})
         return {folder: (folder,) for folder in folders if folder}
+
+
+def _iter_foreign_documents(root: Path, files: Files, other_files: Files) -> Iterator[str]:
+    """Yield a gap for each changed file that holds more than objects."""
+    for name, content in sorted(files.items() - other_files.items()):
+        if name.endswith((".yaml", ".yml")) and _has_other_document(content):
+            path = root / re.sub(r"(\.json.*)\.yaml$", r"\1", name) if root.is_dir() else root
+            yield f"a document in {path} that is no Kubernetes object"
+
+
+def _convert_array_to_list(text: str) -> str:
+    """Return a JSON array of objects as a `kind: List`, and any other text as it is."""
+    with suppress(ValueError, RecursionError):
+        entries = json.loads(text) if text.lstrip().startswith("[") else None
+        if entries is not None and all(isinstance(entry, dict) and "kind" in entry for entry in entries):
+            return json.dumps(
+                {"apiVersion": "v1", "kind": "List", "items": entries}, indent=1, ensure_ascii=False
+            )
+    return text
 
 
 def _has_other_document(content: bytes) -> bool:
@@ -94,7 +119,10 @@ def _read_output(root: Path) -> Files:
         for name, path in paths.items()
     }
     # JSON is YAML, and only files that are named as YAML make a folder a unit.
-    return {re.sub(r"(\.json.*)", r"\1.yaml", name): text.encode() for name, text in texts.items()}
+    return {
+        re.sub(r"(\.json.*)", r"\1.yaml", name): _convert_array_to_list(text).encode()
+        for name, text in texts.items()
+    }
 
 
 def _separate_environment_files(sides: Sequence[Files]) -> list[Files]:

@@ -186,6 +186,8 @@ def _group_versions(
             "name": manifest.name or manifest.get_string("metadata", "generateName"),
             "namespace": "" if is_cluster_scoped(manifest) else namespace,
         }
+        if manifest.name:  # the server then ignores the prefix
+            metadata.pop("generateName", None)
         if manifest.is_install_only:
             annotations = KubeObject(manifest.document).annotations
             metadata["annotations"] = {**annotations, "helm.sh/resource-policy": "keep"}
