@@ -10,7 +10,12 @@ from interlock.approvals.settings import ForgeSettings
 from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, StaticCredentialSource
 from interlock.core.errors import BadInput, Forbidden, Unreachable
 from interlock.core.http import azure_devops
-from interlock.core.http.github_app import READ_PERMISSIONS, WRITE_PERMISSIONS, get_installation_token
+from interlock.core.http.github_app import (
+    API_VERSION_HEADER,
+    READ_PERMISSIONS,
+    WRITE_PERMISSIONS,
+    get_installation_token,
+)
 from interlock.core.http.outbound import require_secure_url
 from interlock.core.http.service_auth import RenewedToken
 from interlock.core.http.service_reader import Service
@@ -35,6 +40,7 @@ def build_forge_read_service(forge: str, settings: ForgeSettings, environment: M
         return replace(
             service,
             headers=lambda: {
+                **service.headers(),
                 **headers,
                 "authorization": _build_authorization(settings, settings.load_read_token(environment)),
             },
@@ -42,7 +48,7 @@ def build_forge_read_service(forge: str, settings: ForgeSettings, environment: M
     token = _get_app_token(service, settings, environment, READ_PERMISSIONS)
     return replace(
         service,
-        headers=lambda: {"authorization": f"Bearer {token.get_valid_token()}"},
+        headers=lambda: {**service.headers(), "authorization": f"Bearer {token.get_valid_token()}"},
         invalidate_token=token.invalidate_token,
     )
 
@@ -95,6 +101,7 @@ def _build_service_without_login(name: str, settings: ForgeSettings) -> Service:
     return Service(
         name,
         build_forge_api_url(settings),
+        headers=lambda: API_VERSION_HEADER if settings.kind == "github" else {},
         ca_file=settings.ca_file,
         plain_http=settings.plain_http,
         proxy=settings.proxy,

@@ -18,6 +18,8 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_auth import RenewedToken
 from interlock.core.http.service_reader import Service, ServiceReader, ServiceRefused
 
+API_VERSION_HEADER = {"x-github-api-version": "2022-11-28"}
+"""Version 2026-03-10 drops `merge_commit_sha`, by which a merge is followed. This one ends on 10 March 2028."""
 READ_PERMISSIONS = {"actions": "read", "contents": "read", "pull_requests": "read"}
 CI_PERMISSIONS = {"checks": "read", "statuses": "read"}
 WRITE_PERMISSIONS = {"contents": "write", "pull_requests": "write"}

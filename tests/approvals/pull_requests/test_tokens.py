@@ -12,7 +12,11 @@ import pytest
 from interlock.agent.doctor.forges import check_forge_health
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.visibility.data_origins import OriginTracker
-from interlock.approvals.forges.endpoints import build_forge_api_url, build_forge_write_endpoint
+from interlock.approvals.forges.endpoints import (
+    build_forge_api_url,
+    build_forge_read_service,
+    build_forge_write_endpoint,
+)
 from interlock.approvals.settings import ForgeSettings
 from interlock.approvals.state.decisions import Approver
 from interlock.core.errors import BadInput
@@ -113,6 +117,14 @@ def test_the_doctor_checks_the_tokens_and_writes_nothing(
 )
 def test_the_address_may_be_that_of_the_server_or_of_its_api(kind: str, url: str, api: str) -> None:
     assert build_forge_api_url(ForgeSettings.model_validate({"kind": kind, "url": url, **LISTED})) == api
+
+
+@pytest.mark.parametrize(("kind", "version"), [("github", "2022-11-28"), ("gitlab", None)])
+def test_only_github_is_asked_for_an_api_version(kind: str, version: str | None) -> None:
+    service = build_forge_read_service(
+        "git", ForgeSettings.model_validate({"kind": kind, **LISTED}), ENVIRONMENT
+    )
+    assert service.headers().get("x-github-api-version") == version
 
 
 def test_the_token_is_not_sent_in_clear_unless_the_settings_say_so() -> None:

@@ -11,7 +11,12 @@ from interlock.core.clock import format_time
 from interlock.core.errors import Forbidden, InterlockError
 from interlock.core.evidence.gaps import classify_read_error
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.github_app import CI_PERMISSIONS, READ_PERMISSIONS, get_installation_token
+from interlock.core.http.github_app import (
+    API_VERSION_HEADER,
+    CI_PERMISSIONS,
+    READ_PERMISSIONS,
+    get_installation_token,
+)
 from interlock.core.http.pagination import Listing, Page, paginate_by_link_header
 from interlock.core.http.service_reader import Service
 from interlock.tools.platforms.current_checks import is_inconclusive, select_current_run
@@ -84,8 +89,9 @@ class GitHub(Forge):
     page_size_param: ClassVar[str] = "per_page"
 
     def build_auth_headers(self) -> Mapping[str, str]:
-        """Return the header with the token. An App's secret is its private key, which is never sent."""
-        return {} if self.settings.app_id else super().build_auth_headers()
+        """Return the API version and the token. An App's secret is its private key, which is never sent."""
+        login_headers = {} if self.settings.app_id else super().build_auth_headers()
+        return {**API_VERSION_HEADER, **login_headers}
 
     def build_service_config(self) -> Service:
         """Return the connection settings. An App logs in with installation tokens that can only read."""
