@@ -46,7 +46,7 @@ class SharePointClient(SharePointReader):  # type: ignore[misc]
         self._files = []
         token = self._get_access_token()
         self._site_id_with_host_name = self._get_site_id_with_host_name(token, self.sharepoint_site_name)
-        self._drive_id = self._get_drive_id()
+        self._drive_id = self._select_library_id()
         folder_id = self.sharepoint_folder_id
         if not folder_id and self.sharepoint_folder_path:
             folder_id = self._get_sharepoint_folder_id(quote(self.sharepoint_folder_path.strip("/")))
@@ -77,6 +77,14 @@ class SharePointClient(SharePointReader):  # type: ignore[misc]
             reason = type(error).__name__ if error.response is None else error.response.status_code
             raise Unreachable(f"a download from SharePoint failed: {reason}") from None
         return bytes(content)
+
+    def _select_library_id(self) -> str:
+        """Without a name, the reader would take the first library that Graph lists, and not the default one."""
+        library_id: str = self._get_drive_id()  # it also sets the address of the libraries
+        if self.drive_id or self.drive_name:
+            return library_id
+        url = f"{_GRAPH_URL}v1.0/sites/{self._site_id_with_host_name}/drive"
+        return str(self._send_get_with_retry(url).json()["id"])
 
     def _build_item_url(self, item_id: str) -> str:
         return f"{self._drive_id_endpoint}/{self._drive_id}/items/{quote(item_id, safe='')}"

@@ -66,7 +66,9 @@ class SharePoint(Service):
             case ["v1.0", "sites"]:
                 rows = [{"id": "site-1", "name": "Ops"}]
             case ["v1.0", "sites", "site-1", "drives"]:
-                rows = [{"id": "drive-1", "name": "Documents"}]
+                rows = [{"id": "drive-0", "name": "Contracts"}, {"id": "drive-1", "name": "Documents"}]
+            case ["v1.0", "sites", "site-1", "drive"]:
+                return Reply.of({"id": "drive-1", "name": "Documents"})
             case ["root:", "Ops"]:
                 return Reply.of(folder)
             case ["items", "root", "children"]:
