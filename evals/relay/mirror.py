@@ -13,7 +13,7 @@ from tests.fakes.package_server import pack_files
 _REGISTRY = "registry.terraform.io"
 
 
-class FolderMirror(Service):
+class FolderMirror(Service):  # type: ignore[misc]
     """Answers with the folder's files, and with the module registry's API."""
 
     keep_alive = False
