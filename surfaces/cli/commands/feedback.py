@@ -121,7 +121,7 @@ def case(
                 cluster=cluster,
                 namespaces=namespaces,
                 optional_parts=frozenset(),
-                open_runtime=partial(nullcontext, runtime),
+                open_runtime=lambda: nullcontext(runtime),
                 report=print_progress,
             )
             return plan_recording_parts(request)
