@@ -15,7 +15,7 @@ from importlib import import_module
 
 from interlock.core.process.supervisor.kernel import open_process
 from interlock.core.vendor_calls import disable_vendor_calls
-from interlock.surfaces.cli.main import main
+from interlock.surfaces.cli.startup.launch import launch_program
 from interlock.surfaces.cli.startup.tuning import tune_process
 
 PRELOADED_MODULES = (
@@ -27,6 +27,7 @@ PRELOADED_MODULES = (
     "interlock.agent.turn.investigate",
     "interlock.approvals.bootstrap",
     "interlock.index.search",
+    "interlock.surfaces.cli.main",
     "interlock.surfaces.service.app",
     "interlock.surfaces.service.server",
     "interlock.surfaces.slack.service",
@@ -116,7 +117,7 @@ def serve_commands(socket_path: str) -> None:
         os._exit(0)
     connection.close()
     become_command(request, descriptors)
-    main()
+    launch_program()
 
 
 if __name__ == "__main__":

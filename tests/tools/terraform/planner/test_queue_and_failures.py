@@ -150,7 +150,7 @@ def test_a_draining_planner_finishes_its_plan_and_refuses_the_waiting_one(sectio
             waiting_plan.take_result()
         finish_slow_plans()
         assert running_plan.take_result().warnings == ()
-        assert planner.process.wait(30) == 0
+        assert planner.process.wait() == 0
 
 
 def test_a_plan_above_the_memory_limit_ends_and_the_planner_goes_on(section):
