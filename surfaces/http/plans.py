@@ -28,8 +28,8 @@ from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.text.wording import parse_time_or_none
 from interlock.surfaces.auth.authn import Authenticator, Caller
 from interlock.surfaces.auth.security_middleware import MAX_PLAN_BYTES, PLANS_PATH
-from interlock.tools.terraform.pipeline.outline import list_plan_outlines
 from interlock.tools.terraform.plan.document import PlanDocument, read_plan
+from interlock.tools.terraform.plan.outline import list_plan_outlines
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review.posted_plans import PlanOrigin, PostedPlan, store_posted_plan
 from interlock.tools.terraform.settings import TerraformSettings

@@ -25,8 +25,8 @@ from interlock.tools.terraform.pipeline.model import (
     PlanProducer,
     TeamPlan,
 )
-from interlock.tools.terraform.pipeline.outline import PlanOutline, list_plan_outlines
 from interlock.tools.terraform.plan.document import PlanDocument, read_plan, read_plan_file
+from interlock.tools.terraform.plan.outline import PlanOutline, list_plan_outlines
 from interlock.tools.terraform.review.assemble import review_with_team_files
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files

@@ -9,8 +9,8 @@ import pytest
 
 from interlock.tools.drafts.preview.terraform_agreement import RenderedChange
 from interlock.tools.rendering.terraform.module import evaluate_root_module
-from interlock.tools.terraform.pipeline.outline import list_plan_outlines
 from interlock.tools.terraform.plan.document import read_plan
+from interlock.tools.terraform.plan.outline import list_plan_outlines
 from tests.tools.terraform.planned import change
 from tests.tools.terraform.runs import terraform
 

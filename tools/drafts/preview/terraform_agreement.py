@@ -20,14 +20,13 @@ from interlock.tools.rendering.basis.model import Assignment, Evaluation, Settin
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.rendering.terraform.origins import Origin
 from interlock.tools.rendering.terraform.translation import REPETITION_KEYS
-from interlock.tools.terraform.pipeline.model import name_root_blocks
-from interlock.tools.terraform.pipeline.outline import (
+from interlock.tools.terraform.plan.changes import name_root_blocks, strip_instance_keys
+from interlock.tools.terraform.plan.outline import (
     ObjectOutline,
     PlanOutline,
     hash_text,
     iter_value_digests,
 )
-from interlock.tools.terraform.plan.changes import strip_instance_keys
 
 _BLOCK_PATTERN = re.compile(r"(?:module|[a-z0-9-]+_\w+)\.[\w-]+")
 _VARIABLES = "var"

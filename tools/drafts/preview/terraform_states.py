@@ -13,7 +13,7 @@ from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.assessment.terraform import describe_resource, mask_instance_keys
 from interlock.core.drafts.preview import PreviewWarning, TerraformCheck
 from interlock.tools.rendering.basis.model import Evaluation
-from interlock.tools.terraform.pipeline.model import name_root_blocks
+from interlock.tools.terraform.plan.changes import name_root_blocks
 from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.review.model import Review
 

@@ -35,8 +35,12 @@ from interlock.tools.drafts.review.terraform_upgrades import iter_upgrade_findin
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.basis.unknowns import restore_personal_markers, restore_secret_markers
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
-from interlock.tools.terraform.pipeline.model import name_root_blocks
-from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
+from interlock.tools.terraform.plan.changes import (
+    PlannedChange,
+    name_root_blocks,
+    parse_resource_changes,
+    strip_instance_keys,
+)
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
 from interlock.tools.terraform.review.rules.table import RULES
 

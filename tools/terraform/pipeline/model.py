@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Protocol
@@ -14,7 +13,6 @@ if TYPE_CHECKING:
     from interlock.tools.terraform.review.model import Review
     from interlock.tools.terraform.settings import PipelineSettings
 
-_ROOT_BLOCK_PATTERN = re.compile(r"(?:module|[a-z0-9-]+_\w+)\.[\w-]+")
 UNNAMED_PRODUCER = "the settings do not name its producer, so it closes no gap"
 
 
@@ -78,12 +76,6 @@ class Pipelines(Protocol):
     def is_trial_merge(self, commit: str, head: str) -> bool: ...
 
     def fetch_plan_files(self, commit: PlannedCommit, settings: PipelineSettings) -> list[PlanFile]: ...
-
-
-def name_root_blocks(addresses: Iterable[str]) -> set[str]:
-    """Return `TYPE.NAME` or `module.NAME` for each address of a managed resource."""
-    matches = map(_ROOT_BLOCK_PATTERN.match, addresses)
-    return {match[0] for match in matches if match}
 
 
 def select_worst_plan(plans: Sequence[TeamPlan]) -> TeamPlan:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Literal
@@ -17,6 +17,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.leaves import Leaf, flatten_to_leaves
 
 Action = Literal["no-op", "create", "read", "update", "replace", "delete", "forget"]
+_ROOT_BLOCK_PATTERN = re.compile(r"(?:module|[a-z0-9-]+_\w+)\.[\w-]+")
 _INSTANCE_KEY_PATTERN = re.compile(r"\[(?:\"(?:[^\"\\]|\\.)*\"|\d+)\]")
 
 
@@ -121,6 +122,12 @@ def strip_instance_keys(address: str) -> str:
     `module.app[0].aws_instance.web["a"]` becomes `module.app.aws_instance.web`.
     """
     return _INSTANCE_KEY_PATTERN.sub("", address)
+
+
+def name_root_blocks(addresses: Iterable[str]) -> set[str]:
+    """Return `TYPE.NAME` or `module.NAME` for each address of a managed resource."""
+    matches = map(_ROOT_BLOCK_PATTERN.match, addresses)
+    return {match[0] for match in matches if match}
 
 
 def parse_resource_changes(root: JsonView, key: str = "resource_changes") -> list[PlannedChange]:

@@ -19,7 +19,7 @@ from interlock.core.store import Store
 from interlock.core.store.tables import posted_plan
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import format_name_list
-from interlock.tools.terraform.pipeline.outline import PlanOutline
+from interlock.tools.terraform.plan.outline import PlanOutline
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.settings import MAX_PULL_REQUEST_NUMBER
 

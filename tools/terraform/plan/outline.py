@@ -17,11 +17,11 @@ from pydantic import Field, JsonValue
 from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.strict_model import StrictModel
-from interlock.tools.terraform.pipeline.model import name_root_blocks
 from interlock.tools.terraform.plan.changes import (
     PlannedChange,
     contains_true_mark,
     get_value_at_path,
+    name_root_blocks,
     parse_resource_changes,
 )
 from interlock.tools.terraform.plan.document import PlanDocument
