@@ -65,6 +65,11 @@ class ChangesCluster(StrictModel):
         "cluster, as their user in `clusters.named.NAME.users`. With `policy`, only Interlock's policy "
         "decides.",
     )
+    namespaces: tuple[Annotated[str, StringConstraints(min_length=1)], ...] = Field(
+        default=(),
+        description="The only namespaces whose objects may be changed, which excludes nodes. If it is empty, "
+        "all may be.",
+    )
 
     @model_validator(mode="after")
     def _require_write_or_preview_credential(self) -> ChangesCluster:

@@ -92,6 +92,25 @@ class NoOpAccessReviewer:
         """Allow everything without asking the cluster."""
 
 
+@dataclass(frozen=True)
+class NamespaceAccessReviewer:
+    """Refuses a change that needs a permission outside `namespaces`, and asks `reviewer` about the others."""
+
+    namespaces: Sequence[str]
+    reviewer: AccessReviewer
+
+    def require_access(self, requester: str, groups: Sequence[str], permissions: Sequence[Access]) -> None:
+        for access in permissions:
+            if access.namespace not in self.namespaces:
+                raise PolicyDenied(
+                    f"Interlock changes only {', '.join(self.namespaces)}, so it may not {access}",
+                    rule="namespaces",
+                    hint="an administrator lists them in pilot.namespaces of the Helm values, or in "
+                    "approvals.clusters.NAME.namespaces",
+                )
+        self.reviewer.require_access(requester, groups, permissions)
+
+
 class SubjectAccessReviewer:
     """Sends a SubjectAccessReview for each permission.
 

@@ -15,6 +15,7 @@ from pydantic import JsonValue
 
 from interlock.approvals.clusters.access_review import (
     AccessReviewer,
+    NamespaceAccessReviewer,
     NoOpAccessReviewer,
     SubjectAccessReviewer,
 )
@@ -100,9 +101,12 @@ class ConfiguredConnector:
             self.clock, relations, reader, self._build_alertmanager_reader(), self.code, self.forges, site
         )
         context = context.with_grants(self.settings)
+        access_reviewer = self._build_access_reviewer(cluster, transport)
+        if namespaces := self._require_cluster_settings(cluster).namespaces:
+            access_reviewer = NamespaceAccessReviewer(namespaces, access_reviewer)
         return ClusterConnection(
             context,
-            self._build_access_reviewer(cluster, transport),
+            access_reviewer,
             previewer,
             self._build_alert_confirmation(cluster, context.alertmanager_reader),
         )

@@ -18,6 +18,7 @@ ingress:                        # for `host` and `approvals.host`
   enabled: true                 # false: you route to the Services yourself
   className: ""                 # the IngressClass to use; empty: the cluster's default
   tlsSecret: ""                 # a certificate for both hosts; empty: the controller's default
+  clusterIssuer: ""             # or a ClusterIssuer of cert-manager, which makes a certificate for each host
   annotations: {}               # added to each Ingress; they override the chart's own annotations
 
 postgres:                       # without it: SQLite on the pod's volume
@@ -37,6 +38,10 @@ oidc:                           # without it: one token, admin-token of the keys
 access: {}                      # groups of the identity provider, for ask, request, approve, connect and operate
 changes: {}                     # beside access: {one_approver_for_routine: true, bystanders_may_approve: true, requesters_per_change: true, urgent_fixes: true, rate_by_effect: true, approval_days: 3}
 policyBundle: ""                # or a ConfigMap with a signed bundle (docs/operate/policy.md)
+
+pilot:                          # changes without PostgreSQL or a second host: the chat holds the write credential and the signing key
+  namespaces: []                # turns the pilot on; the only ones it may change. It needs host and oidc, and takes approvals.edits and approvals.steps
+  moving: false                 # with restoring: the idle pod is the pilot's, for `interlock store move`
 
 approvals:                      # the service that previews, takes decisions and executes
   host: ""                      # turns changes on; needs host, postgres and oidc
@@ -134,7 +139,7 @@ cloud: {}                       # prod: {kind: azure, subscription: ID}; the pod
 
 keys:                           # the signing keys, tokens and database passwords that Interlock itself uses
   # A Job makes the Secret RELEASE-keys once, with everything in files/keys.txt. Or name a Secret of yours that has those keys,
-  # each with 32 or more random letters and digits. It needs planner-key only while the planner is on.
+  # each with 32 or more random letters and digits. It needs planner-key only while the planner is on. A pilot needs pilot-key too.
   secret: ""
 
 reads: []                       # more rules for the read role: [{apiGroups: [example.com], resources: [widgets]}]

@@ -29,7 +29,22 @@ approvals: {port: 8081, host: {{ .Values.approvals.host | quote }}}
 
 {{/* The side whose first pod keeps backups and takes a restore. The chat must not be able to edit a backup of decisions. */}}
 {{- define "interlock.keeper" -}}
-{{ if .Values.approvals.host }}approvals{{ else }}chat{{ end }}
+{{ if and .Values.approvals.host (not (.Values.pilot).moving) }}approvals{{ else }}chat{{ end }}
+{{- end }}
+
+{{/* The side that decides and writes. Empty if changes are off. */}}
+{{- define "interlock.writer" -}}
+{{ if .Values.approvals.host }}approvals{{ else if (.Values.pilot).namespaces }}chat{{ end }}
+{{- end }}
+
+{{/* The namespaces in which that side gets its write roles, as JSON. "" is the whole cluster. */}}
+{{- define "interlock.writableNamespaces" -}}
+{{ (.Values.pilot).namespaces | default .Values.approvals.namespaces | default (list "") | toJson }}
+{{- end }}
+
+{{/* Not empty while the chat's volume holds a pilot's database. The pod then gets pilot-key, which no approvals service trusts. */}}
+{{- define "interlock.hasPilotData" -}}
+{{ if or (.Values.pilot).namespaces (.Values.pilot).moving }}true{{ end }}
 {{- end }}
 
 {{- define "interlock.keys" -}}

@@ -98,18 +98,23 @@ policy:
   bundle: /etc/interlock/policy
   {{- end }}
 {{- end }}
-{{- with $values.approvals.host }}
+{{- $writer := include "interlock.writer" $root }}
+{{- if $writer }}
 approvals:
   enabled: true
-  split: true
-  url: https://{{ . }}
+  split: {{ eq $writer "approvals" }}
+  url: https://{{ $values.approvals.host | default $values.host }}
   {{- if $values.approvals.edits }}
   edits: {{ include "interlock.edits" $root }}
   {{- end }}
   {{- if not $chat }}
   key: {{ $secrets }}/approvals-key
+  {{- else if include "interlock.hasPilotData" $root }}
+  key: {{ $secrets }}/pilot-key
+  {{- end }}
+  {{- if eq $side $writer }}
   clusters:
-    {{ quote $values.cluster }}: {write: {in_cluster: true}, rights: policy}
+    {{ quote $values.cluster }}: {write: {in_cluster: true}, rights: policy{{ with ($values.pilot).namespaces }}, namespaces: {{ toJson . }}{{ end }}}
   {{- end }}
   {{- if $values.approvals.steps }}
   steps: true
@@ -220,6 +225,9 @@ metrics:
       - {key: approvals-key, path: approvals-key}
       {{- else }}
       - {key: alertmanager-token, path: alertmanager-token}
+      {{- if include "interlock.hasPilotData" $root }}
+      - {key: pilot-key, path: pilot-key}
+      {{- end }}
       {{- end }}
       {{- if not $values.oidc.issuer }}
       - {key: admin-token, path: admin-token}

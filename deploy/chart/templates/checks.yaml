@@ -28,12 +28,37 @@
 {{- if or (not .approvals.clientId) (eq .approvals.clientId .oidc.clientId) }}
 {{- fail "set approvals.clientId to a second OIDC client: with the chat's, the chat would hold ID tokens that can decide" }}
 {{- end }}
+{{- end }}
+{{- if include "interlock.writer" $ }}
 {{- if not (or .access.approve .policyBundle) }}
 {{- fail "nobody could approve a change: set access.approve to a list of groups, or policyBundle" }}
 {{- end }}
 {{- if and .policyBundle (compact (values (.changes | default dict))) }}
 {{- fail "with policyBundle, move `changes` into the bundle's policy.yaml" }}
 {{- end }}
+{{- end }}
+{{- if (.pilot).namespaces }}
+{{- if or .approvals.host .postgres.url }}
+{{- fail "a pilot has neither approvals.host nor postgres.url: remove them, or remove pilot.namespaces and move the data as docs/operate/upgrade.md says" }}
+{{- end }}
+{{- if not (and .oidc.issuer .persistence.enabled) }}
+{{- fail "a pilot needs host and oidc.issuer, because only people who signed in decide, and persistence.enabled for its audit log" }}
+{{- end }}
+{{- if or .approvals.namespaces .approvals.tasks .approvals.forges .approvals.settings }}
+{{- fail "a pilot writes only in pilot.namespaces: remove approvals.namespaces, approvals.tasks, approvals.forges and approvals.settings" }}
+{{- end }}
+{{- $protected := append ($.Files.Get "files/edits.yaml" | fromYaml).defaults.protected_namespaces $.Release.Namespace }}
+{{- range .pilot.namespaces }}
+{{- if has . $protected }}
+{{- fail (printf "pilot.namespaces cannot name %s, because a write there could give the chat more rights: remove it" .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if and (.pilot).moving (not (and .restoring .approvals.host)) }}
+{{- fail "pilot.moving goes with restoring=true and the values of the split installation" }}
+{{- end }}
+{{- if and .ingress.clusterIssuer .ingress.tlsSecret }}
+{{- fail "set ingress.clusterIssuer or ingress.tlsSecret, not both" }}
 {{- end }}
 {{- if include "interlock.hasPlanner" $ }}
 {{- range $name, $workspace := .planner.workspaces }}

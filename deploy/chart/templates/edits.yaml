@@ -1,8 +1,9 @@
 {{- $edits := include "interlock.edits" . | fromJson }}
-{{- if and .Values.approvals.host $edits.kinds }}
+{{- $writer := include "interlock.writer" . }}
+{{- if and $writer $edits.kinds }}
 {{- $file := .Files.Get "files/edits.yaml" | fromYaml }}
 {{- $name := printf "%s.%s-edits" .Release.Namespace .Release.Name }}
-{{- $account := printf "%s-approvals" .Release.Name }}
+{{- $account := printf "%s-%s" .Release.Name $writer }}
 {{- $rules := list }}{{ $writes := list }}{{ $fields := dict }}
 {{- range $kind, $grant := $edits.kinds }}
 {{- $parts := splitList "." $kind }}
@@ -37,7 +38,7 @@ metadata:
   name: {{ $name }}
   labels: {{- include "interlock.labels" (list $ "rbac") | nindent 4 }}
 rules: {{- toYaml $rules | nindent 2 }}
-{{- range $namespace := .Values.approvals.namespaces | default (list "") }}
+{{- range $namespace := include "interlock.writableNamespaces" . | fromJsonArray }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ if $namespace }}RoleBinding{{ else }}ClusterRoleBinding{{ end }}
@@ -46,7 +47,7 @@ metadata:
   {{- with $namespace }}
   namespace: {{ quote . }}
   {{- end }}
-  labels: {{- include "interlock.labels" (list $ "approvals") | nindent 4 }}
+  labels: {{- include "interlock.labels" (list $ $writer) | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $name }}}
 subjects: [{kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote $.Release.Namespace }}}]
 {{- end }}

@@ -2,6 +2,8 @@
 {{- if not .Values.keys.secret }}
 {{- $this := list . "keys" }}
 {{- $name := include "interlock.keys" . }}
+{{- $keys := regexFindAll "\\S+" (.Files.Get "files/keys.txt") -1 }}
+{{- if include "interlock.hasPilotData" . }}{{ $keys = append $keys "pilot-key" }}{{ end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- include "interlock.metadata" $this | nindent 2 }}
@@ -44,7 +46,7 @@ spec:
             - python
             - -c
             - | {{- .Files.Get "files/make_keys.py" | nindent 14 }}
-          args: {{ prepend (regexFindAll "\\S+" (.Files.Get "files/keys.txt") -1) $name | toJson }}
+          args: {{ prepend $keys $name | toJson }}
           volumeMounts: {{- include "interlock.accountMount" . | nindent 12 }}
       volumes: {{- include "interlock.accountVolume" . | nindent 8 }}
 {{- end }}

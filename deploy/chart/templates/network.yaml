@@ -18,6 +18,12 @@ spec:
 {{- /* Attached files and posted plans exceed nginx's default of 1 MB. */}}
 {{- $_ = merge $streaming (dict "nginx.ingress.kubernetes.io/proxy-body-size" "50m") }}
 {{- end }}
+{{- $tlsSecret := $.Values.ingress.tlsSecret }}
+{{- with $.Values.ingress.clusterIssuer }}
+{{- /* cert-manager lets only one Ingress own a Secret. */}}
+{{- $tlsSecret = printf "%s-%s-tls" $.Release.Name $side }}
+{{- $_ = set $streaming "cert-manager.io/cluster-issuer" . }}
+{{- end }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -29,7 +35,7 @@ spec:
   {{- end }}
   tls:
     - hosts: [{{ quote $about.host }}]
-      {{- with $.Values.ingress.tlsSecret }}
+      {{- with $tlsSecret }}
       secretName: {{ quote . }}
       {{- end }}
   rules:

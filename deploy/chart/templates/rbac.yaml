@@ -10,8 +10,11 @@
 {{- $reads = append $reads (dict "apiGroups" (list $parts._1) "resources" (list $parts._0) "verbs" (list "get" "list" "watch")) }}
 {{- end }}
 {{- $roles := dict "reads" $reads }}
-{{- if .Values.approvals.host }}
+{{- $writer := include "interlock.writer" . }}
+{{- if $writer }}
 {{- $_ := set $roles "writes" (.Files.Get "files/writes.yaml" | fromYaml).rules }}
+{{- end }}
+{{- if eq $writer "approvals" }}
 {{- $_ := set $roles "reviews" (list (dict "apiGroups" (list "authorization.k8s.io") "resources" (list "subjectaccessreviews") "verbs" (list "create"))) }}
 {{- end }}
 {{- range $role, $rules := $roles }}
@@ -33,8 +36,8 @@ metadata: {{- include "interlock.metadata" (list $ $side) | nindent 2 }}
   annotations: {{- nindent 4 . }}
   {{- end }}
 automountServiceAccountToken: false
-{{- range $role := ternary (list "reads") (list "reads" "reviews" "writes") (eq $side "chat") }}
-{{- range $namespace := ternary $.Values.approvals.namespaces list (eq $role "writes") | default (list "") }}
+{{- range $role := ternary (keys $roles | sortAlpha) (list "reads") (eq $side $writer) }}
+{{- range $namespace := ternary (include "interlock.writableNamespaces" $ | fromJsonArray) (list "") (eq $role "writes") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ if $namespace }}RoleBinding{{ else }}ClusterRoleBinding{{ end }}

@@ -15,6 +15,9 @@ data:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "interlock.metadata" $this | nindent 2 }}
+  {{- if and $chat (include "interlock.hasPilotData" $) }}
+  annotations: {interlock.io/pilot: "true"} # tells the install script that there is data to move
+  {{- end }}
 spec:
   {{- if $restoring }}
   replicas: {{ ternary 1 0 (eq $side (include "interlock.keeper" $)) }}

@@ -1,0 +1,127 @@
+"""The chart's pilot: whatever the values, the chat writes only if a pilot is chosen, and only where it says."""
+
+import json
+import random
+
+import pytest
+import yaml
+
+from interlock.agent.doctor.pilot import check_pilot
+from interlock.approvals.clusters.access_review import Access, NamespaceAccessReviewer, NoOpAccessReviewer
+from interlock.approvals.settings import ApprovalsSettings
+from interlock.core.errors import PolicyDenied
+from interlock.core.formats.mappings import merge_mappings
+from tests.support.chart import TEAM, Release, list_secret_files, render_release, run_helm
+
+pytestmark = [pytest.mark.system, pytest.mark.xdist_group("chart")]
+SPLIT = yaml.safe_load(TEAM)
+SIGN_IN = {key: SPLIT[key] for key in ("host", "oidc", "access")}
+PILOT = SIGN_IN | {"pilot": {"namespaces": ["shop"]}}
+TASK = {"uses": "helm-rollback", "namespace": "elsewhere"}
+FORGE = {"kind": "github", "repositories": ["acme/gitops"], "secret": "team"}
+EXTRAS = (
+    {"approvals": {"edits": {"startingSet": True}}},
+    {"approvals": {"namespaces": ["elsewhere"]}},
+    {"approvals": {"steps": True}},
+    {"approvals": {"tasks": {"undo": TASK}, "taskImage": f"interlock@sha256:{'a' * 64}"}},
+    {"approvals": {"forges": {"code": FORGE}}},
+    {"pilot": {"namespaces": ["ops"]}},
+    {"pilot": {"namespaces": ["shop", "billing"]}},
+    {"pilot": {"moving": True}},
+    {"restoring": True},
+    {"slack": {"secret": "team"}},
+)
+
+
+def list_writable_namespaces(release, account):
+    """Where the account holds a role with a verb that writes; '' is the whole cluster."""
+    roles = release.all("ClusterRole") + release.all("Role")
+    writing_roles = {
+        role["metadata"]["name"]
+        for role in roles
+        if any({*rule["verbs"]} - {"get", "list", "watch"} for rule in role["rules"])
+    }
+    return {
+        binding["metadata"].get("namespace", "")
+        for binding in release.all("ClusterRoleBinding") + release.all("RoleBinding")
+        if binding["subjects"][0]["name"] == account and binding["roleRef"]["name"] in writing_roles
+    }
+
+
+@pytest.mark.parametrize("seed", range(30))
+def test_the_chat_writes_only_in_the_namespaces_of_a_pilot(seed):
+    generator = random.Random(seed)
+    values = generator.choice([{}, SIGN_IN, SPLIT, PILOT, PILOT])
+    for extra in generator.sample(EXTRAS, generator.randint(0, 3)):
+        values = merge_mappings(values, extra)
+    result = run_helm("template", "interlock", values=json.dumps(values))
+    if result.returncode:
+        assert "pilot" in values
+        assert "checks.yaml" in result.stderr
+        return
+    release = Release([document for document in yaml.load_all(result.stdout, yaml.CSafeLoader) if document])
+    pilot_namespaces = values.get("pilot", {}).get("namespaces", [])
+    assert list_writable_namespaces(release, "interlock-chat") == {*pilot_namespaces} - {"ops"}
+    chat_secrets = list_secret_files(release.pods()["chat"])
+    assert not [key for key in chat_secrets if key.startswith("approvals-")]
+    approvals = ApprovalsSettings(**yaml.safe_load(release.settings("chat")).get("approvals", {}))
+    assert [
+        name for cluster in approvals.clusters.values() for name in cluster.namespaces
+    ] == pilot_namespaces
+    assert not approvals.solo
+    if "approvals" in release.pods():
+        assert "pilot-key" not in list_secret_files(release.pods()["approvals"])
+
+
+def test_a_pilot_is_one_pod_whose_edits_pass_the_admission_policy():
+    release = render_release(json.dumps(PILOT | EXTRAS[0]))
+    assert [workload["spec"]["replicas"] for workload in release.all("StatefulSet")] == [1]
+    [condition] = release.one("ValidatingAdmissionPolicy", "edits")["spec"]["matchConditions"]
+    assert condition["expression"].endswith(':ops:interlock-chat"')
+
+
+@pytest.mark.parametrize(
+    ("values", "advice"),
+    [
+        (PILOT | {"pilot": {"namespaces": ["ops"]}}, "cannot name ops"),
+        (PILOT | {"pilot": {"namespaces": ["argocd"]}}, "cannot name argocd"),
+        (SPLIT | {"pilot": {"namespaces": ["shop"]}}, "remove pilot.namespaces"),
+        (PILOT | {"oidc": {}}, "needs host and oidc.issuer"),
+        (PILOT | {"access": {}}, "nobody could approve"),
+        (PILOT | {"persistence": {"enabled": False}}, "persistence.enabled"),
+        (SPLIT | {"pilot": {"moving": True}}, "restoring=true"),
+        (SPLIT | {"ingress": {"tlsSecret": "a", "clusterIssuer": "b"}}, "not both"),
+    ],
+)
+def test_values_that_do_not_fit_name_their_fix(values, advice):
+    assert advice in run_helm("template", "interlock", values=json.dumps(values)).stderr
+
+
+def test_a_move_leaves_one_idle_pod_on_the_pilots_volume():
+    release = render_release(json.dumps(SPLIT | {"restoring": True, "pilot": {"moving": True}}))
+    chat = release.one("StatefulSet", "chat")
+    assert (chat["spec"]["replicas"], release.one("StatefulSet", "approvals")["spec"]["replicas"]) == (1, 0)
+    assert chat["metadata"]["annotations"] == {"interlock.io/pilot": "true"}
+    assert release.pods()["chat"]["containers"][0]["command"] == ["sleep", "infinity"]
+    assert "pilot" not in json.dumps(render_release(TEAM).objects)
+
+
+def test_the_doctor_and_the_gate_know_a_pilots_namespaces():
+    approvals = ApprovalsSettings(
+        **yaml.safe_load(render_release(json.dumps(PILOT | EXTRAS[0])).settings("chat"))["approvals"]
+    )
+    [health] = check_pilot(approvals)
+    assert "the chat holds the write credential for shop" in health.detail
+    reviewer = NamespaceAccessReviewer(approvals.clusters["local"].namespaces, NoOpAccessReviewer())
+    inside = Access("patch", "deployments.apps", "shop", "web")
+    reviewer.require_access("ana", [], [inside])
+    for outside in (Access("patch", "deployments.apps", "billing", "web"), Access("patch", "nodes", "", "a")):
+        with pytest.raises(PolicyDenied, match="changes only shop"):
+            reviewer.require_access("ana", [], [inside, outside])
+
+
+def test_cert_manager_gets_a_secret_for_each_host():
+    ingresses = render_release(json.dumps(SPLIT | {"ingress": {"clusterIssuer": "acme"}})).all("Ingress")
+    assert len({ingress["spec"]["tls"][0]["secretName"] for ingress in ingresses}) == 2
+    for ingress in ingresses:
+        assert ingress["metadata"]["annotations"]["cert-manager.io/cluster-issuer"] == "acme"
