@@ -58,14 +58,16 @@ def revoke_open_changes_if_halted(change_store: ChangeStore) -> int:
 
     Return the number of revoked changes.
     """
-    halt_reason, revoked_count = change_store.read_halt_reason(), 0
+    halt_reason = change_store.read_halt_reason()
+    return revoke_open_changes(change_store, f"halted: {halt_reason}") if halt_reason else 0
+
+
+def revoke_open_changes(change_store: ChangeStore, note: str) -> int:
+    """Revoke every open change, and return their number."""
+    revoked_count = 0
     # Repeat until none is left. A change whose state changed while the pages were read may have been
     # skipped.
-    while halt_reason and (
-        revoked_in_pass := _close_matching_changes(
-            change_store, "revoke", f"halted: {halt_reason}", lambda row: True
-        )
-    ):
+    while revoked_in_pass := _close_matching_changes(change_store, "revoke", note, lambda row: True):
         revoked_count += revoked_in_pass
     return revoked_count
 

@@ -14,12 +14,12 @@ import hashlib
 import json
 import os
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from sqlalchemy import LargeBinary, Table, delete, func, insert, select, text
+from sqlalchemy import Connection, LargeBinary, Table, delete, func, insert, select, text
 
 from interlock.core.errors import BadInput, StoreFailed
 from interlock.core.store import Store
@@ -96,28 +96,54 @@ def restore_database_backup(store: Store, path: Path) -> BackupSummary:
     """
     summary = _verify_backup_file(path)
     with store.write() as connection:
-        # Any command creates a key. The restored markers need the one of the backup.
-        connection.execute(delete(noted).where(noted.c.name == MARKER_KEY_NAME))
-        forget_earlier_revision(connection)
-        for table in metadata.sorted_tables:
-            if connection.execute(select(func.count()).select_from(table)).scalar():
-                raise BadInput(
-                    f"the database is not empty: {table.name} has rows", hint="restore into a new database"
-                )
-        batches: dict[str, list[dict[str, Any]]] = {}
-        for table_name, row in _iter_backup_rows(path):
-            batches.setdefault(table_name, []).append(
-                _decode_binary_columns(metadata.tables[table_name], row)
-            )
-            if len(batches[table_name]) == _BATCH_ROWS:
-                connection.execute(insert(metadata.tables[table_name]), batches.pop(table_name))
-        for table_name, rows in batches.items():
-            connection.execute(insert(metadata.tables[table_name]), rows)
+        _fill_empty_database(connection, _iter_backup_rows(path))
         mask_stored_secrets(connection)
         record_earlier_revision(connection, summary.revision)
-        if connection.dialect.name == "postgresql":
-            _advance_postgres_sequences(connection)
     return summary
+
+
+def copy_database(source: Store, target: Store) -> int:
+    """Copy every row, also those that a backup omits, completely or not at all. Return their number.
+
+    Raises BadInput if `target` is not empty.
+    """
+    with source.read(streams_rows=True) as source_connection, target.write() as target_connection:
+        rows = _iter_database_rows(source_connection, metadata.sorted_tables)
+        return _fill_empty_database(target_connection, rows)
+
+
+def _fill_empty_database(connection: Connection, rows: Iterable[tuple[Table, Mapping[str, Any]]]) -> int:
+    # Any command creates a key. The copied markers need the one that made them.
+    connection.execute(delete(noted).where(noted.c.name == MARKER_KEY_NAME))
+    forget_earlier_revision(connection)
+    for table in metadata.sorted_tables:
+        if connection.execute(select(func.count()).select_from(table)).scalar():
+            raise BadInput(f"the database is not empty: {table.name} has rows", hint="use a new database")
+    row_count = 0
+    batches: dict[Table, list[Mapping[str, Any]]] = {}
+    for table, row in rows:
+        row_count += 1
+        batches.setdefault(table, []).append(row)
+        if len(batches[table]) == _count_batch_rows(table):
+            connection.execute(insert(table), batches.pop(table))
+    for table, batch in batches.items():
+        connection.execute(insert(table), batch)
+    if connection.dialect.name == "postgresql":
+        _advance_postgres_sequences(connection)
+    return row_count
+
+
+def _iter_database_rows(
+    connection: Connection, tables: Iterable[Table]
+) -> Iterator[tuple[Table, dict[str, Any]]]:
+    for table in tables:
+        query = select(table).order_by(*table.primary_key.columns)
+        with connection.execution_options(yield_per=_count_batch_rows(table)).execute(query) as rows:
+            yield from ((table, dict(row)) for row in rows.mappings())
+
+
+def _count_batch_rows(table: Table) -> int:
+    return 1 if table is attached_file else _BATCH_ROWS  # a file can take tens of megabytes
 
 
 def _dump_database_as_lines(store: Store) -> Iterator[bytes]:
@@ -126,16 +152,11 @@ def _dump_database_as_lines(store: Store) -> Iterator[bytes]:
         if connection.dialect.name == "postgresql":
             # Read all tables from one snapshot, so that rows added during the backup are not included.
             connection.execute(text("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"))
-        for table in metadata.sorted_tables:
-            if table is typed_value:  # unredacted, and needed only for days
-                continue
-            if table is attached_file:  # large, and people have the originals
-                continue
-            query = select(table).order_by(*table.primary_key.columns)
-            with connection.execution_options(yield_per=_BATCH_ROWS).execute(query) as rows:
-                for row in rows.mappings():
-                    cells = {column: _encode_bytes_as_base64(value) for column, value in row.items()}
-                    yield _encode_json_line({"table": table.name, "row": cells})
+        # Typed values are unredacted, and needed only for days. Files are large, and people have the originals.
+        tables = [table for table in metadata.sorted_tables if table not in (typed_value, attached_file)]
+        for table, row in _iter_database_rows(connection, tables):
+            cells = {column: _encode_bytes_as_base64(value) for column, value in row.items()}
+            yield _encode_json_line({"table": table.name, "row": cells})
 
 
 def _encode_json_line(record: object) -> bytes:
@@ -185,12 +206,13 @@ def _verify_backup_file(path: Path) -> BackupSummary:
     return BackupSummary(row_count, digest.hexdigest(), str(header["schema"]))
 
 
-def _iter_backup_rows(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
+def _iter_backup_rows(path: Path) -> Iterator[tuple[Table, dict[str, Any]]]:
     for record in _iter_backup_json_records(path):
         if "table" in record:
             if record["table"] not in metadata.tables:
                 raise StoreFailed(f"the backup has a table that is not known: {record['table']}")
-            yield record["table"], record["row"]
+            table = metadata.tables[record["table"]]
+            yield table, _decode_binary_columns(table, record["row"])
 
 
 def _iter_backup_json_records(path: Path) -> Iterator[dict[str, Any]]:

@@ -1,5 +1,5 @@
-"""The `interlock store` commands, which migrate, back up and restore Interlock's database, and delete expired
-data.
+"""The `interlock store` commands, which migrate, back up, restore and move Interlock's database, and delete
+expired data.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _ADMIN_PASSWORD_VARIABLE = "POSTGRES_ADMIN_PASSWORD"  # noqa: S105
 
 @click.group()
 def store() -> None:
-    """Migrate, back up, restore and clear Interlock's own database."""
+    """Migrate, back up, restore, move and clear Interlock's own database."""
 
 
 @store.command(
@@ -113,6 +113,24 @@ def restore(file: Path, config: Path | None) -> None:
             f"restored {summary.rows} rows, but the audit log failed verification: {verification.problem}"
         )
     click.echo(f"restored {summary.rows} rows; {verification.records} records verify")
+
+
+@store.command(
+    epilog="\b\nExample:\n  INTERLOCK_STORE__URL=postgresql://owner@db/interlock interlock store move"
+)
+@add_config_option
+def move(config: Path | None) -> None:
+    """Move the state folder's SQLite database into the empty PostgreSQL database of store.url.
+
+    Stop the service first. Open changes are revoked, and the audit log records the public half of the old
+    approvals key, so that the approvals service can start with a new one. It is safe to repeat.
+    """
+    from interlock.core.settings.load import resolve_state_dir
+    from interlock.surfaces.cli.store_move import move_sqlite_database
+
+    with _open_settings_and_store(config) as (settings, database):
+        for line in move_sqlite_database(settings, resolve_state_dir(os.environ), database):
+            click.echo(line)
 
 
 @store.command(epilog="\b\nExample:\n  interlock store expire --days 90")
