@@ -19,13 +19,13 @@ _MAX_TASK_NAME_LENGTH = 40
 _HASH_LENGTH = 6
 
 
-def validate_rollback_namespaces(namespaces: Sequence[str]) -> None:
-    """Raise BadInput for a malformed or protected namespace."""
+def validate_writable_namespaces(namespaces: Sequence[str], option: str) -> None:
+    """Raise BadInput if the option names a malformed or protected namespace."""
     for namespace in namespaces:
         if not _is_namespace_name(namespace):
-            raise BadInput("--helm-rollback takes the name of one namespace", hint="repeat it for more")
+            raise BadInput(f"{option} takes the name of one namespace", hint="repeat it for more")
         if namespace in EditSettings().protected_namespaces:
-            raise BadInput(f"--helm-rollback cannot name {namespace}, which is a protected namespace")
+            raise BadInput(f"{option} cannot name {namespace}, which is a protected namespace")
 
 
 def build_rollback_tasks(namespaces: Sequence[str]) -> dict[str, JsonValue]:

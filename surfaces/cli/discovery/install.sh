@@ -14,9 +14,29 @@ check_prerequisites() {
   for program in kubectl helm; do
     command -v "$program" > /dev/null || stop_with "$program is not installed"
   done
-  for file in "$chart" "$values_file" tls.crt tls.key ${ca_file:+"$ca_file"}; do
+  for file in "$chart" "$values_file" ${ca_file:+"$ca_file"}; do
     [ -e "$file" ] || stop_with "$file is missing: see 'interlock manual start/install'"
   done
+}
+
+has_object() {
+  local name
+  name=$(run_kubectl get "$@" --ignore-not-found -o name) || stop_with "cannot read $* in the context $context"
+  [ -n "$name" ]
+}
+
+has_certificate_files() { [ "$tls_secret" = interlock-tls ] && [ -e tls.crt ] && [ -e tls.key ]; }
+
+check_certificate() {
+  if [ -z "$tls_secret" ] || has_certificate_files || has_object secret "$tls_secret"; then return; fi
+  [ "$tls_secret" != interlock-tls ] || stop_with "save tls.crt and tls.key here, or run init with --cert-manager or --tls-secret"
+  stop_with "the namespace $namespace has no Secret $tls_secret: create it there, or run init with --cert-manager"
+}
+
+# Old values may still need a key that this script does not list, so no key is removed.
+merge_team_secret() {
+  if ! has_object secret team; then apply_object secret generic team "$@"; return; fi
+  run_kubectl create secret generic team "$@" --dry-run=client -o json | run_kubectl patch secret team --type merge --patch-file /dev/stdin
 }
 
 read_stored_secret() {
@@ -43,10 +63,7 @@ generate_secret() {
 
 # Helm creates the approvals service only after a migration, so an installed one has its database.
 read_admin_password() {
-  local installed_service
-  [ -n "$postgres_admin" ] || return 0
-  installed_service=$(run_kubectl get statefulset interlock-approvals --ignore-not-found -o name)
-  [ -z "$installed_service" ] || return 0
+  if [ -z "$postgres_admin" ] || has_object statefulset interlock-approvals; then return; fi
   read_secret postgres-admin-password POSTGRES_ADMIN_PASSWORD "PostgreSQL password of $postgres_admin, used once to create the database"
 }
 
@@ -77,8 +94,8 @@ find_builder() {
   stop_with "building the image needs a working Docker, Podman or Buildah"
 }
 
-# Of the arguments for Helm, only values can change the image.
-render_image_name() {
+# Of the arguments for Helm, only values can change the workloads.
+render_workloads() {
   local value_options=(-f "$values_file")
   while [ $# -gt 0 ]; do
     case $1 in
@@ -87,8 +104,10 @@ render_image_name() {
     esac
     shift
   done
-  helm template interlock "$chart" ${task_options[@]+"${task_options[@]}"} "${value_options[@]}" --show-only templates/migrate.yaml | sed -n 's/^ *image: //p' | tr -d '"'
+  helm template interlock "$chart" ${task_options[@]+"${task_options[@]}"} "${value_options[@]}" --show-only templates/workloads.yaml
 }
+
+extract_image_name() { sed -n '/^        - name: interlock$/{n;s/^ *image: //p;}' | tr -d '"' | tail -n 1; }
 
 # A tag that is in use is not pushed again, because the nodes would then run different code under one name.
 build_and_push_image() {
@@ -135,6 +154,23 @@ explain_failure() {
   exit 1
 } >&2
 
+run_helm() {
+  helm upgrade --install interlock "$chart" --kube-context "$context" -n "$namespace" -f "$values_file" \
+    --set-string "podAnnotations.secret-version=$secret_version" ${task_options[@]+"${task_options[@]}"} --wait --timeout 15m "$@" || explain_failure
+}
+
+# The chart keeps the annotation until the last upgrade, so a run after a failure comes here again.
+move_pilot() {
+  local pilot_mark
+  pilot_mark=$(run_kubectl get statefulset interlock-chat --ignore-not-found -o 'jsonpath={.metadata.annotations.interlock\.io/pilot}')
+  [ -n "$pilot_mark" ] || return 0
+  echo "Stopping the pilot, and taking its write rights."
+  run_helm "$@" --set restoring=true --set pilot.moving=true > /dev/null
+  run_kubectl rollout status statefulset/interlock-chat --timeout 15m
+  run_kubectl exec interlock-chat-0 -- interlock store move ||
+    stop_with "the pilot is stopped, and its data is safe. Correct the cause above, and run this script again."
+}
+
 # New pods index their runbooks with all the CPU that they get. On a small cluster, a check can time out meanwhile.
 run_doctor() {
   if run_kubectl exec interlock-chat-0 -- interlock doctor; then return; fi
@@ -144,12 +180,19 @@ run_doctor() {
 }
 
 check_prerequisites
+check_certificate
 has_tasks=false
 if grep -Eq '^[^#]*uses"?:' "$values_file"; then has_tasks=true; fi
 image_digest=
 task_options=()
 if $builds_image && $has_tasks; then pin_task_image "not-built-yet@sha256:$(printf '%064d' 0)"; fi
-image=$(render_image_name "$@")
+workloads=$(render_workloads "$@")
+image=$(extract_image_name <<< "$workloads")
+is_pilot=false
+case $workloads in *interlock.io/pilot:*) is_pilot=true ;; esac
+if $is_pilot && has_object statefulset interlock-approvals; then
+  stop_with "$values_file is a pilot's, but the split installation runs here: use its values"
+fi
 read_admin_password
 read_secrets
 save_client_id interlock OIDC_CLIENT_ID
@@ -167,13 +210,13 @@ fi
 apply_object namespace "$namespace"
 run_kubectl label --overwrite namespace "$namespace" pod-security.kubernetes.io/enforce=restricted
 if [ -n "$ca_file" ]; then apply_object configmap company-ca --from-file=ca.crt="$ca_file"; fi
-apply_object secret tls interlock-tls --cert=tls.crt --key=tls.key
+if has_certificate_files; then apply_object secret tls interlock-tls --cert=tls.crt --key=tls.key; fi
 store_secrets
 lend_admin_password
 
 # Pods read their secrets when they start, so a changed Secret must replace them.
 secret_version=$(run_kubectl get secret team -o 'jsonpath={.metadata.resourceVersion}')
+if ! $is_pilot && ! $is_dry_run; then move_pilot "$@"; fi
 echo "Installing. Helm waits until the pods are ready."
-helm upgrade --install interlock "$chart" --kube-context "$context" -n "$namespace" -f "$values_file" \
-  --set-string "podAnnotations.secret-version=$secret_version" ${task_options[@]+"${task_options[@]}"} --wait --timeout 15m "$@" || explain_failure
+run_helm "$@"
 if ! $is_dry_run; then run_doctor; fi

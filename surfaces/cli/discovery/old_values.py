@@ -37,10 +37,12 @@ def describe_value_changes(values_file: Path, old_values: JsonView, new_text: st
         yield f"changed in {values_file}: {', '.join(changed_keys)}"
     if added_keys := [*_iter_added_keys(old_values.raw, new_values)]:
         yield f"added to {values_file}: {', '.join(added_keys)}"
-    if not old_values.get_value("approvals", "host"):
-        yield "changes: now on, with a role that writes; to stay read-only, remove approvals"
+    if not (old_values.get_value("approvals", "host") or old_values.get_value("pilot", "namespaces")):
+        section = "pilot" if "pilot" in new_values else "approvals"
+        yield f"changes: now on, with a role that writes; to stay read-only, remove {section}"
     yield "every other old value is kept, without its comments"
-    if JsonView(new_values).get_value("platforms") and not old_values.get_value("approvals", "forges"):
+    could_open_pull_requests = "platforms" in new_values and "pilot" not in new_values
+    if could_open_pull_requests and not old_values.get_value("approvals", "forges"):
         yield "pull requests: off, as in the old values; to allow them, set approvals.forges"
 
 

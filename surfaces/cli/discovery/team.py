@@ -20,13 +20,19 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.mappings import merge_mappings
 from interlock.core.identity.entra import is_entra_issuer
 from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
-from interlock.surfaces.cli.discovery.helm_rollback import build_rollback_tasks, validate_rollback_namespaces
+from interlock.surfaces.cli.discovery.helm_rollback import build_rollback_tasks, validate_writable_namespaces
+from interlock.surfaces.cli.discovery.pilot import end_pilot
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 from interlock.surfaces.cli.discovery.sections import build_store_sections, render_failed_stores, render_yaml
 from interlock.surfaces.cli.discovery.starting_policy import StartingPolicy, choose_starting_policy
 from interlock.surfaces.cli.first_settings import InitChoices
 
+UPLOADED_TLS_SECRET = "interlock-tls"  # noqa: S105
 _TEAM = "team"
+_OBJECT_NAME_PATTERN = r"([a-z0-9]([a-z0-9.-]*[a-z0-9])?)?"
+_POSTGRES_URL_PATTERN = (
+    r"(?!.*password=)postgresql://[^:@/\[\]]+@([\w.,:-]+|\[[0-9A-Fa-f:]+\](:\d+)?)([/?][^@\s]*)?"
+)
 _HTTPS_URL_PATTERN = r"https://[\w.-]+(:\d+)?(/[\w.%~+-]*)*"
 _MAX_SOURCE_NAME_CHARS = 36
 
@@ -41,11 +47,10 @@ class OidcClient:
     id_variable: str
 
 
-_CHAT_CLIENT = OidcClient("interlock", "interlock", "oidc-client-secret", "OIDC_CLIENT_ID")
-_APPROVALS_CLIENT = OidcClient(
+CHAT_CLIENT = OidcClient("interlock", "interlock", "oidc-client-secret", "OIDC_CLIENT_ID")
+APPROVALS_CLIENT = OidcClient(
     "interlock-approvals", "approvals", "approvals-client-secret", "APPROVALS_CLIENT_ID"
 )
-OIDC_CLIENTS = (_CHAT_CLIENT, _APPROVALS_CLIENT)
 
 
 @dataclass(frozen=True)
@@ -74,16 +79,30 @@ class TeamOptions:
     alert_channel: str = ""
     alert_audience: str = ""
     is_alert_channel_public: bool = False
+    followed_repositories: Sequence[str] = ()
+    pilot_namespaces: Sequence[str] = ()
+    is_leaving_pilot: bool = False
+    tls_secret: str = ""
+    cluster_issuer: str = ""
+    """Without this and `tls_secret`, the script uploads a certificate from files."""
+
+    @property
+    def certificate_secret(self) -> str:
+        """The Secret that must hold the certificate, or '' if cert-manager makes it."""
+        return "" if self.cluster_issuer else self.tls_secret or UPLOADED_TLS_SECRET
 
     def __post_init__(self) -> None:
+        self._validate_pilot_options()
         formats = (
             (self.domain, r"[a-z0-9-]+(\.[a-z0-9-]+)+", "--team ops.example.com"),
             (self.image, r"\S+", "--image registry.example.com/interlock:TAG"),
             (
                 self.postgres,
-                r"(?!.*password=)postgresql://[^:@/\[\]]+@([\w.,:-]+|\[[0-9A-Fa-f:]+\](:\d+)?)([/?][^@\s]*)?",
-                "--postgres postgresql://OWNER@HOST/DATABASE (without the password)",
+                "" if self.pilot_namespaces else _POSTGRES_URL_PATTERN,
+                "--postgres postgresql://OWNER@HOST/DATABASE (without the password; or --pilot NAMESPACE)",
             ),
+            (self.tls_secret, _OBJECT_NAME_PATTERN, "--tls-secret NAME"),
+            (self.cluster_issuer, _OBJECT_NAME_PATTERN, "--cert-manager NAME (of a ClusterIssuer)"),
             (self.postgres_admin, r"[A-Za-z0-9_.@-]*", "--postgres-admin USER (without the password)"),
             (self.issuer, r"https://[^@\s]+", "--issuer https://id.example.com"),
             ("".join(self.approvers), r".+", "--approvers GROUP"),
@@ -103,8 +122,12 @@ class TeamOptions:
             raise BadInput("options of --team are missing or malformed", hint=f"write {' '.join(examples)}")
         if self.builds_image and "@" in self.image:
             raise BadInput("--build cannot push to a digest", hint="give --image a tag")
+        if self.tls_secret and self.cluster_issuer:
+            raise BadInput(
+                "--tls-secret and --cert-manager both give the certificate", hint="use one of them"
+            )
         self._validate_alert_options()
-        validate_rollback_namespaces(self.helm_rollback_namespaces)
+        validate_writable_namespaces(self.helm_rollback_namespaces, "--helm-rollback")
         if self.helm_rollback_namespaces and not self.builds_image and "@sha256:" not in self.image:
             raise BadInput(
                 "--helm-rollback needs the digest of Interlock's image, because a tag can move after an approval",
@@ -116,7 +139,17 @@ class TeamOptions:
 
             validate_owner_url(parse_database_url(self.postgres), self.postgres_admin)
 
+    def _validate_pilot_options(self) -> None:
+        validate_writable_namespaces(self.pilot_namespaces, "--pilot")
+        if self.pilot_namespaces and (self.postgres or self.postgres_admin or self.helm_rollback_namespaces):
+            raise BadInput(
+                "--postgres, --postgres-admin and --helm-rollback belong to the split installation",
+                hint="leave them out, or leave out --pilot",
+            )
+
     def _validate_alert_options(self) -> None:
+        if self.followed_repositories and not self.alert_channel:
+            raise BadInput("--follow-merges needs a channel for its reports", hint="add --alert-channel ID")
         if self.alert_channel and not self.has_slack:
             raise BadInput("--alert-channel needs Slack", hint="add --slack")
         if self.alert_audience and not CHANNEL_ID_PATTERN.fullmatch(self.alert_channel):
@@ -146,25 +179,27 @@ def render_team_values(
     policy = choose_starting_policy(old_values, choices.sources.cluster_version)
     # An existing team gets no write access to a repository that it did not ask for.
     writable_forges = choices.sources.forges if old_values is None else ()
-    postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": _TEAM}
-    if team.postgres_admin:
-        postgres["admin"] = {"user": team.postgres_admin}
     values: dict[str, JsonValue] = {
         "image": team.image,
         "cluster": choices.clusters[0].name,
-        "replicas": 2,
-        "host": f"{_CHAT_CLIENT.subdomain}.{team.domain}",
-        "ingress": {"className": choices.sources.ingress_class, "tlsSecret": "interlock-tls"},
-        "postgres": postgres,
-        "oidc": {"issuer": team.issuer, "clientId": _CHAT_CLIENT.name, "secret": _TEAM},
+        "host": f"{CHAT_CLIENT.subdomain}.{team.domain}",
+        "ingress": _build_ingress_values(team, choices.sources.ingress_class, old_values),
+        "oidc": {
+            "issuer": team.issuer,
+            "clientId": _choose_chat_client_id(team, old_values),
+            "secret": _TEAM,
+        },
         "access": {
             "ask": [*dict.fromkeys([*team.askers, *team.approvers])],
             "approve": [*team.approvers],
             "operate": [*team.approvers],
         },
         "changes": policy.switches,
-        "approvals": _build_approvals_values(team, policy, writable_forges),
     }
+    if team.pilot_namespaces:
+        values |= {"pilot": {"namespaces": [*team.pilot_namespaces]}, "approvals": policy.approvals}
+    else:
+        values |= _build_split_values(team, policy, writable_forges)
     if team.ca_file:
         values["ca"] = "company-ca"
     if team.has_slack:
@@ -188,12 +223,12 @@ def render_team_values(
     if is_entra_issuer(team.issuer):
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
     settings |= _build_chat_settings(choices, hears_replies=team.has_slack and old_values is None)
-    settings |= _build_alert_settings(team)
+    settings = merge_mappings(settings, _build_alert_settings(team))
     values["settings"] = settings
     if old_values is None:  # an existing team keeps its queries, and the doctor states the risk
         settings["redaction"] = dict(INITIAL_REDACTION_SETTINGS)
     else:
-        values = _merge_with_old_values(values, old_values)
+        values = _merge_with_old_values(team, values, old_values)
     header = "# Written by `interlock init --team`. `helm show values CHART` lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
 
@@ -205,7 +240,26 @@ def _build_alert_settings(team: TeamOptions) -> dict[str, JsonValue]:
     if team.alert_audience:
         audience: JsonValue = {"group": team.alert_audience, "allow_public": team.is_alert_channel_public}
         alerts["audiences"] = {team.alert_channel: audience}
-    return {"alerts": alerts}
+    if not team.followed_repositories:
+        return {"alerts": alerts}
+    channel: JsonValue = {"follow_merges": [*team.followed_repositories]}
+    return {"alerts": alerts, "slack": {"channels": {team.alert_channel: channel}}}
+
+
+def _build_ingress_values(
+    team: TeamOptions, class_name: str, old_values: JsonView | None
+) -> dict[str, JsonValue]:
+    ingress: dict[str, JsonValue] = {"className": class_name, "tlsSecret": team.certificate_secret}
+    if team.cluster_issuer or (old_values is not None and old_values.get_value("ingress", "clusterIssuer")):
+        ingress["clusterIssuer"] = team.cluster_issuer
+    return ingress
+
+
+def _choose_chat_client_id(team: TeamOptions, old_values: JsonView | None) -> str:
+    """Keep the id that the same provider has assigned. Otherwise the script asks for it."""
+    if old_values is not None and old_values.get_text("oidc", "issuer") == team.issuer:
+        return old_values.get_text("oidc", "clientId") or CHAT_CLIENT.name
+    return CHAT_CLIENT.name
 
 
 def _build_chat_settings(choices: InitChoices, *, hears_replies: bool) -> dict[str, JsonValue]:
@@ -218,26 +272,32 @@ def _build_chat_settings(choices: InitChoices, *, hears_replies: bool) -> dict[s
     return settings
 
 
-def _merge_with_old_values(values: Mapping[str, JsonValue], old_values: JsonView) -> dict[str, JsonValue]:
+def _merge_with_old_values(
+    team: TeamOptions, values: Mapping[str, JsonValue], old_values: JsonView
+) -> dict[str, JsonValue]:
     """Write the values over the old ones. With a bundle, only the bundle says who may do what."""
     bundle_keys = ("access", "changes") if old_values.get_value("policyBundle") else ()
     new_values = {key: value for key, value in values.items() if key not in bundle_keys}
-    return merge_mappings(old_values.raw, new_values)
+    merged_values = merge_mappings(old_values.raw, new_values)
+    return end_pilot(merged_values) if team.is_leaving_pilot else merged_values
 
 
-def _build_approvals_values(
+def _build_split_values(
     team: TeamOptions, policy: StartingPolicy, forges: Sequence[DiscoveredForge]
 ) -> dict[str, JsonValue]:
     approvals: dict[str, JsonValue] = {
-        "host": f"{_APPROVALS_CLIENT.subdomain}.{team.domain}",
-        "clientId": _APPROVALS_CLIENT.name,
+        "host": f"{APPROVALS_CLIENT.subdomain}.{team.domain}",
+        "clientId": APPROVALS_CLIENT.name,
         **policy.approvals,
     }
     if team.helm_rollback_namespaces:
         approvals["tasks"] = build_rollback_tasks(team.helm_rollback_namespaces)
     if forges:
         approvals["forges"] = _build_forge_entries([forge for forge in forges if forge.is_encrypted], "write")
-    return approvals
+    postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": _TEAM}
+    if team.postgres_admin:
+        postgres["admin"] = {"user": team.postgres_admin}
+    return {"replicas": 2, "postgres": postgres, "approvals": approvals}
 
 
 def _build_code_values(

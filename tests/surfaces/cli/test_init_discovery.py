@@ -1,8 +1,10 @@
 """`interlock init` finds a cluster's stores, servers and repositories, under the names that their charts use."""
 
+import io
 import json
 import re
 import subprocess
+import sys
 from base64 import b64encode
 from urllib.parse import unquote
 
@@ -233,7 +235,7 @@ def test_a_team_on_entra_id_gets_commands_and_learns_that_a_name_matches_nobody(
 def test_a_team_is_told_the_steps_of_the_install_page(interlock, repo_root):
     options = ("--postgres-admin=postgres", "--loki=https://logs.test")
     output = interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", *options).out
-    install_page = (repo_root / "docs/start/install.md").read_text()
+    install_page = (repo_root / "docs/start/install.md").read_text().partition("\n## For a team")[2]
     step_pattern = re.compile(r"(?m)^ ?(\d+)\. ")
     assert ["1", *step_pattern.findall(output)] == step_pattern.findall(install_page)
     assert "CREATE DATABASE" not in output
@@ -517,3 +519,77 @@ def test_a_team_names_its_alert_channel_and_audience(interlock, tmp_path):
     assert interlock(*command, "--alert-channel", "C1", "--alert-audience", "sre").code == 0
     alerts = yaml.safe_load((tmp_path / "values.yaml").read_text())["settings"]["alerts"]
     assert alerts == {"channel": "C1", "audiences": {"C1": {"group": "sre", "allow_public": False}}}
+
+
+PILOT_OPTIONS = ("init", *TEAM_OPTIONS[:-1], "--pilot=shop", "--cert-manager=acme")
+
+
+class Terminal(io.StringIO):
+    def isatty(self):
+        return True
+
+
+@pytest.mark.usefixtures("requested_paths")
+def test_a_pilot_takes_the_seven_steps_of_the_install_page_and_four_secrets(interlock, tmp_path, repo_root):
+    output = interlock(*PILOT_OPTIONS, "--model=anthropic:claude-sonnet-5-6").out
+    install_page = (repo_root / "docs/start/install.md").read_text().partition("\n## For a team")[0]
+    step_pattern = re.compile(r"(?m)^ ?(\d+)\. ")
+    assert ["1", *step_pattern.findall(output)] == step_pattern.findall(install_page) == [*"1234567"]
+    assert (tmp_path / "install-interlock.sh").read_text().count("--from-file=") == 4 + 2  # CA, administrator
+    assert "the chat holds the write credential for shop, and the key" in output
+    assert output.endswith("interlock doctor --test-alert\n")
+    release = render_release((tmp_path / "values.yaml").read_text())
+    assert release.roles("interlock-chat") == {("reads", ""), ("writes", "shop"), ("edits", "shop")}
+
+
+@pytest.mark.usefixtures("requested_paths")
+def test_a_pilot_moves_without_wider_rights_and_never_back(interlock, tmp_path):
+    values_file = tmp_path / "values.yaml"
+    interlock(*PILOT_OPTIONS)
+    values_file.write_text(values_file.read_text().replace("clientId: interlock", "clientId: assigned"))
+    output = interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--force").out
+    release = render_release(values_file.read_text())
+    assert release.roles("interlock-chat") == {("reads", "")}
+    assert {role for role in release.roles("interlock-approvals") if role[1]} == {
+        ("writes", "shop"),
+        ("edits", "shop"),
+    }
+    assert "client_id: assigned" in release.settings("chat")
+    assert "cert-manager makes the certificate" in output
+    assert "Slack app" not in output
+    assert "write-token" not in (tmp_path / "install-interlock.sh").read_text()
+    assert "leave out --pilot" in interlock(*PILOT_OPTIONS, "--force").err
+
+
+@pytest.mark.usefixtures("requested_paths")
+@pytest.mark.parametrize(
+    ("options", "advice"),
+    [
+        (["--pilot=interlock"], "protected namespace"),
+        (["--pilot="], "one namespace"),
+        (["--postgres=postgresql://a@db/a"], "leave out --pilot"),
+        (["--tls-secret=ours"], "use one of them"),
+        (["--follow-merges=acme/shop"], "add --alert-channel"),
+        (["--follow-merges=acme/shoop", "--alert-channel=C1"], "name one of acme/shop"),
+    ],
+)
+def test_options_that_do_not_fit_a_pilot_write_nothing(interlock, tmp_path, options, advice):
+    assert advice in interlock(*PILOT_OPTIONS, *options).err
+    assert not (tmp_path / "values.yaml").exists()
+
+
+@pytest.mark.usefixtures("requested_paths")
+def test_answers_about_alerts_and_merges_equal_their_flags(interlock, tmp_path, monkeypatch):
+    options = (*PILOT_OPTIONS, "--model=ollama:qwen3", "--model-url=https://models.test")
+    flags = (
+        "--alert-channel=C1",
+        "--alert-audience=sre",
+        "--follow-merges=acme/shop",
+        "--follow-merges=acme/fleet",
+    )
+    interlock(*options, *flags, "--output=flags.yaml")
+    monkeypatch.setattr(sys, "stdin", Terminal("\n\n#alerts\nC1\nsre\n\ny\n"))
+    output = interlock(*options).out
+    assert (tmp_path / "values.yaml").read_text() == (tmp_path / "flags.yaml").read_text(), output
+    slack = yaml.safe_load((tmp_path / "values.yaml").read_text())["settings"]["slack"]
+    assert slack == {"hear_replies": True, "channels": {"C1": {"follow_merges": ["acme/shop", "acme/fleet"]}}}

@@ -124,6 +124,21 @@ def test_answers_reach_the_pods_and_a_rerun_keeps_them(
         assert oidc["subject_claim"] == "oid"
 
 
+@pytest.mark.parametrize("team", [replace(TEAM, postgres="", pilot_namespaces=["shop"], tls_secret="ours")])
+def test_a_pilot_takes_an_existing_certificate_and_removes_no_stored_secret(
+    run_script, team, choices, kube_cluster, kube_namespace
+):
+    variables = {secret.variable: "x" for secret in list_team_secrets(team, choices)}
+    assert "has no Secret ours" in run_script(**variables).stderr
+    for name in ("ours", "team"):
+        secret = {"metadata": {"name": name}, "stringData": {"older": "x"}}
+        kube_cluster.must("POST", f"/api/v1/namespaces/{kube_namespace}/secrets", secret)
+    result = run_script(**variables)
+    assert result.returncode == 0, result.stderr
+    assert "interlock-tls" not in result.stdout
+    assert {"older", "model-key"} <= kube_cluster.get("v1", "Secret", kube_namespace, "team")["data"].keys()
+
+
 def test_a_missing_secret_stops_the_script_before_any_change(run_script, kube_cluster, kube_namespace):
     result = run_script(POSTGRES_PASSWORD=PASSWORD)
     assert result.returncode == 2
