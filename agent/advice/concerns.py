@@ -15,7 +15,7 @@ from pydantic import ConfigDict, Field
 from interlock.agent.advice.model import MAX_CONCERNS, Concern
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.core.evidence.model import Evidence, FileLocator
-from interlock.core.formats.json_view import iter_json_strings
+from interlock.core.formats.json_view import iter_json_strings, view_json
 from interlock.core.strict_model import LazyModel
 from interlock.core.text.wording import format_count
 
@@ -93,6 +93,12 @@ class ConcernChecker:
         for name, text in self.passages.get(evidence.id, {}).items():
             if quotation in _join_words(text):
                 return name
+        result_name = evidence.subject or f"the result of {evidence.tool}"
+        if evidence.args.get("change"):  # rendered and upstream files have no locator
+            report = view_json(evidence.data)
+            files = [*report.get_children("files"), *report.get_children("excerpts")]
+            quoted_files = (file for file in files if quotation in _join_words(file.get_text("text")))
+            return next((file.get_text("path") for file in quoted_files), result_name)
         # The code tools print a file's path before its lines.
         text = _join_words(evidence.full_text)
         leading_text = text[: text.rindex(quotation) + len(quotation)]
@@ -100,7 +106,7 @@ class ConcernChecker:
         printed_paths = [path for path in paths if path.strip(".*/") and path in leading_text]
         if printed_paths:
             return max(printed_paths, key=lambda path: (leading_text.rindex(path) + len(path), len(path)))
-        return evidence.subject or f"the result of {evidence.tool}"
+        return result_name
 
 
 def _iter_replies(text: str) -> Iterator[_Reply]:

@@ -173,3 +173,21 @@ def test_the_model_first_reads_whole_edited_files_and_the_names_of_deleted_ones(
     assert [text for text in expected_texts if text not in requests[0]] == []
     omitted_texts = ("plum", "deleted words", "end of the long text", "data.size")
     assert [text for text in omitted_texts if text in requests[0]] == []
+
+
+@pytest.mark.usefixtures("programs")
+def test_a_quotation_of_a_rendered_file_is_not_placed_in_the_file_before_it(interlock, clone):
+    kustomization = "resources: [api.yaml]\n"
+    commit_files(clone, {"prod/kustomization.yaml": kustomization})
+    commit_change(clone, {"prod/kustomization.yaml": f"{kustomization}commonAnnotations: {{a: b}}\n"})
+
+    def read_then_quote(request):
+        if request["messages"][-1]["role"] != "tool":
+            paths = ["head/prod/kustomization.yaml", "rendered/head/**"]
+            return Reply(calls=(ToolCall.of("iac_read", paths=paths),))
+        return Reply(build_reply("kind: Deployment"))
+
+    with serve_model(clone, read_then_quote):
+        result = interlock(*REVIEW, "--advice", "--json")
+    (concern,) = json.loads(result.out)["advice"]["concerns"]
+    assert concern["place"].startswith("rendered/head/")
