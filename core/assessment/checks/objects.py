@@ -145,12 +145,25 @@ def check_fixed_fields(change: ClusterChange) -> Iterator[Harm]:
         for field in fields:
             path = field.split(".")
             keeps_old_value = after.get_value(*path) is None and not before.get_children(*path)
-            if keeps_old_value or after.get_value(*path) == before.get_value(*path):
+            new_value = _read_stored_value(after, path)
+            if keeps_old_value or new_value == _read_stored_value(before, path):
                 continue
             live_objects = change.live.list_objects(ref.kind, ref.namespace)
             current = before if live_objects is None else live_objects.get(ref)
-            if current and current.get_value(*path) != after.get_value(*path):
+            if current and _read_stored_value(current, path) != new_value:
                 yield Harm("immutable", ref, f"{field} cannot change on an existing object")
+
+
+def _read_stored_value(kube_object: KubeObject, path: list[str]) -> object:
+    """Return what the server compares. It fills in a claim template's type, status and volume mode."""
+    if path[-1] != "volumeClaimTemplates":
+        return kube_object.get_value(*path)
+    claims = []
+    for claim in kube_object.get_children(*path):
+        metadata = {key: value for key, value in claim.get_child("metadata").raw.items() if value}
+        spec = {"volumeMode": "Filesystem", **claim.get_child("spec").raw}
+        claims.append((metadata, spec))
+    return claims
 
 
 def check_config_files(change: ClusterChange) -> Iterator[Harm]:

@@ -2,6 +2,10 @@
 
 import pytest
 
+from interlock.core.assessment.checks.objects import check_fixed_fields
+from interlock.core.assessment.cluster import ClusterChange
+from interlock.core.assessment.live_objects import LiveObjects
+from interlock.core.clusters.objects import KubeObject, build_ref
 from tests.core.assessment.objects import build_object, build_workload, list_harms, list_notes, patch_object
 
 MOUNT = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
@@ -20,6 +24,10 @@ INGRESS = build_object(
     "Ingress",
     spec={"tls": [{"secretName": "tls"}], "rules": [{"host": "a.example", "http": {"paths": [PATH]}}]},
 )
+
+
+def map_by_ref(document):
+    return {build_ref(KubeObject(document)): KubeObject(document)}
 
 
 def annotate_object(document, key, value):
@@ -201,3 +209,19 @@ def test_an_image_that_a_neighbour_runs_is_not_called_new():
     assert list_notes(None, build_workload(name="web"), [API]) == [
         "Runs the image registry.example/shop/app:1 in the Deployment web."
     ]
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_refused"),
+    [
+        ({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "status": {"phase": "Pending"}}, False),
+        ({"metadata": {"name": "data", "creationTimestamp": None}}, False),
+        ({"spec": {"volumeMode": "Filesystem"}}, False),
+        ({"spec": {"volumeMode": "Block"}}, True),
+        ({"metadata": {"name": "data", "labels": {"team": "shop"}}}, True),
+    ],
+)
+def test_a_claim_template_may_spell_out_what_the_server_fills_in(fields, is_refused):
+    after = build_workload("StatefulSet", container=MOUNT, volumeClaimTemplates=[TEMPLATES[0] | fields])
+    change = ClusterChange(LiveObjects(), map_by_ref(STORE), map_by_ref(after), {})
+    assert any(check_fixed_fields(change)) == is_refused
