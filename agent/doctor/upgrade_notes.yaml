@@ -192,3 +192,11 @@
     - settings: [logs.sources]
       change: A log store can now find whole words beyond the scan, also for people who may not search it unredacted.
       action: If searches are cut, set redaction.word_search to people.
+    - settings: [terraform.workspaces]
+      security: true
+      change: A plan of another state, other variables, an older commit or one target could make a review pass.
+      action: Post the plans of open pull requests again, and repeat their reviews.
+    - settings: [terraform.workspaces.NAME.pipeline.hcp_runs]
+      security: true
+      change: The token that downloads plans from HCP Terraform can also apply them.
+      action: Post the plans instead, and revoke that token.
