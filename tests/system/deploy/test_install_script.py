@@ -245,6 +245,6 @@ def test_the_doctor_gets_a_second_run_and_no_third(
 
 def test_helm_waits_longer_than_a_pod_may_finish_its_questions(choices):
     script = render_install_script(TEAM, choices, Path("values.yaml"))
-    [timeout_minutes] = re.findall(r"--timeout (\d+)m", script)
+    [timeout_minutes] = set(re.findall(r"--timeout (\d+)m", script))
     chat_pod = render_release(render_team_values(TEAM, choices)).pods()["chat"]
     assert int(timeout_minutes) * 60 > chat_pod["terminationGracePeriodSeconds"]

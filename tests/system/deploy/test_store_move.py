@@ -1,6 +1,7 @@
 """`interlock store move` on real PostgreSQL: every row arrives, and nothing that the old key signed can run."""
 
 import random
+import sys
 from contextlib import closing
 
 import pytest
@@ -118,3 +119,23 @@ def test_a_database_in_use_is_refused_before_anything_is_revoked(tmp_path, targe
         move(tmp_path, target)
     with closing(open_default_sqlite_store(tmp_path)) as store:
         assert World(store, tmp_path).state(changes[2]) == "PROPOSED"
+
+
+def test_an_interrupted_change_is_named_writes_nothing_more_and_can_be_settled(tmp_path, target):
+    with closing(open_default_sqlite_store(tmp_path)) as store:
+        pilot = World(store, tmp_path)
+        pilot.board.workload()
+        change = pilot.approved()
+        pilot.board.at_write = lambda: sys.exit("killed")
+        with pytest.raises(SystemExit):
+            pilot.executor.execute_change(change.id)
+    assert change.id in "".join(move(tmp_path, target))
+    (tmp_path / "split").mkdir()
+    world = World(target, tmp_path / "split")
+    world.board.down = True
+    for _ in range(2):
+        world.clock.pass_by(hours=1)
+        world.worker().run_single_pass()
+    assert (world.state(change), world.board.written) == ("OUTCOME_UNKNOWN", [])
+    world.workflow.resolve_outcome_manually(world.decider("ben"), change.id, applied=False, reason="I looked")
+    assert world.state(change) == "FAILED"
