@@ -116,6 +116,8 @@ class TerraformCheck(StrictModel):
     """The harms of the plan. They are stored and shown as a part of the assessment."""
     origins: tuple[str, ...] = Field(default=(), exclude_if=lambda origins: not origins)
     """Who made each of the team's own plans, and when."""
+    team_problems: tuple[str, ...] = Field(default=(), exclude_if=lambda problems: not problems)
+    """Why the team's plan of a state is missing, unread or refused."""
     states: dict[str, bool] = Field(default_factory=dict, exclude_if=lambda states: not states)
     """Whether each workspace was planned. It is empty where `verdict` says that of the only one."""
 

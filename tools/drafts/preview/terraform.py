@@ -270,7 +270,9 @@ class TerraformChecker:
 
     def _merge_outcomes(self, validation: TerraformCheck, outcomes: Sequence[StateOutcome]) -> TerraformCheck:
         check = merge_state_outcomes(validation, outcomes)
-        return check.model_copy(update={"notes": tuple(map(self.redact, check.notes))})
+        notes = tuple(map(self.redact, check.notes))
+        team_problems = tuple(map(self.redact, check.team_problems))
+        return check.model_copy(update={"notes": notes, "team_problems": team_problems})
 
     def _read_team_plans(self, outcome: StateOutcome, change: RenderedChange | None = None) -> bool:
         """Return whether the asker may read the workspace."""

@@ -120,5 +120,6 @@ def merge_state_outcomes(validation: TerraformCheck, outcomes: Sequence[StateOut
         notes=tuple(notes),
         findings=findings,
         origins=tuple(origin for outcome in outcomes for origin in outcome.origins),
+        team_problems=tuple(outcome.team_problem for outcome in outcomes if outcome.team_problem),
         states={outcome.name: outcome.is_planned for outcome in outcomes} if needs_counts else {},
     )

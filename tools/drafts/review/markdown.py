@@ -29,6 +29,7 @@ from interlock.tools.terraform.review.model import NO_OBJECTION_NOTE
 
 _MAX_OPEN_BULLETS = 5
 _MAX_OPEN_GAP_CHARS = 170
+_MAX_OPEN_REASON_CHARS = 250
 _MAX_LIST_CHARS = 6_000
 _MAX_EFFECT_CHARS = 20_000
 
@@ -157,13 +158,21 @@ def _format_unchecked_line(review: ChangeReview, advice: CommentAdvice) -> str:
     if gaps[1:]:
         subjects.append(format_count(len(gaps) - 1, "other gap"))
     if coverage.planned_count < coverage.terraform_count:
-        subjects.append("what Terraform replaces")
+        subjects.append(_describe_missing_plans(review.team_plan_problems))
     if coverage.checked_count < coverage.kubernetes_count:
         subjects.append("the live cluster")
     next_step = f" Next: {review.suggest_next_step()}." if subjects else ""
     if not advice.is_finished:
         subjects.append("the second opinion")
     return f"**Not checked:** {'; '.join(subjects)}.{next_step}" if subjects else ""
+
+
+def _describe_missing_plans(problems: Sequence[str]) -> str:
+    if not problems:
+        return "what Terraform replaces"
+    reason = _escape_line(shorten_with_ellipsis(problems[0], _MAX_OPEN_REASON_CHARS))
+    remainder = f", and {format_count(len(problems) - 1, 'other plan')}" if problems[1:] else ""
+    return f"what Terraform replaces ({reason}{remainder})"
 
 
 def _format_fold(review: ChangeReview, bullets: Sequence[_Bullet], advice: CommentAdvice) -> str:

@@ -110,6 +110,11 @@ class ChangeReview(ToolData):
         return self.preview.packages
 
     @property
+    def team_plan_problems(self) -> list[str]:
+        checks = (effect.terraform for effect in self.preview.effects if effect.terraform)
+        return list(dict.fromkeys(problem for check in checks for problem in check.team_problems))
+
+    @property
     def heading(self) -> str:
         file_count = format_count(len(self.preview.files), "changed file")
         scope = " on the code alone" if self.coverage.is_code_only else ""
@@ -132,6 +137,8 @@ class ChangeReview(ToolData):
 
     def suggest_next_step(self) -> str:
         """Name the command that checks more. The text holds nothing from the repository."""
+        if self.team_plan_problems:
+            return "have your pipeline plan this commit in each state; see `interlock manual guides/terraform-pipelines`"
         if self.coverage.lacks_packages:
             return "run `interlock init` and merge its settings, to fetch charts and modules"
         if self.preview.gaps:
