@@ -77,9 +77,17 @@ class SymptomSeries:
         healthy_since = max(first.at for first, _ in possible_runs if first.at <= recovered_at)
         if healthy_since <= self.written_at or self._was_ending(self.before, recovered_at):
             return Doubt("it seems that it was already ending before the change")
-        last_unhealthy_at = max(sample.at for sample in self.samples if sample.at < healthy_since)
-        if self.written_at - last_unhealthy_at > _MAX_HEALTHY_GAP:
-            return Doubt("it has no data from the time of the change")
+        if (
+            len(self._last_minute) < _SAMPLES_PER_MINUTE
+            or self._last_minute[-1].at + _STEP <= self.written_at
+        ):
+            return Doubt("it lacks data from the minute before the change")
+        if any(
+            self._may_be_healthy_minute(first, last)
+            for first, last in possible_runs
+            if last.at < healthy_since
+        ):
+            return Doubt("it has a gap after the change, and may have ended and come back")
         symptom_times = [sample.at for sample in self.samples if self.shows_symptom(sample)]
         onset = min(symptom_times, default=self.written_at)
         pauses = [
@@ -172,6 +180,12 @@ class SymptomSeries:
         if after.at <= self.written_at:
             course = f"{value_before} before"
         return f"{self.probe.title}: {course} ({describe_bound(self.probe)})"
+
+    def _may_be_healthy_minute(self, first: SymptomSample, last: SymptomSample) -> bool:
+        """Return whether a healthy stretch after the write lasts a minute with the gaps beside it. A symptom follows it."""
+        start = max((sample.at + _STEP for sample in self.samples if sample.at < first.at), default=first.at)
+        end = min(sample.at - _STEP for sample in self.samples if sample.at > last.at)
+        return end - max(start, self.last_written_at) >= SETTLING_TIME
 
     def _was_ending(self, before: SymptomSample, recovered_at: datetime) -> bool:
         """Return whether only a remnant near the bound was left, or the last minute's fall explains the recovery."""

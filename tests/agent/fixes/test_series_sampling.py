@@ -123,3 +123,27 @@ def test_a_gap_removes_no_doubt(healthy_spans, gap):
         sample for sample in series.samples if not gap[0] < (sample.at - WRITTEN_AT).total_seconds() < gap[1]
     ]
     assert not earns_credit(replace(series, samples=samples))
+
+
+def build_early_recovery(rng):
+    end = rng.randrange(-60, -10)
+    return lambda second: 670 if second < end else 1
+
+
+def build_relapse(rng):
+    start = rng.randrange(110, 300)
+    return lambda second: 670 if second < 20 or start <= second < start + 120 else 1
+
+
+@pytest.mark.parametrize("build_course", [build_drain, build_early_recovery, build_relapse])
+def test_no_gap_of_up_to_a_minute_earns_credit(build_course):
+    now = WRITTEN_AT + TIMEOUTS.watch_period
+    rng = random.Random(0)
+    for _ in range(150):
+        series = scrape_course(build_course(rng), 5, 0, rng)
+        gap_start = WRITTEN_AT + timedelta(seconds=rng.randrange(-90, 120, 5))
+        gap_end = gap_start + timedelta(seconds=rng.randrange(10, 60))
+        series = replace(
+            series, samples=[sample for sample in series.samples if not gap_start <= sample.at <= gap_end]
+        )
+        assert series.confirm_recovery(now, TIMEOUTS, now).state != "gone" or not earns_credit(series)
