@@ -17,10 +17,9 @@ from interlock.agent.health import Health
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.thread import HIDDEN_ANSWER_MESSAGE
 from interlock.agent.question.model import Question
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread, ThreadMessage
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.slack.settings import SlackSettings
 
@@ -43,14 +42,19 @@ def run_alert_trial(runtime: Runtime) -> Iterator[Health]:
 
 
 def _triage_test_alert(runtime: Runtime, settings: AlertsSettings) -> Mapping[str, JsonValue]:
+    """Return the stored answer. Only that one lists all that the model read, which decides who may see it."""
     question = Question(
         "",
         settings.build_triage_principal(settings.channel),
+        generate_conversation_id(),
         alert=Alert("InterlockTest", "firing", summary=_SUMMARY, starts_at=runtime.clock.now()),
         can_request_changes=False,
     )
-    answers = [event.answer for event in runtime.ask(question) if isinstance(event, AnswerEvent)]
-    return answers[-1]
+    list(runtime.ask(question))
+    turn = runtime.conversations.find_latest_turn(question.conversation)
+    if turn is None:
+        raise StoreFailed("the triage was not stored, so its readers are unknown", hint="check the database")
+    return turn.answer
 
 
 def _check_model(runtime: Runtime, answer: JsonView) -> Iterator[Health]:

@@ -273,7 +273,7 @@ def _build_settings(slack, kube_url, model_url, metrics_url):
 
 
 @contextmanager
-def open_shift(folder, cache, *, has_stranger=True):
+def open_shift(folder, cache, *, has_stranger=True, **sections):
     model = ShiftModel()
     metrics = Metrics()
     with ExitStack() as stack:
@@ -282,7 +282,7 @@ def open_shift(folder, cache, *, has_stranger=True):
         model_server = stack.enter_context(serving(model.reply))
         metrics_url = stack.enter_context(http_service.served(metrics.answer_request))
         runtime_context = open_runtime(
-            Settings(_build_settings(slack, kube.url, model_server.url, metrics_url)),
+            Settings(_build_settings(slack, kube.url, model_server.url, metrics_url) | sections),
             principal=Principal("local:tester"),
             state_dir=migrated(folder / "state"),
             cache_dir=cache,
