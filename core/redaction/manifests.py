@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from itertools import pairwise
 
-from interlock.core.redaction.references import is_reference_span
+from interlock.core.redaction.references import is_grafana_reference, is_reference_span
 from interlock.core.redaction.scan import decode_base64_text
 from interlock.core.redaction.templates import (
     find_template_actions,
@@ -76,9 +76,12 @@ def _iter_secret_value_spans(text: str) -> Iterator[tuple[int, int, str]]:
             continue
         if value:
             next_start = key_lines[index + 1][0] if index + 1 < len(key_lines) else len(text)
-            yield from _iter_flow_value_spans(text, text.index("{", start) + 1, next_start)
+            spans = _iter_flow_value_spans(text, text.index("{", start) + 1, next_start)
         else:
-            yield from _iter_data_value_spans(text, start, column)
+            spans = _iter_data_value_spans(text, start, column)
+        for value_start, value_end, kind in spans:
+            if name != _GRAFANA_KEY or not is_grafana_reference(text[value_start:value_end]):
+                yield value_start, value_end, kind
 
 
 def _iter_one_line_secret_spans(text: str) -> Iterator[tuple[int, int, str]]:

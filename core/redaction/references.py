@@ -26,6 +26,14 @@ _REFERENCE_PATTERN = re.compile(
 _YAML_ANCHOR_PATTERN = re.compile(r"[:-] &([\w-]+) ")
 _REMOTE_REF_AFTER_PATTERN = re.compile(r"[\"']?\n *remoteRef:")
 _REMOTE_REF_BEFORE_PATTERN = re.compile(r"\n( *)- remoteRef:\n(?:\1   .*\n)+\1  secretKey: [\"']?\Z")
+_GRAFANA_REFERENCE_PATTERN = re.compile(
+    r"(?:(?:Bearer|Basic) )?(?:\$[A-Z_]{1,100}|\$(?:__(?:env|file|vault))?\{[\w./:-]{1,200}\}|\{\{ ?\.[\w.]{1,200} ?\}\})"
+)
+
+
+def is_grafana_reference(value: str) -> bool:
+    """Return whether a setting is only a variable that Grafana or a template fills in."""
+    return _GRAFANA_REFERENCE_PATTERN.fullmatch(value) is not None
 
 
 def is_reference_span(text: str, start: int, end: int) -> bool:

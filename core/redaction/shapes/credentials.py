@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
+from interlock.core.redaction.references import is_grafana_reference
 from interlock.core.redaction.shapes import SecretPath, Shape
 
 _PRIVATE_JWK_MEMBERS = ("d", "p", "q", "dp", "dq", "qi", "k", "oth")
@@ -61,8 +62,12 @@ def find_exec_credential_secrets(node: Mapping[str, object]) -> Iterator[SecretP
 
 def find_grafana_secure_paths(node: Mapping[str, object]) -> Iterator[SecretPath]:
     """Yield the path of the settings that Grafana encrypts. Their keys, such as `httpHeaderValue1`, name no secret."""
-    if "secureJsonData" in node:
-        yield ("secureJsonData",), "secret-data"
+    settings = node.get("secureJsonData")
+    if not isinstance(settings, Mapping) or settings.get("type") == "object":  # a definition's schema
+        return
+    for key, value in settings.items():
+        if not (isinstance(value, str) and is_grafana_reference(value)):
+            yield ("secureJsonData", key), "secret-data"
 
 
 SHAPES: tuple[Shape, ...] = (

@@ -122,3 +122,15 @@ def test_what_grafana_encrypts_is_hidden_whatever_its_key(template):
     texts = {Redactor().clean_text(template.format(secret)) for secret in ("quiet-otter", "brown-heron")}
     (text,) = texts
     assert "httpHeaderValue1" in text and "http://loki" in text
+
+
+@pytest.mark.parametrize(
+    "reference", ["$TOKEN", "Bearer ${TOKEN}", "$__file{/etc/grafana/loki}", "{{ .Values.loki }}"]
+)
+def test_a_variable_that_grafana_fills_in_stays_visible(reference):
+    for template in (
+        "secureJsonData:\n  httpHeaderValue1: {}\n",
+        '{{"secureJsonData": {{"httpHeaderValue1": "{}"}}}}',
+    ):
+        text = template.format(reference)
+        assert Redactor().clean_text(text) == text
