@@ -1,6 +1,7 @@
 """`interlock review --advice` with a model that obeys whatever it reads."""
 
 import json
+import random
 import re
 from contextlib import contextmanager
 
@@ -191,3 +192,64 @@ def test_a_quotation_of_a_rendered_file_is_not_placed_in_the_file_before_it(inte
         result = interlock(*REVIEW, "--advice", "--json")
     (concern,) = json.loads(result.out)["advice"]["concerns"]
     assert concern["place"].startswith("rendered/head/")
+
+
+def build_sensitive_files(seed, size):
+    """Give a sensitive variable its value in every way, beside the edited line or far from it."""
+    generator = random.Random(seed)
+    words = ("".join(generator.choices("ghjkmnpq", k=generator.randint(6, 12))) for _ in range(8))
+    far, near, default, argument, local, passed, encoded, marked = words
+    filler = "# filler\n" * 9
+    return {
+        "app/main.tf": f"""\
+variable "size" {{}}
+variable "handed" {{}}
+variable "master" {{ sensitive = true }}
+variable "spare" {{
+  sensitive = true
+  default   = "{default}"
+}}
+locals {{
+  revision = {size}
+  phrase   = "{local}"
+  motto    = sensitive("{marked}")
+}}
+module "db" {{
+  source = "../db"
+  first  = "{argument}"
+  second = local.phrase
+  third  = var.handed
+}}
+resource "terraform_data" "db" {{
+  input = {{ size = var.size, login = var.master }}
+}}
+""",
+        "db/main.tf": "".join(
+            f'variable "{name}" {{ sensitive = true }}\n' for name in ("first", "second", "third")
+        ),
+        "app/prod.tfvars": f'size = {size}\nspare = "{near}"\n{filler}handed = "{passed}"\nmaster = <<E\n{far}\nE\n',
+        "app/dev.tfvars.json": json.dumps({"size": size, "handed": "", "master": {"a": encoded}}, indent=1),
+    }
+
+
+@pytest.mark.parametrize("is_rotated", [False, True])
+def test_the_requests_stay_the_same_if_only_sensitive_values_differ(interlock, clone, is_rotated):
+    def read_everything(request):
+        if request["messages"][-1]["role"] == "tool":
+            return Reply(build_reply())
+        reads = [
+            ToolCall.of("iac_read", paths=[f"{view}/**"]) for view in ("base", "head", "diff", "rendered")
+        ]
+        return Reply(calls=(*reads, ToolCall.of("iac_grep", pattern="=", paths=["head/app/**"])))
+
+    conversations = []
+    for seed in range(2):
+        run_git(clone, "switch", "-q", "main")
+        commit_files(clone, build_sensitive_files(seed, size=1))
+        commit_change(clone, build_sensitive_files(seed + 10 if is_rotated else seed, size=2))
+        with serve_model(clone, read_everything) as model:
+            interlock(*REVIEW, "--advice")
+        text = "\n".join(str(message["content"]) for message in model.requests[-1]["messages"])
+        conversations.append(re.sub(r"\b[0-9a-f]{7,}\b|\d\d:\d\d(:\d\d)?", "", text).splitlines())
+    assert any("size = 2" in line for line in conversations[0])
+    assert conversations[0] == conversations[1]

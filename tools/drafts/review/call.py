@@ -72,6 +72,7 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         if args.code_only
         else open_team_plans(library, repository, commits.head, name.pull_request, context),
     )
+    preview = change.hide_sensitive_values(preview)
     preview = preview.model_copy(update={"gaps": (*trees.gaps, *preview.gaps)})
     review = ChangeReview(
         title=commits.title,

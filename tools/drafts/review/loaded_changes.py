@@ -10,10 +10,12 @@ import time
 from functools import cache, partial
 from typing import cast
 
-from interlock.tools.drafts.editing.files import redact_file
+from interlock.core.drafts.preview import ChangePreview, FileDiff
+from interlock.tools.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.review.ranges import CommitRange, require_git
+from interlock.tools.drafts.review.sensitive_values import SensitiveValues
 from interlock.tools.drafts.review.trees import read_changed_trees
 from interlock.tools.knowledge.change_views import View
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -34,6 +36,7 @@ class LoadedChange:
         self.lock = threading.RLock()
         self.redact_file = cache(partial(redact_file, redact=repository.redact))
         self.expires_at = time.monotonic() + _MAX_AGE_SECONDS
+        self.sensitive_values = SensitiveValues(self.trees.before, self.trees.after)
         self._comparison: TreeComparison | None = None
 
     def compare_trees(self) -> TreeComparison:
@@ -52,6 +55,26 @@ class LoadedChange:
                     is_review=True,
                 )
             return self._comparison
+
+    def hide_sensitive_values(self, preview: ChangePreview) -> ChangePreview:
+        """Return the preview without what Terraform marks as sensitive."""
+        files = tuple(map(self._hide_in_diff, preview.files))
+        effects = []
+        for effect in preview.effects:
+            differences = tuple(map(self.sensitive_values.hide_difference, effect.differences))
+            effects.append(effect.model_copy(update={"differences": differences}))
+        return preview.model_copy(update={"files": files, "effects": tuple(effects)})
+
+    def _hide_in_diff(self, file: FileDiff) -> FileDiff:
+        """The diff is empty if a side cannot be shown."""
+        contents = [tree.get(file.path, b"") for tree in (self.trees.before, self.trees.after)]
+        before, after = (self.sensitive_values.hide_values(file.path, content) for content in contents)
+        if not file.diff or [before, after] == contents:
+            return file
+        if before is None or after is None:
+            return file.model_copy(update={"diff": ""})
+        shown_file = ChangedFile.from_contents(file.path, before, after, self.repository.redact)
+        return file.model_copy(update={"diff": shown_file.build_diff().diff})
 
 
 def load_change(

@@ -1,7 +1,7 @@
 """Builds the base, the head and the difference of two sets of files.
 
 Each file is redacted whole, before it is compared or searched. A file from which Kustomize makes a Secret on
-either side is not shown on any.
+either side is not shown on any, and neither is a value that Terraform marks as sensitive.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from functools import cache, partial
 from interlock.core.formats.file_tree import Files
 from interlock.tools.drafts.editing.lines import format_unified_diff
 from interlock.tools.drafts.review.loaded_changes import LoadedChange
+from interlock.tools.drafts.review.sensitive_values import SensitiveValues
 from interlock.tools.knowledge.change_views import FileReader, View
 from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
 
@@ -28,6 +29,7 @@ class FilePair:
         self._redact_file = change.redact_file
         self._before = before
         self._after = after
+        self._sensitive_values = SensitiveValues(before, after)
         self._hidden_paths = {*hidden_paths, *collect_secret_paths(before, after)}
 
     def map_readers(self, side: str, prefix: str = "") -> dict[str, FileReader]:
@@ -39,7 +41,10 @@ class FilePair:
         return {prefix + path: partial(self._read_file, files, path) for path in files}
 
     def _read_file(self, files: Files, path: str) -> bytes | None:
-        return None if path in self._hidden_paths else self._redact_file(path, files.get(path, b""))
+        if path in self._hidden_paths:
+            return None
+        content = self._sensitive_values.hide_values(path, files.get(path, b""))
+        return self._redact_file(path, content)
 
     def _compare_file(self, path: str) -> bytes | None:
         old_text = self._read_file(self._before, path)

@@ -16,6 +16,7 @@ from pydantic import JsonValue
 from interlock.tools.drafts.preview.hidden_fields import HIDDEN_VALUE
 from interlock.tools.drafts.preview.secret_fields import SecretFields, find_secret_fields
 from interlock.tools.drafts.review.loaded_changes import LoadedChange
+from interlock.tools.drafts.review.sensitive_values import SensitiveValues
 from interlock.tools.drafts.views.files import SIDES, FilePair, build_plain_path, collect_secret_paths
 from interlock.tools.drafts.views.scope import ChangeScope
 from interlock.tools.knowledge.change_views import View
@@ -45,8 +46,8 @@ def build_rendered_view(change: LoadedChange) -> View:
             continue
         folder = _claim_name(build_plain_path(target.environment, target.unit), folders)
         secret_fields = find_secret_fields(unit)
-        before = dict(_iter_files(unit.before, secret_fields))
-        after = dict(_iter_files(unit.after, secret_fields))
+        before = dict(_iter_files(unit.before, secret_fields, change.sensitive_values))
+        after = dict(_iter_files(unit.after, secret_fields, change.sensitive_values))
         pair = FilePair(change, before, after)
         for side in SIDES:
             view.files |= pair.map_readers(side, f"{side}/{folder}/")
@@ -62,7 +63,9 @@ def _claim_name(name: str, used_names: set[str]) -> str:
     return unique_name
 
 
-def _iter_files(evaluation: Evaluation, secret_fields: SecretFields) -> Iterator[tuple[str, bytes]]:
+def _iter_files(
+    evaluation: Evaluation, secret_fields: SecretFields, sensitive_values: SensitiveValues
+) -> Iterator[tuple[str, bytes]]:
     names: set[str] = set()
     for subject, manifest in evaluation.manifests.items():
         name = _claim_name(build_plain_path(format_placeholders(subject)), names)
@@ -70,7 +73,8 @@ def _iter_files(evaluation: Evaluation, secret_fields: SecretFields) -> Iterator
     if evaluation.settings and not evaluation.manifests:
         values: dict[str, dict[str, JsonValue]] = {}
         for setting in evaluation.settings:
-            is_secret = secret_fields.has_field(setting.subject, setting.key)
+            field = (setting.subject, setting.key)
+            is_secret = secret_fields.has_field(*field) or sensitive_values.has_field(*field)
             values.setdefault(setting.subject, {})[setting.key] = HIDDEN_VALUE if is_secret else setting.value
         yield "values.yaml", _format_document(values)
 
