@@ -1,5 +1,7 @@
 """A review says nothing false about new resources, or about the names and folders of Applications."""
 
+import random
+
 import pytest
 
 from interlock.tools.drafts.review.summary import summarize_change
@@ -47,6 +49,29 @@ def test_a_new_counted_resource_is_only_added():
 def test_an_expiry_shortens_only_the_retention_of_an_existing_bucket(old_code, rules):
     comparison = compare_texts({"app/main.tf": old_code}, {"app/main.tf": QUEUE + BUCKET + EXPIRY})
     assert [harm.rule for harm in list_harms(comparison)] == rules
+
+
+@pytest.mark.parametrize("origin", ["base", "import", "move"])
+@pytest.mark.parametrize("link_count", [0, 1, 2])
+def test_an_expiry_of_an_existing_bucket_is_a_harm_by_any_route(origin, link_count):
+    old_code, arrival = {
+        "base": (BUCKET, ""),
+        "import": ("", 'import {\n  to = aws_s3_bucket.export\n  id = "export"\n}\n'),
+        "move": (
+            BUCKET.replace('"export" {', '"old" {'),
+            "moved {\n  from = aws_s3_bucket.old\n  to = aws_s3_bucket.export\n}\n",
+        ),
+    }[origin]
+    generator = random.Random(f"{origin} {link_count}")
+    blocks = [QUEUE, BUCKET, arrival]
+    reference = "aws_s3_bucket.export.id"
+    for kind in generator.sample(["versioning", "acl", "ownership_controls"], link_count):
+        blocks.append(f'resource "aws_s3_bucket_{kind}" "link" {{\n  bucket = {reference}\n}}\n')
+        reference = f"aws_s3_bucket_{kind}.link.bucket"
+    blocks.append(EXPIRY.replace("aws_s3_bucket.export.id", reference))
+    generator.shuffle(blocks)
+    comparison = compare_texts({"app/main.tf": QUEUE + old_code}, {"app/main.tf": "".join(blocks)})
+    assert "retention" in [harm.rule for harm in list_harms(comparison)]
 
 
 def test_an_application_keeps_the_word_default_in_its_name():

@@ -182,16 +182,33 @@ def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
 
 
 def _is_for_new_store(unit: UnitComparison, address: str, added_addresses: Collection[str]) -> bool:
-    """Return whether a new resource is a data store, or its `bucket` is a new one. Neither has data to lose."""
+    """Return whether the change creates this data store, or the one that `bucket` names. It has no data to lose."""
     block = strip_instance_keys(address)
-    if classify_data_stored_by_type(block.split(".")[-2]):
+    if _creates_store(unit, block, added_addresses):
         return True
-    old_blocks = {strip_instance_keys(setting.subject) for setting in unit.before.settings}
-    new_blocks = set(map(strip_instance_keys, added_addresses)) - old_blocks
-    return any(
-        strip_instance_keys(reference).rpartition(".")[0] in new_blocks
-        for reference in _list_block_values(unit, block, "bucket")
-    )
+    references = map(strip_instance_keys, _list_block_values(unit, block, "bucket"))
+    stores = [reference.rpartition(".")[0] for reference in references]
+    return bool(stores) and all(_creates_store(unit, store, added_addresses) for store in stores)
+
+
+def _creates_store(unit: UnitComparison, block: str, added_addresses: Collection[str]) -> bool:
+    """A new block proves no new store: it may configure, import or rename one that exists."""
+    if block not in map(strip_instance_keys, added_addresses) or _can_hide_resource(unit.before, block):
+        return False
+    if any(strip_instance_keys(setting.subject) == block for setting in unit.before.settings):
+        return False
+    *_, resource_type, name = block.split(".")
+    if not classify_data_stored_by_type(resource_type):
+        return False
+    return not _may_adopt_resource(unit, f"{resource_type}.{name}")
+
+
+def _may_adopt_resource(unit: UnitComparison, name: str) -> bool:
+    """Look for the `to` of an `import` or `moved` block in the text, which covers JSON and generated code too."""
+    if not unit.tree or not unit.pair.after:
+        return True
+    pattern = re.compile(rb'\bto"?\s*[=:][\s(]*.{0,500}?' + re.escape(name.encode()) + rb"(?![\w-])")
+    return any(pattern.search(unit.tree.head.files.get(path, b"")) for path in unit.pair.after.paths)
 
 
 def _iter_implied_moves(
