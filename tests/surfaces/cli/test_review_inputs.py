@@ -1,6 +1,7 @@
 """`review` takes rendered manifests, and finds the team's rules in the settings."""
 
 import json
+import random
 import shutil
 
 import pytest
@@ -71,9 +72,24 @@ def test_a_top_folder_of_rendered_output_is_one_environment(interlock, tmp_path,
     arguments = ("review", "--rendered", "out/old", "out/new", "--code-only", "--json")
     assert json.loads(interlock(*arguments).out)["verdict"] == verdict
     (tmp_path / "out/new" / new_path).write_text(f"{json.dumps(CLAIM)}\n---\n{json.dumps([CLAIM])}")
+    assert f"out/new/{new_path} has a document that is no Kubernetes object" in interlock(*arguments).err
+    (tmp_path / "out/new" / new_path).write_text(f"{json.dumps(CLAIM)}\n---\nPulled: charts.test/a:1")
     review = json.loads(interlock(*arguments).out)
     assert review["verdict"] != "pass"
     assert f"a document in out/new/{new_path} that is no Kubernetes object" in review["preview"]["gaps"]
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_no_wrapping_of_a_deleted_claim_opens_the_gate(interlock, tmp_path, seed):
+    wrappers = [lambda inner: {"a": inner}, lambda inner: [[inner]], lambda inner: {"a": json.dumps(inner)}]
+    document = CLAIM
+    for wrap in [*random.Random(seed).choices(wrappers, k=seed // 3), wrappers[seed % 3]]:
+        document = wrap(document)
+    settings = json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}})
+    (tmp_path / "old").write_text(f"{settings}\n---\n{json.dumps(document)}")
+    (tmp_path / "new").write_text(settings)
+    paths = (str(tmp_path / "old"), str(tmp_path / "new"))
+    assert interlock("review", "--rendered", *paths, "--code-only", "--fail-on", "stop").code == 2
 
 
 @pytest.mark.parametrize("form", ["[%s]", "Pulled: charts.test/a:1\nDigest: sha256:ab\n---\n%s"])

@@ -65,10 +65,18 @@ class RenderedManifests:
 
 
 def _iter_foreign_documents(root: Path, files: Files, other_files: Files) -> Iterator[str]:
-    """Yield a gap for each changed file that holds more than objects."""
+    """Yield a gap for each changed file that holds more than objects.
+
+    Raises BadInput if the rest can hold an object, because a gap would let its faults pass `--fail-on stop`.
+    """
     for name, content in sorted(files.items() - other_files.items()):
-        if name.endswith((".yaml", ".yml")) and _has_other_document(content):
-            path = root / re.sub(r"(\.json.*)\.yaml$", r"\1", name) if root.is_dir() else root
+        if not name.endswith((".yaml", ".yml")):
+            continue
+        path = root / re.sub(r"(\.json.*)\.yaml$", r"\1", name) if root.is_dir() else root
+        documents = list(_iter_documents_without_kind(content))
+        if any(_can_hold_object(event) for events in documents for event in events):
+            raise BadInput(f"{path} has a document that is no Kubernetes object", hint=_FORMS_HINT)
+        if documents:
             yield f"a document in {path} that is no Kubernetes object"
 
 
@@ -83,22 +91,33 @@ def _convert_array_to_list(text: str) -> str:
     return text
 
 
-def _has_other_document(content: bytes) -> bool:
-    """Return whether a document has content, but no `kind`. The review itself reports a syntax error."""
+def _iter_documents_without_kind(content: bytes) -> Iterator[list[yaml.Event]]:
+    """Yield the events inside each such map or list. The review itself reports a syntax error."""
     depth = 0
     lacks_kind = False
+    inner_events: list[yaml.Event] = []
     with suppress(yaml.YAMLError):
         for event in yaml.parse(content, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)):
-            if isinstance(event, yaml.DocumentEndEvent) and lacks_kind:
-                return True
-            if isinstance(event, yaml.CollectionStartEvent):
+            if depth and lacks_kind:
+                inner_events.append(event)
+            if isinstance(event, yaml.DocumentEndEvent):
+                if lacks_kind:
+                    yield inner_events
+                lacks_kind = False
+                inner_events = []
+            elif isinstance(event, yaml.CollectionStartEvent):
                 lacks_kind |= depth == 0
                 depth += 1
             elif isinstance(event, yaml.CollectionEndEvent):
                 depth -= 1
             elif isinstance(event, yaml.ScalarEvent) and depth == 1 and event.value == "kind":
                 lacks_kind = False
-    return False
+
+
+def _can_hold_object(event: yaml.Event) -> bool:
+    if isinstance(event, yaml.ScalarEvent):
+        return "apiVersion" in event.value
+    return isinstance(event, yaml.NodeEvent)
 
 
 def _read_output(root: Path) -> Files:
