@@ -52,6 +52,12 @@ jobs:
         env:
           PLANNED_FOLDERS: ${{ vars.PLANNED_FOLDERS }} # such as: terraform modules
         run: |
-          if [ -n "$PLANNED_FOLDERS" ] && ! git diff --quiet "origin/$GITHUB_BASE_REF...HEAD" -- $PLANNED_FOLDERS; then
-            interlock review "origin/$GITHUB_BASE_REF..HEAD" --fail-on review
+          if [ -n "$PLANNED_FOLDERS" ]; then
+            if ! git ls-files --error-unmatch --with-tree="origin/$GITHUB_BASE_REF" -- $PLANNED_FOLDERS > /dev/null; then
+              echo "PLANNED_FOLDERS must name folders of this repository, separated by spaces." >&2
+              exit 2
+            fi
+            if ! git diff --quiet "origin/$GITHUB_BASE_REF...HEAD" -- $PLANNED_FOLDERS; then
+              interlock review "origin/$GITHUB_BASE_REF..HEAD" --fail-on review
+            fi
           fi

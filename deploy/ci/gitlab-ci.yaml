@@ -27,7 +27,13 @@ interlock-review:
     # The gate on the team's plan posts nothing. Set PLANNED_FOLDERS, such as "terraform modules", once
     # interlock.yaml names your plans, and start this job after they are made.
     - |
-      if [ -n "$PLANNED_FOLDERS" ] && ! git diff --quiet "$BASE...HEAD" -- $PLANNED_FOLDERS; then
-        interlock review "$BASE..HEAD" --fail-on review
+      if [ -n "$PLANNED_FOLDERS" ]; then
+        if ! git ls-files --error-unmatch --with-tree="$BASE" -- $PLANNED_FOLDERS > /dev/null; then
+          echo "PLANNED_FOLDERS must name folders of this repository, separated by spaces." >&2
+          exit 2
+        fi
+        if ! git diff --quiet "$BASE...HEAD" -- $PLANNED_FOLDERS; then
+          interlock review "$BASE..HEAD" --fail-on review
+        fi
       fi
     - exit "$STATUS"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import random
 import re
 import subprocess
 import sys
@@ -98,7 +99,7 @@ def test_a_recipe_passes_a_harmless_change_fails_a_harmful_one_and_keeps_one_com
 @pytest.mark.parametrize("list_steps", [list_github_steps, list_jenkins_steps])
 def test_the_last_step_demands_a_plan_only_for_the_planned_folders(tmp_path, list_steps):
     clone = tmp_path / "clone"
-    commit_files(clone, {"cloud/main.tf": TERRAFORM})
+    commit_files(clone, {"cloud/main.tf": TERRAFORM, "dns/README.md": "# DNS\n"})
     run_git(clone, "update-ref", "refs/remotes/origin/main", "HEAD")
     commit_files(clone, {"cloud/main.tf": TERRAFORM.replace("50", "60")})
     codes = []
@@ -107,6 +108,27 @@ def test_the_last_step_demands_a_plan_only_for_the_planned_folders(tmp_path, lis
         step = subprocess.run(["sh", "-ec", list_steps()[-1]], cwd=clone, env=environment, check=False)
         codes.append(step.returncode)
     assert codes == [0, 0, 5]
+
+
+@pytest.mark.parametrize("list_steps", [list_github_steps, list_gitlab_steps, list_jenkins_steps])
+def test_a_misspelled_planned_folder_fails_the_job_and_is_named(tmp_path, list_steps):
+    clone = tmp_path / "clone"
+    commit_files(clone, {"cloud/main.tf": "# old\n", "dns/main.tf": "# old\n"})
+    run_git(clone, "update-ref", "refs/remotes/origin/main", "HEAD")
+    commit_files(clone, {"cloud/main.tf": "# new\n"})
+    gate = re.search(r'(?sm)^ *if \[ -n "\$PLANNED_FOLDERS.*^ *fi$', list_steps()[-1])[0]
+    letter = random.Random(list_steps.__name__).choice("cloud")
+    for folders in ("cloud,dns", f"dns {'cloud'.replace(letter, '')}"):
+        environment = build_job_environment(tmp_path, "") | {
+            "PLANNED_FOLDERS": folders,
+            "BASE": "origin/main",
+        }
+        step = subprocess.run(
+            ["sh", "-ec", gate], cwd=clone, env=environment, check=False, capture_output=True, text=True
+        )
+        assert step.returncode == 2
+        assert "PLANNED_FOLDERS" in step.stderr
+        assert f"'{folders.split()[-1]}'" in step.stderr
 
 
 def test_a_job_that_fails_before_the_review_posts_no_file_of_the_pull_request(tmp_path):
