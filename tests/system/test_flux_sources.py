@@ -17,7 +17,7 @@ from interlock.tools.edits.fields import EditRefused
 from interlock.tools.edits.tracing import build_edit_job_for_object
 from tests.fakes.memory_kube import ANA, open_runtime_with
 from tests.fakes.small_cluster import ago
-from tests.support.memory_upstream import compare_replacement
+from tests.support.memory_upstream import compare_replacement, compare_trees
 from tests.support.merges import DEPLOYMENT, PATH, REPOSITORY, open_merge_world
 from tests.tools.values.conftest import programs  # noqa: F401
 
@@ -67,13 +67,17 @@ def build_unknown_route(cause):
     return spec, [] if cause == "no generator" else generators
 
 
-def render_change(route):
+def build_files(route):
     spec, generators = route
     kustomization = {"apiVersion": "kustomize.toolkit.fluxcd.io/v1", "kind": "Kustomization", "spec": spec}
     kustomization["metadata"] = {"name": "shop", "namespace": "cd"}
     files = {PATH: DEPLOYMENT % "1.0", "clusters/prod/shop.yaml": yaml.safe_dump(kustomization)}
     files["sources/prod/split.yaml"] = yaml.safe_dump_all(generators)
-    return compare_replacement(files, "api:1.0", "api:2.0", None).build_preview()
+    return files
+
+
+def render_change(route):
+    return compare_replacement(build_files(route), "api:1.0", "api:2.0", None).build_preview()
 
 
 def arrange_route(world, route, deployer="flux"):
@@ -161,3 +165,19 @@ def test_an_unknown_source_is_a_gap_for_every_user(world, tmp_path, cause):
     assert (news["verdict"], news["edit"], news["commits"]) == ("unproven", "refused", [()])
     assert news["limits"]
     assert render_change(route).gaps
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("edit", ["exclude", "drop a copy", "drop the generator"])
+def test_an_edit_that_takes_files_from_an_artifact_is_a_gap(seed, edit):
+    spec, generators = build_route(seed)
+    [artifact] = [entry for entry in generators[0]["spec"]["artifacts"] if entry["name"] == "apps"]
+    copies = artifact["copy"]
+    copies.append(dict(copies[0]))
+    before = build_files((spec, generators))
+    if edit == "exclude":
+        copies[0]["exclude"] = ["**/*.yaml"]
+    else:
+        (copies if edit == "drop a copy" else generators).pop()
+    comparison = compare_trees(before, build_files((spec, generators)), None)
+    assert comparison.build_preview(accepts_inert_edits=True, is_code_only=True).gaps

@@ -29,6 +29,7 @@ from interlock.tools.rendering.kubernetes.substitution import read_substitution
 _FETCHING_GROUPS = {
     FLUX_GROUP,
     "source.toolkit.fluxcd.io",
+    "source.extensions.fluxcd.io",
     "helm.toolkit.fluxcd.io",
     "infra.contrib.fluxcd.io",
     "fluxcd.controlplane.io",
