@@ -14,6 +14,7 @@ from interlock.core.errors import InterlockError, NotFound
 from interlock.core.settings import Settings
 from interlock.index.git import repository_of
 from interlock.tools.drafts.report import DraftReport
+from interlock.tools.drafts.review.markdown import render_change_markdown
 from interlock.tools.drafts.review.report import ChangeReview
 from interlock.tools.platforms.shapes import PullRequest
 from tests.fakes.plan_pipelines import REPOSITORY, TRIAL_MERGE, WORKFLOW, PlanPipelines, PlanRun
@@ -133,6 +134,9 @@ def test_a_plan_that_disagrees_with_the_change_closes_no_gap_by_any_route(open_t
         review = review_pull_request(runtime)
     assert review.verdict == "incomplete"
     assert "which the base already has" in str(list(review.iter_lines()))
+    visible_text = render_change_markdown(review).partition("<details>")[0]
+    assert "which the base already has" in visible_text
+    assert "--code-only" not in visible_text
 
 
 def test_an_artifact_that_is_no_archive_is_the_plan_itself(open_team, server):
