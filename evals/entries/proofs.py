@@ -153,8 +153,14 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "install-pilot",
+        "In the lab, the seven steps of a pilot to an approved rollback; then its move to the split installation",
+        "evals.install.pilot",
+    ),
+    Entry(
+        "proof",
         "install-steps",
-        "In the lab, the twelve steps of a team's set-up; then Slack, Prometheus, Loki, Git and approvals are used",
+        "In the lab, the steps of a team's set-up; then Slack, Prometheus, Loki, Git and approvals are used",
         "evals.install.steps",
     ),
     Entry(

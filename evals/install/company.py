@@ -24,12 +24,22 @@ APPROVALS = "https://approvals.ops.example.com"
 TEAM = "Without init"
 TRAEFIK = "traefik=3.7.1"
 _DATABASE = ("-n", "database")
-_NAMES = ("interlock.ops", "approvals.ops", "id", "models", "git", "forge", "aws", "providers")
+_NAMES = (
+    "interlock.ops",
+    "approvals.ops",
+    "id",
+    "models",
+    "git",
+    "forge",
+    "aws",
+    "providers",
+    "login.microsoftonline",
+)
 CERTIFICATES = """
 key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 7'
 openssl req -x509 $key -subj /CN=company -keyout ca.key -out ca.crt -addext keyUsage=keyCertSign
 openssl req -x509 $key -subj /CN=example.com -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key \
-  -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.example.com,DNS:*.ops.example.com'
+  -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.example.com,DNS:*.ops.example.com,DNS:*.microsoftonline.example.com'
 openssl x509 -in tls.crt -pubkey -noout | openssl pkey -pubin -outform der | openssl dgst -sha256 -binary | base64
 """
 
@@ -107,7 +117,7 @@ class Company:
 
 
 @contextmanager
-def open_company(lab: Lab) -> Iterator[Company]:
+def open_company(lab: Lab, *, has_provider: bool = True) -> Iterator[Company]:
     """Start everything, and put the passwords into the user's shell."""
     report("starting DNS, ingress, PostgreSQL and the identity provider")
     lab.variables |= {
@@ -123,7 +133,8 @@ def open_company(lab: Lab) -> Iterator[Company]:
     lab.kubectl(*_DATABASE, "apply", "-f", str(HERE / "postgres.yaml"))
     with ExitStack() as stack:
         stack.enter_context(_ingress(company))
-        stack.enter_context(_identity_provider(company))
+        if has_provider:
+            stack.enter_context(_identity_provider(company))
         company.run_database(running=True)
         yield company
 

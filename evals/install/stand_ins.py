@@ -47,9 +47,8 @@ def answer_doctor(request: dict[str, Any]) -> Reply | None:
     """Play a model that passes the doctor's test. Return None for any other request."""
     if probe.TOOL not in json.dumps(request["messages"]):
         return None
-    last_message = request["messages"][-1]
-    if last_message["role"] == "tool":
-        return Reply(last_message["content"])
+    if results := [message["content"] for message in request["messages"] if message["role"] == "tool"]:
+        return Reply(results[-1])
     return Reply(calls=(ToolCall.of(probe.TOOL),))
 
 
@@ -67,6 +66,8 @@ def model(company: Company) -> Iterator[None]:
         messages = json.dumps(request["messages"])
         if reply := answer_doctor(request):
             return reply
+        if "InterlockTest" in messages:
+            return fake.Reply("Note: this alert is a test.")
         if READ_STORES in messages and request.get("tools"):
             calls = (
                 fake.ToolCall.of("metrics_query", query="up"),

@@ -35,7 +35,7 @@ from evals.install.sources import GIT_ORIGIN, READ_TOKEN, TENANT, WRITE_TOKEN, o
 from evals.lab.gitops import READER, WRITER, GitOps
 
 _SECTION = "For a team"
-_DATABASE_ADMIN = "dbadmin"
+DATABASE_ADMIN = "dbadmin"
 _LAB_OPTIONS = (
     f"--ca ca.crt --forge gitea --tenant {TENANT} "
     "--model openai:ops-gpt --model-url https://models.example.com/v1"
@@ -47,14 +47,14 @@ _LAB_OPTIONS = (
 def main(cache: Path | None) -> int:
     """Set up a team from the last commit. Needs root, buildah, debootstrap and Chromium."""
     with open_lab(cache, loads_image=False) as lab:
-        _prepare_laptop(lab)
+        prepare_laptop(lab)
         with open_company(lab) as company, open_stores(lab), open_repository(company) as gitops:
             figures = list(_follow_steps(company, gitops))
     report(figures)
     return int(not all(figure.holds for figure in figures))
 
 
-def _prepare_laptop(lab: Lab) -> None:
+def prepare_laptop(lab: Lab) -> None:
     """Provide a checkout, uv and Buildah. The client IDs are random, as Entra ID assigns them."""
     prepare_checkout(lab)
     (lab.home / "bin/uvx").symlink_to(conda_program("uv", "uv").with_name("uvx"))
@@ -65,11 +65,11 @@ def _prepare_laptop(lab: Lab) -> None:
     }
 
 
-def _create_database_admin(company: Company) -> None:
+def create_database_admin(company: Company) -> None:
     """Give the user what a managed server comes with: an administrator who is no superuser, and no database."""
     password = company.lab.variables.pop("POSTGRES_PASSWORD")
     company.lab.variables["POSTGRES_ADMIN_PASSWORD"] = password
-    company.sql(f"CREATE ROLE {_DATABASE_ADMIN} LOGIN CREATEDB CREATEROLE PASSWORD '{password}'", "postgres")
+    company.sql(f"CREATE ROLE {DATABASE_ADMIN} LOGIN CREATEDB CREATEROLE PASSWORD '{password}'", "postgres")
 
 
 def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
@@ -78,9 +78,9 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
     init_command = init_command.replace(
         "https://github.com/acme/runbooks", f"{GIT_ORIGIN}/{gitops.repository}"
     )
-    init_command = init_command.replace("--postgres-admin postgres", f"--postgres-admin {_DATABASE_ADMIN}")
-    _create_database_admin(company)
-    instructions = _run_and_show(lab, f"{init_command} {_LAB_OPTIONS}")
+    init_command = init_command.replace("--postgres-admin postgres", f"--postgres-admin {DATABASE_ADMIN}")
+    create_database_admin(company)
+    instructions = run_and_show(lab, f"{init_command} {_LAB_OPTIONS}")
     yield at_most("steps", int(re.findall(r"(?m)^ ?(\d+)\. ", instructions)[-1]), 12, "steps")
     yield fact(
         "init names both redirects", all(f"{url}/login/callback" in instructions for url in (CHAT, APPROVALS))
@@ -104,7 +104,7 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
         yield from _check_sources(company)
         yield from team.roll_back(company, requester, approver)
         yield _check_pull_request(company, gitops, approver)
-        yield fact("audit verify holds", _run_and_show(lab, page.block("Check")).startswith("ok"))
+        yield fact("audit verify holds", run_and_show(lab, page.block("Check")).startswith("ok"))
         yield team.check_health_page(company)
         yield from team.separation(company, WRITE_TOKEN, "POSTGRES_ADMIN_PASSWORD")
         yield from _check_restore(company, f"{install_command} -f slack.yaml")
@@ -112,14 +112,14 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
 
 def _run_script(lab: Lab, command: str) -> Iterator[Figure]:
     """Run it with a mistyped password, then correctly, and then without any secret."""
-    output = _run_and_show(lab, f"! POSTGRES_ADMIN_PASSWORD=mistyped {command} 2>&1")
-    yield fact("a mistyped password is named", f"refuses the password of {_DATABASE_ADMIN}" in output)
-    _run_and_show(lab, command)
+    output = run_and_show(lab, f"! POSTGRES_ADMIN_PASSWORD=mistyped {command} 2>&1")
+    yield fact("a mistyped password is named", f"refuses the password of {DATABASE_ADMIN}" in output)
+    run_and_show(lab, command)
     yield fact("the administrator's Secret is gone", "postgres-admin" not in lab.kubectl("get", "secrets"))
     events = lab.kubectl("get", "events", "--field-selector=reason=Pulled")
     yield fact("the node pulls the built image", f'Successfully pulled image "{IMAGES[1]}"' in events)
     pod_id = lab.get("pod/interlock-chat-0").get_text("metadata", "uid")
-    _run_and_show(lab, f"unset {' '.join(lab.variables)}; INSTALL_BUILDER=false {command}")
+    run_and_show(lab, f"unset {' '.join(lab.variables)}; INSTALL_BUILDER=false {command}")
     yield fact(
         "a rerun restarts nothing", lab.get("pod/interlock-chat-0").get_text("metadata", "uid") == pod_id
     )
@@ -131,7 +131,7 @@ def _check_restore(company: Company, install_command: str) -> Iterator[Figure]:
     lab.variables["POSTGRES_PASSWORD"] = secrets.token_hex()
     secrets_command = page.find_inline_command("Restore", "install-interlock.sh")
     yield from check_restore(company, team.REQUESTER, secrets_command, "-f slack.yaml")
-    output = _run_and_show(lab, f"unset {' '.join(lab.variables)}; INSTALL_BUILDER=false {install_command}")
+    output = run_and_show(lab, f"unset {' '.join(lab.variables)}; INSTALL_BUILDER=false {install_command}")
     yield fact("the script upgrades after a restore", "STATUS: deployed" in output)
 
 
@@ -156,7 +156,7 @@ def _check_pull_request(company: Company, gitops: GitOps, approver: browser.Tab)
     return fact("an approved pull request syncs", outcome.startswith("SUCCEEDED"))
 
 
-def _run_and_show(lab: Lab, command: str) -> str:
+def run_and_show(lab: Lab, command: str) -> str:
     click.echo(f"$ {command}", err=True)
     output = lab.shell(command)
     click.echo(output, err=True)

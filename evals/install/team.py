@@ -116,31 +116,36 @@ def slack(workspace: Any, channel: str = stand_ins.SLACK_CHANNEL) -> Iterator[Fi
     yield fact("Slack (stand-in) answers", bool(answers))
 
 
+def send_alert(company: Company) -> str:
+    """Post an alert to the receiver of the install page, and return the status."""
+    webhook = yaml.safe_load(page.block("Alerts and metrics", "yaml"))["receivers"][0]["webhook_configs"][0]
+    labels = {"alertname": "KubeDeploymentReplicasMismatch", "namespace": BROKEN, "deployment": "worker"}
+    alert = {"status": "firing", "labels": labels | {"severity": "critical"}}
+    body = {"version": "4", "status": "firing", "alerts": [alert]}
+    return _call_from_pod(company, "alertmanager-token", webhook["url"], body)
+
+
+def _call_from_pod(company: Company, token: str, url: str, body: object = None) -> str:
+    data = None if body is None else json.dumps(body).encode()
+    program = (
+        "import urllib.request as u\n"
+        f"token = open('/etc/interlock/secrets/{token}').read()\n"
+        "headers = {'Authorization': 'Bearer ' + token, 'Content-Type': 'application/json'}\n"
+        f"print(u.urlopen(u.Request({url!r}, {data!r}, headers)).status)"
+    )
+    return company.lab.kubectl("exec", "interlock-chat-0", "--", "python", "-c", program).strip()
+
+
 def machines(company: Company) -> Iterator[Figure]:
     """The generated tokens work at the Services' addresses, from inside the cluster."""
-
-    def status(token: str, url: str, body: object = None) -> str:
-        data = None if body is None else json.dumps(body).encode()
-        program = (
-            "import urllib.request as u\n"
-            f"token = open('/etc/interlock/secrets/{token}').read()\n"
-            "headers = {'Authorization': 'Bearer ' + token, 'Content-Type': 'application/json'}\n"
-            f"print(u.urlopen(u.Request({url!r}, {data!r}, headers)).status)"
-        )
-        return company.lab.kubectl("exec", "interlock-chat-0", "--", "python", "-c", program).strip()
-
-    webhook = yaml.safe_load(page.block("Alerts and metrics", "yaml"))["receivers"][0]["webhook_configs"][0]
-    alert = {"status": "firing", "labels": {"alertname": "Test", "namespace": BROKEN, "severity": "critical"}}
-    accepted = status(
-        "alertmanager-token", webhook["url"], {"version": "4", "status": "firing", "alerts": [alert]}
-    )
-    yield fact("an alert is accepted", accepted == "202")
+    yield fact("an alert is accepted", send_alert(company) == "202")
     pods = {
         company.lab.get(f"pod/interlock-{side}-0").get_text("status", "podIP"): port
         for side, port in (("chat", 8080), ("approvals", 8081))
     }
     scrapes = {
-        status("prometheus-token", f"http://{address}:{port}/metrics") for address, port in pods.items()
+        _call_from_pod(company, "prometheus-token", f"http://{address}:{port}/metrics")
+        for address, port in pods.items()
     }
     yield fact("both sides can be scraped", scrapes == {"200"})
 
