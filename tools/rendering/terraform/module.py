@@ -291,7 +291,7 @@ class _ModuleInstance:
     ) -> dict[str, Origin]:
         origins = {}
         for key in (key for key in values if not is_known(values[key])):
-            origin = self._tracer.trace_argument(arguments[key])
+            origin = self._tracer.trace_unknown_parts(arguments[key], values[key])
             if depends_on_instance(arguments[key]):
                 origin = replace(Origin.from_parts("", [origin, instance_origin]), code=origin.code)
             origins[key] = origin

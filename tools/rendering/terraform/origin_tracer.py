@@ -22,9 +22,9 @@ from interlock.core.formats.file_tree import Files, join_repository_path, list_f
 from interlock.core.formats.placeholders import is_known
 from interlock.core.hcl.module_files import list_module_code_files
 from interlock.core.hcl.parser import read_code_lines
-from interlock.tools.rendering.basis.layers import decode_file, parse_documents
+from interlock.tools.rendering.basis.layers import decode_file, iter_leaves, parse_documents
 from interlock.tools.rendering.terraform.module_code import Argument, ModuleCode, read_module_code
-from interlock.tools.rendering.terraform.origins import ANY_PATH, FileRead, Origin
+from interlock.tools.rendering.terraform.origins import ANY_PATH, FileRead, Formula, Origin
 from interlock.tools.rendering.terraform.remote_outputs import format_outputs
 from interlock.tools.rendering.terraform.syntax import (
     find_nearest_expression,
@@ -66,13 +66,46 @@ class OriginTracer:
         loops = (self._trace_expression(node) for _, node in argument.loops)
         return replace(Origin.from_parts("", [origin, *loops]), code=origin.code)
 
+    def trace_unknown_parts(self, argument: Argument, value: JsonValue) -> Origin:
+        """Trace an argument, and leave the entries whose value is known out of its formula."""
+        origin = self.trace_argument(argument)
+        expressions = map_nested_expressions(argument.node)
+        if argument.loops or len(expressions) == 1:
+            return origin
+        paths = [path for _, path, leaf in iter_leaves(value, argument.key) if not is_known(leaf)]
+        nodes = dict.fromkeys(find_nearest_expression(expressions, path) for path in paths)
+        if not nodes:  # only a key is unknown
+            return origin
+        formulas = [self._trace_expression(node).formula for node in nodes]
+        return replace(origin, formula=Formula.from_parts(repr(paths), formulas))
+
     def _trace_expression(self, node: Node) -> Origin:
         code = "\n".join(read_code_lines(node))
         text = " ".join(code.split())
         references = dict.fromkeys(_REFERENCE_PATTERN.findall(text))
         parts = [self._trace_reference((root, *_split_steps(steps))) for root, steps in references]
-        parts += map(self._trace_read, _READ_PATTERN.finditer(text))
-        return replace(Origin.from_parts(text, parts), code=code)
+        reads = list(map(self._trace_read, _READ_PATTERN.finditer(text)))
+        formula = self._build_formula(text, reads)
+        return replace(Origin.from_parts(text, [*parts, *reads]), code=code, formula=formula)
+
+    def _build_formula(self, text: str, reads: Iterable[Origin]) -> Formula:
+        terms = [self._build_term(root, steps) for root, steps in _REFERENCE_PATTERN.findall(text)]
+        if _REFERENCE_PATTERN.fullmatch(text):
+            return terms[0]
+        terms += (Formula(read.digest) for read in reads)
+        return Formula.from_parts(_REFERENCE_PATTERN.sub("\0", text), terms)
+
+    def _build_term(self, root: str, steps_text: str) -> Formula:
+        """A local stands for its expression, and a block for its address."""
+        steps = [match[0] for match in _STEP_PATTERN.finditer(steps_text)]
+        formula = self._trace_reference((root, *_split_steps(steps_text))).formula
+        if root == "local" and formula.digest:
+            return Formula.from_parts("".join(steps[1:]), [formula]) if steps[1:] else formula
+        if root + steps[0] not in self.code.blocks:
+            return Formula.from_parts(root + steps_text, [formula])
+        length = 2 if steps[1:] and steps[1].startswith("[") else 1
+        block = Formula(addresses=(self.prefix + root + "".join(steps[:length]),))
+        return Formula.from_parts("".join(steps[length:]), [block, formula])
 
     def _trace_reference(self, steps: tuple[str, ...]) -> Origin:
         if steps not in self._origins:
@@ -102,13 +135,14 @@ class OriginTracer:
         used_arguments = [
             argument for key, argument in arguments.items() if steps[0] == "data" or key in steps[2:3]
         ]
-        return Origin.from_parts(self.prefix if arguments else "", map(self.trace_argument, used_arguments))
+        prefix = self.prefix if arguments else ""
+        return Origin.from_parts("", map(self.trace_argument, used_arguments), prefix=prefix)
 
     def _trace_output(self, address: str, steps: tuple[str, ...]) -> Origin:
         arguments = self.code.blocks.get(address, {})
         source = str(read_literal(arguments["source"].node)) if "source" in arguments else ""
         if not source.startswith("."):
-            return Origin.from_parts(self.prefix + format_outputs(self.prefix + address, steps[:2]))
+            return Origin.from_parts(format_outputs(self.prefix + address, steps[:2]), prefix=self.prefix)
         folder = join_repository_path(self.code.folder, source)
         code_files = {path: self.files[path] for path in list_module_code_files(self.files, folder)}
         called_code = ModuleCode(folder)
