@@ -37,7 +37,7 @@ resource "terraform_data" "worker" {
   input = [{ number = count.index, tag = terraform_data.tag.id }]
 }
 resource "terraform_data" "login" { input = "${var.password}%(suffix)s" }
-resource "terraform_data" "%(name)s" { input = "kept" }
+resource "terraform_data" "%(name)s" { input = "${terraform_data.db.id}%(disk)s" }
 resource "terraform_data" "reader" { input = terraform_data.%(name)s.id }
 resource "terraform_data" "link" { input = "${terraform_data.db.id}%(link)s" }
 resource "terraform_data" "scaled" {
@@ -49,14 +49,25 @@ module "queue" {
   for_each = toset(%(queues)s)
   name     = "${each.key}%(queue)s"
 }
+locals {
+  db_id  = terraform_data.db.id
+  region = "%(region)s"
+}
+resource "terraform_data" "engine" { triggers_replace = "%(engine)s" }
+resource "terraform_data" "service" { input = { db = %(db)s, replicas = %(replicas)s } }
+resource "terraform_data" "store" { triggers_replace = "${terraform_data.db.id}-${local.region}" }
+resource "terraform_data" "topic" { for_each = toset(["a", "b"]) }
+%(alarm)s
 %(blocks)s
 """
+ALARM = 'resource "terraform_data" "alarm" {\n  for_each = %s\n  triggers_replace = %s\n}'
 MODULE = """
 variable "name" {}
 resource "terraform_data" "this" { input = jsonencode({ name = var.name, folder = path.module }) }
 """
 BASE = {"label": "x", "count": 1, "suffix": "", "name": "old", "link": "", "size": 1, "queue": ""}
-BASE |= {"queues": '["a"]', "blocks": "", "secret": SECRET}
+BASE |= {"queues": '["a"]', "blocks": "", "secret": SECRET, "engine": 15, "region": "a", "disk": ""}
+BASE |= {"db": "terraform_data.db.id", "replicas": 1, "alarm": ALARM % ("terraform_data.topic", 1)}
 MOVE = "moved {\n  from = terraform_data.old\n  to = terraform_data.new\n}\n"
 IMPORT = 'import {\n  to = terraform_data.found\n  id = "1"\n}\nresource "terraform_data" "found" {}\n'
 VISIBLE_EDITS = [
@@ -71,6 +82,21 @@ VISIBLE_EDITS = [
 ]
 ALL_EDITS = {"size": 2} | {name: value for edit in VISIBLE_EDITS for name, value in edit.items()}
 SAMPLED_EDITS = random.Random(SEED).sample(VISIBLE_EDITS, len(VISIBLE_EDITS))
+LATER_EDITS = {
+    "a constant under a chained for_each": {"alarm": ALARM % ("terraform_data.topic", 2)},
+    "an unknown value under a chained for_each": {"alarm": ALARM % ("terraform_data.topic", "each.value.id")},
+    "a chained for_each": {"alarm": ALARM % ('{ a = terraform_data.topic["a"] }', 1)},
+    "the removal of a chained for_each": {"alarm": ""},
+    "a local in an unknown value": {"region": "b"},
+    "an unknown value of the moved resource": {"disk": "/b"},
+    "another reference": {"db": "terraform_data.tag.id"},
+    "the removal of the move": {"move": ""},
+}
+EDITS_WITHOUT_EFFECT = [
+    {"replicas": 'var.env == "dev" ? 3 : 1'},
+    {"db": "local.db_id"},
+    {"name": "new"},
+]
 
 
 class Team:
@@ -106,7 +132,7 @@ class Team:
 
     def change(self, edit, zone="a"):
         values = BASE | edit
-        code = ROOT % values + (MOVE if values["name"] == "new" else "")
+        code = ROOT % values + (values.get("move", MOVE) if values["name"] == "new" else "")
         run_git(self.clone, "reset", "-q", "--hard", self.base)
         commit_files(self.clone, {"app/main.tf": code, "app/prod.tfvars": f'env = "prod"\nzone = "{zone}"\n'})
 
@@ -167,6 +193,43 @@ def test_the_plan_of_the_base_never_stands_for_a_change(team, seed):
     review, check = team.review(team.base_plan)
     assert not check.is_planned
     assert SECRET not in review.model_dump_json()
+
+
+def test_no_plan_of_an_environment_that_is_ahead_stands_for_a_promotion(team):
+    team.change({"engine": 16})
+    shutil.copy(team.folder / "dev.tf", team.folder / "promoted.tf")
+    team.apply("promoted", "dev")
+    other_state_plan = team.plan(state="promoted")
+    code_path = team.clone / "app/main.tf"
+    code_path.write_text(code_path.read_text().replace("${var.env}", "dev"))
+    other_root_plan = team.plan(state="promoted")
+    team.change({"engine": 16})
+    assert not team.review(other_state_plan)[1].is_planned
+    assert not team.review(other_root_plan, "posted")[1].is_planned
+
+
+@pytest.fixture(scope="module")
+def plan_of_move(team):
+    team.change({"name": "new"})
+    return team.plan()
+
+
+@pytest.mark.matrix(keep=3)
+@pytest.mark.parametrize("seed", range(len(LATER_EDITS)))
+def test_the_plan_of_a_move_never_stands_for_a_later_commit(team, plan_of_move, seed):
+    name = random.Random(SEED).sample(list(LATER_EDITS), len(LATER_EDITS))[seed]
+    team.change({"name": "new"} | LATER_EDITS[name])
+    assert not team.review(plan_of_move)[1].is_planned, name
+    _, check = team.review(team.plan())
+    assert check.is_planned, (name, check.origins)
+    if {"replace", "delete"} & set(check.actions.values()):
+        assert "review of the plan: pass" not in check.iter_lines()
+
+
+def test_the_right_plan_of_edits_without_effect_agrees(team):
+    team.change({name: value for edit in EDITS_WITHOUT_EFFECT for name, value in edit.items()})
+    _, check = team.review(team.plan())
+    assert check.is_planned, check.origins
 
 
 def test_the_right_plan_agrees_by_each_route_and_one_of_a_target_does_not(team):

@@ -10,7 +10,7 @@ import pytest
 from interlock.tools.drafts.preview.terraform_agreement import RenderedChange
 from interlock.tools.rendering.terraform.module import evaluate_root_module
 from interlock.tools.terraform.plan.document import read_plan
-from interlock.tools.terraform.plan.outline import list_plan_outlines
+from interlock.tools.terraform.plan.outline import PlanOutline, list_plan_outlines
 from tests.tools.terraform.planned import change
 from tests.tools.terraform.runs import terraform
 
@@ -103,3 +103,35 @@ def test_plans_that_differ_only_in_secrets_have_the_same_outline():
         )
 
     assert outline_secrets("kV9q2Lx7Tz", "kV9q2Lx7Tz") == outline_secrets("pQ4m8Rw1Yc", "hB6n3Jd5Gs")
+
+
+@pytest.mark.parametrize("block", ['resource "aws_db_instance" "%s" {}', 'module "%s" { source = "a/b/c" }'])
+def test_a_plan_moves_only_what_the_code_moves(block):
+    is_call = block.startswith("module")
+    old_name, new_name = (f"{'module' if is_call else 'aws_db_instance'}.{name}" for name in "ab")
+    suffix = f".{ADDRESS}" if is_call else ""
+    entry = change(new_name + suffix, "no-op", {}, {}) | {"previous_address": old_name + suffix}
+    plan = outline_plan(entry, configuration={"root_module": {"module_calls": {"b": {"source": "a/b/c"}}}})
+    assert not render_change(block, "a", "b", moves=[(old_name, new_name)]).find_doubt(plan)
+    assert f"keeps {old_name}" in render_change(block, "a", "b").find_doubt(plan)
+
+
+def test_the_plans_own_code_explains_a_constant_that_the_provider_rewrites():
+    rendered = render_change(DATABASE % 'zone = "a.example"' + "# %s", 1, 2)
+    entry = change(ADDRESS, "no-op", {"zone": "a.example."}, {"zone": "a.example."})
+
+    def find_doubt(zone):
+        resource = {"address": ADDRESS, "expressions": {"zone": {"constant_value": zone}}}
+        return rendered.find_doubt(
+            outline_plan(entry, configuration={"root_module": {"resources": [resource]}})
+        )
+
+    assert not find_doubt("a.example")
+    assert find_doubt("b.example")
+
+
+def test_an_outline_of_the_first_version_opens_and_closes_no_gap():
+    fields = {"resources": {}, "calls": {}, "variables": {}, "root_blocks": [], "omits_resources": False}
+    assert "post it again" in RenderedChange().find_doubt(
+        [PlanOutline.model_validate_json(json.dumps(fields))]
+    )

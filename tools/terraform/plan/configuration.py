@@ -6,6 +6,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from pydantic import JsonValue
+
 from interlock.core.formats.json_view import JsonView
 
 
@@ -15,6 +17,15 @@ def collect_configured_attributes(root: JsonView) -> dict[str, frozenset[str]]:
         address: frozenset(block.get_child("expressions").raw)
         for address, block in _iter_plan_resource_blocks(root)
     }
+
+
+def collect_constant_arguments(root: JsonView) -> dict[str, dict[str, JsonValue]]:
+    """Return each block's arguments by its address. An argument that is no constant is None."""
+    constants = {}
+    for address, block in _iter_plan_resource_blocks(root):
+        expressions = block.get_child("expressions")
+        constants[address] = {name: expressions.get_value(name, "constant_value") for name in expressions.raw}
+    return constants
 
 
 def find_exec_provisioners(root: JsonView) -> dict[str, frozenset[str]]:

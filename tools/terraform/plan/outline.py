@@ -10,6 +10,7 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Callable, Iterator, Mapping
+from itertools import product
 from typing import Literal
 
 from pydantic import Field, JsonValue
@@ -24,10 +25,14 @@ from interlock.tools.terraform.plan.changes import (
     name_root_blocks,
     parse_resource_changes,
 )
+from interlock.tools.terraform.plan.configuration import collect_constant_arguments
 from interlock.tools.terraform.plan.document import PlanDocument
 from interlock.tools.terraform.plan.secrets import collect_plan_secrets, redact_plan_secrets
 
 _INDEX_PATTERN = re.compile(r"\[[^\[\]]*\]")
+_STEP_PATTERN = re.compile(r'((?:module\.|[\w-]+\.)[\w-]+)(\[(?:"(?:[^"\\]|\\.)*"|\d+)\])?')
+_MAX_UNKNOWN_KEYS = 5
+OUTLINE_VERSION = 2
 _DIGEST_BYTES = 6
 _MAX_DEPTH = 24
 Digests = dict[str, tuple[str, ...]]
@@ -46,6 +51,12 @@ class ObjectOutline(StrictModel):
     """Those of the state, where they differ from `values`."""
     hidden_paths: tuple[str, ...] = ()
     """The digests of the paths whose values are secret or unknown."""
+    constants: Digests = Field(default_factory=dict)
+    """Those of the plan's own code, where the provider stores another form."""
+    scopes: tuple[str, ...] = ()
+    """The digests of a resource's address and of its modules, also with `[*]` in place of keys."""
+    old_scopes: tuple[str, ...] = ()
+    """Those of the address from which the plan moves it."""
 
     def hides_path(self, path: str) -> bool:
         steps = path.split(".")
@@ -63,6 +74,9 @@ class PlanOutline(StrictModel):
     """The digests of the resources and modules at its top level."""
     omits_resources: bool
     """Whether its state has resources that it does not plan, as after `-target`."""
+    declared_blocks: tuple[str, ...] = ()
+    """The digests of the resource blocks in its code, which may have no instance."""
+    version: int = 1
 
 
 def hash_text(text: str) -> str:
@@ -103,16 +117,21 @@ def _outline_plan(root: JsonView) -> PlanOutline:
     drift = {change.address: change for change in parse_resource_changes(root, "resource_drift")}
     variables = {name: root.get_value("variables", name, "value") for name in root.get_child("variables").raw}
     calls = dict(_iter_module_calls(root.get_child("configuration", "root_module"), ""))
-    is_secret = _build_secret_test(root, [variables, *calls.values()], [*changes, *drift.values()])
+    constants = collect_constant_arguments(root)
+    inputs = [variables, *calls.values(), *constants.values()]
+    is_secret = _build_secret_test(root, inputs, [*changes, *drift.values()])
     declarations = root.get_child("configuration", "root_module", "variables")
     variable_marks: JsonValue = {name: bool(declarations.get_bool(name, "sensitive")) for name in variables}
     state_addresses = set(_iter_state_addresses(root.get_child("prior_state", "values", "root_module")))
     planned_addresses = {address for change in changes for address in (change.address, change.moved_from)}
+    resources = {}
+    for change in changes:
+        outline = _outline_resource(change, drift.get(change.address), is_secret)
+        outline = _add_constants(outline, constants.get(change.block_address, {}), is_secret)
+        scopes = {"scopes": _hash_scopes(change.address), "old_scopes": _hash_scopes(change.moved_from)}
+        resources[hash_text(change.address)] = outline.model_copy(update=scopes)
     return PlanOutline(
-        resources={
-            hash_text(change.address): _outline_resource(change, drift.get(change.address), is_secret)
-            for change in changes
-        },
+        resources=resources,
         calls={
             hash_text(address): _outline_call(address, arguments, changes, is_secret)
             for address, arguments in calls.items()
@@ -120,7 +139,31 @@ def _outline_plan(root: JsonView) -> PlanOutline:
         variables=_outline_values(variables, variables, [variable_marks], is_secret),
         root_blocks=tuple(sorted(map(hash_text, name_root_blocks(planned_addresses)))),
         omits_resources=not state_addresses <= planned_addresses,
+        declared_blocks=tuple(sorted(map(hash_text, constants))),
+        version=OUTLINE_VERSION,
     )
+
+
+def _hash_scopes(address: str) -> tuple[str, ...]:
+    scopes: list[str] = []
+    step_forms: list[tuple[str, ...]] = []
+    for name, key in _STEP_PATTERN.findall(address):
+        can_vary = key and sum(len(forms) > 1 for forms in step_forms) < _MAX_UNKNOWN_KEYS
+        step_forms.append((name + key, f"{name}[*]") if can_vary else (name + key,))
+        scopes += map(".".join, product(*step_forms))
+    return tuple(map(hash_text, scopes))
+
+
+def _add_constants(
+    outline: ObjectOutline, arguments: dict[str, JsonValue], is_secret: Callable[[str, JsonValue], bool]
+) -> ObjectOutline:
+    leaves = [(path, value) for path, value in _list_leaves(arguments) if not is_secret(path, value)]
+    constants = {
+        path: digests
+        for path, digests in _hash_open_leaves(leaves, outline).items()
+        if digests != outline.values.get(path, digests)
+    }
+    return outline.model_copy(update={"constants": constants})
 
 
 def _build_secret_test(
