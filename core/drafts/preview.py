@@ -129,10 +129,17 @@ class TerraformCheck(StrictModel):
         if self.is_valid is not None:
             yield f"terraform validate: {'valid' if self.is_valid else 'not valid'}"
         remark = "" if self.origins else ", not refreshed"
-        yield f"review of the plan{remark}: {self.verdict}" if self.verdict else NOT_A_PLAN
+        yield f"review of the plan{remark}: {self._describe_verdict()}" if self.verdict else NOT_A_PLAN
         yield from self.origins
         yield from (f"plan: {action} {address}" for address, action in self.actions.items())
         yield from self.notes
+
+    def _describe_verdict(self) -> str:
+        """The plan's rules can pass a replacement that the review of the change does not."""
+        verbs = {verb for action in self.actions.values() for verb in action.split(", ")}
+        if self.verdict == "pass" and verbs & {"replace", "delete"}:
+            return "it replaces or deletes resources; its rules found nothing else"
+        return self.verdict
 
 
 class UnitEffect(StrictModel):
