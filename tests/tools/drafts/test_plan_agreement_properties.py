@@ -14,7 +14,7 @@ from interlock.index.git import repository_of
 from interlock.tools.drafts.review.report import ChangeReview
 from tests.support.database.migrated import migrated
 from tests.support.git_files import commit_files, run_git
-from tests.support.team_plans import post_plan
+from tests.support.team_plans import CODE, build_plan, post_plan
 from tests.tools.terraform.runs import program
 
 pytestmark = pytest.mark.system
@@ -265,3 +265,16 @@ def test_ignored_files_change_nothing_in_the_review_of_a_commit(team):
     finally:
         run_git(team.clone, "clean", "-qfx", "-e", ".terraform")
     assert check.actions["terraform_data.db"] == "replace"
+
+
+def test_a_plan_that_forgets_a_database_does_not_soften_its_deletion(tmp_path):
+    clone = tmp_path / "infra"
+    commit_files(clone, {"app/main.tf": CODE % "shop"})
+    commit_files(clone, {"app/main.tf": 'output "x" { value = 1 }\n'})
+    (tmp_path / f"{repository_of(clone).commit}.json").write_bytes(build_plan("forget"))
+    workspace = {"path": f"{clone}/app", "plan": f"{tmp_path}/{{commit}}.json"}
+    settings = Settings({"terraform": {"binary": program("tofu"), "workspaces": {"prod": workspace}}})
+    migrated(tmp_path / "state")
+    with opened(tmp_path, knowledge=[clone], settings=settings) as runtime:
+        review = runtime.call_tool("iac_review", {"revisions": "HEAD"}).parse_data(ChangeReview)
+    assert review.verdict == "stop"

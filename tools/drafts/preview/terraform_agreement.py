@@ -147,7 +147,7 @@ class _BlockComparison:
         for name in sorted({*new_block.arguments, *(old_block.arguments if old_block else ())}):
             holders = [outline for outline in outlines if is_call(address) or name in outline.names]
             if holders and not new_block.ignores_path(name):
-                yield from self._iter_argument_doubts(address, name, holders, is_changed=is_changed)
+                yield from self._iter_argument_doubts(address, name, holders)
         if old_block and self.blocks.has_new_formula(old_block.repetition, new_block.repetition):
             resources = self._resources_by_scope[hash_text(address)]
             if all(resource.fate == "kept" and not resource.old_scopes for resource in resources):
@@ -164,7 +164,7 @@ class _BlockComparison:
         return is_exact(address) or hash_text(strip_keys(address)) not in self.plan.declared_blocks
 
     def _iter_argument_doubts(
-        self, address: str, name: str, outlines: Sequence[ObjectOutline], *, is_changed: bool
+        self, address: str, name: str, outlines: Sequence[ObjectOutline]
     ) -> Iterator[str]:
         subject = f"{name} of {address}"
         old_block = self.blocks.get_old_block(address)
@@ -172,6 +172,7 @@ class _BlockComparison:
         old_argument = (old_block or Block()).get_argument(name)
         new_argument = new_block.get_argument(name)
         is_all_known = all(setting.is_known for setting in new_argument.settings)
+        is_changed = old_block is None or old_argument.values != new_argument.values
         has_known_change = False
         for outline in outlines:
             code_digests = _select_open_digests(new_argument.list_digests(), new_block, outline)

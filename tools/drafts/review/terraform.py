@@ -91,8 +91,12 @@ def _is_repeated_inside_module(
 
 
 def _weigh_deletion(finding: ChangeFinding, actions: Mapping[str, str]) -> ChangeFinding:
-    """A pipeline can set variables that the code does not show. Its author can shape its plan, so a harm stays."""
-    addresses = (address for address, action in actions.items() if "delete" in action or "replace" in action)
+    """A pipeline can set variables that the code does not show. Its author can shape its plan, so a harm stays.
+
+    No variable turns a deletion into forgetting, so a plan that forgets the resource is of other code.
+    """
+    endings = ("delete", "replace", "forget")
+    addresses = (address for address, action in actions.items() if any(word in action for word in endings))
     is_destructive = name_root_blocks([finding.subject]) <= name_root_blocks(addresses)
     if finding.rule not in DESTROYING_RULES or not finding.is_harm or is_destructive:
         return finding
