@@ -89,8 +89,51 @@ def test_a_moved_database_equals_the_old_one_row_by_row_also_after_failures(tmp_
     assert move(tmp_path, target)[-1].endswith("audit records verify")
     (tmp_path / "interlock.moved").rename(tmp_path / "interlock.db")  # as if it was killed after its commit
     assert move(tmp_path, target)[-1].endswith("audit records verify")
-    assert move(tmp_path, target)[0].startswith("nothing to move")
+    assert move(tmp_path, target)[0].startswith("already moved")
     assert read_rows(target) == read_old_rows(tmp_path)
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_a_repeated_move_changes_nothing_whatever_ran_on_the_volume_since(tmp_path, target, seed):
+    fill_pilot(tmp_path, seed)
+    move(tmp_path, target)
+    old_file = tmp_path / "interlock.moved"
+    old_bytes = old_file.read_bytes()
+    moved_rows = read_rows(target)
+    if seed:
+        fill_pilot(tmp_path, seed)  # a pilot ran again, with a new database
+    assert move(tmp_path, target)[0].startswith("already moved")
+    assert read_rows(target) == moved_rows
+
+    with target.write() as connection:  # the operator names another database
+        for table in metadata.sorted_tables:
+            connection.execute(text(f'ALTER TABLE "{table.name}" DISABLE TRIGGER USER'))
+            connection.execute(table.delete())
+    with pytest.raises(BadInput, match="another database"):
+        move(tmp_path, target)
+    assert not any(read_rows(target).values())
+    assert old_file.read_bytes() == old_bytes
+
+
+def test_a_move_is_recognised_without_the_old_file_but_not_by_another_pilot(tmp_path, target):
+    fill_pilot(tmp_path, seed=0)
+    move(tmp_path, target)
+    (tmp_path / "interlock.moved").unlink()
+    fill_pilot(tmp_path, seed=1)
+    assert move(tmp_path, target)[0].startswith("already moved")
+    fill_pilot(tmp_path / "other", seed=0)
+    with pytest.raises(BadInput, match="in use"):
+        move(tmp_path / "other", target)
+
+
+def test_databases_without_a_signing_key_are_told_apart_by_their_records(tmp_path, target):
+    for name in ("first", "second"):
+        with closing(open_default_sqlite_store(tmp_path / name)) as store:
+            AuditLog(store, SystemClock()).append("search", {"by": name})
+    move(tmp_path / "first", target)
+    assert move(tmp_path / "first", target)[0].startswith("already moved")
+    with pytest.raises(BadInput, match="in use"):
+        move(tmp_path / "second", target)
 
 
 def test_open_changes_end_and_old_decisions_verify_with_the_recorded_key(tmp_path, target):
