@@ -105,8 +105,8 @@ class NamespaceAccessReviewer:
                 raise PolicyDenied(
                     f"Interlock changes only {', '.join(self.namespaces)}, so it may not {access}",
                     rule="namespaces",
-                    hint="an administrator lists them in pilot.namespaces of the Helm values, or in "
-                    "approvals.clusters.NAME.namespaces",
+                    hint="an administrator lists them in pilot.namespaces or approvals.namespaces of the "
+                    "Helm values, or in the setting approvals.clusters.NAME.namespaces",
                 )
         self.reviewer.require_access(requester, groups, permissions)
 

@@ -41,7 +41,7 @@ policyBundle: ""                # or a ConfigMap with a signed bundle (docs/oper
 
 pilot:                          # changes without PostgreSQL or a second host: the chat holds the write credential and the signing key
   namespaces: []                # turns the pilot on; the only ones it may change. It needs host and oidc, and takes approvals.edits and approvals.steps
-  moving: false                 # with restoring: the idle pod is the pilot's, for `interlock store move`
+  moving: false                 # with restoring, `namespaces` and the split values: the idle pod is the pilot's, for `interlock store move`
 
 approvals:                      # the service that previews, takes decisions and executes
   host: ""                      # turns changes on; needs host, postgres and oidc
@@ -49,6 +49,7 @@ approvals:                      # the service that previews, takes decisions and
   secret: ""                    # empty: oidc.secret
   clientSecretKey: approvals-client-secret   # the key of this client's secret in that Secret
   namespaces: []                # the only ones it may change; empty: all, and nodes
+  strictNamespaces: false       # also refuse tasks and pull requests for other namespaces, and name the limit in each refusal; a moved pilot has it
   # Object edits, with their role and admission policy: {startingSet: true}, and the keys of docs/guides/edits.md. Needs Kubernetes 1.30.
   edits: {}
   # Where pull requests are opened; only this service gets the tokens. NAME: {kind: github, repositories: [acme/gitops], secret: team,

@@ -39,12 +39,12 @@ approvals: {port: 8081, host: {{ .Values.approvals.host | quote }}}
 
 {{/* The namespaces in which that side gets its write roles, as JSON. "" is the whole cluster. */}}
 {{- define "interlock.writableNamespaces" -}}
-{{ (.Values.pilot).namespaces | default .Values.approvals.namespaces | default (list "") | toJson }}
+{{ .Values.approvals.namespaces | default (.Values.pilot).namespaces | default (list "") | toJson }}
 {{- end }}
 
 {{/* Not empty while the chat's volume holds a pilot's database. The pod then gets pilot-key, which no approvals service trusts. */}}
 {{- define "interlock.hasPilotData" -}}
-{{ if or (.Values.pilot).namespaces (.Values.pilot).moving }}true{{ end }}
+{{ if (.Values.pilot).namespaces }}true{{ end }}
 {{- end }}
 
 {{- define "interlock.keys" -}}

@@ -114,7 +114,7 @@ approvals:
   {{- end }}
   {{- if eq $side $writer }}
   clusters:
-    {{ quote $values.cluster }}: {write: {in_cluster: true}, rights: policy{{ with ($values.pilot).namespaces }}, namespaces: {{ toJson . }}{{ end }}}
+    {{ quote $values.cluster }}: {write: {in_cluster: true}, rights: policy{{ if or $chat $values.approvals.strictNamespaces }}, namespaces: {{ include "interlock.writableNamespaces" $root }}{{ end }}}
   {{- end }}
   {{- if $values.approvals.steps }}
   steps: true

@@ -37,9 +37,24 @@
 {{- fail "with policyBundle, move `changes` into the bundle's policy.yaml" }}
 {{- end }}
 {{- end }}
-{{- if (.pilot).namespaces }}
+{{- if (.pilot).moving }}
+{{- if not (and .restoring .approvals.host) }}
+{{- fail "pilot.moving goes with restoring=true and the values of the split installation" }}
+{{- end }}
+{{- if not .pilot.namespaces }}
+{{- fail "pilot.moving needs pilot.namespaces: the namespaces that the pilot may change" }}
+{{- end }}
+{{- $otherNamespaces := .approvals.namespaces | default (list "") }}
+{{- range .pilot.namespaces }}{{ $otherNamespaces = without $otherNamespaces . }}{{ end }}
+{{- if or $otherNamespaces (not .approvals.strictNamespaces) }}
+{{- fail (printf "a move keeps the pilot's limit: set approvals.namespaces to [%s] and approvals.strictNamespaces to true; you can lift the limit after the move" (join ", " .pilot.namespaces)) }}
+{{- end }}
+{{- if or .approvals.forges (.approvals.settings).approvals }}
+{{- fail "a move adds no place to write: remove approvals.forges and approvals.settings.approvals, and add them after the move" }}
+{{- end }}
+{{- else if (.pilot).namespaces }}
 {{- if or .approvals.host .postgres.url }}
-{{- fail "a pilot has neither approvals.host nor postgres.url: remove them, or remove pilot.namespaces and move the data as docs/operate/upgrade.md says" }}
+{{- fail "a pilot has neither approvals.host nor postgres.url: remove them, or remove pilot.namespaces and follow \"Move a pilot\" in docs/operate/upgrade.md, which keeps the data and the limit" }}
 {{- end }}
 {{- if not (and .oidc.issuer .persistence.enabled) }}
 {{- fail "a pilot needs host and oidc.issuer, because only people who signed in decide, and persistence.enabled for its audit log" }}
@@ -54,8 +69,15 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if and (.pilot).moving (not (and .restoring .approvals.host)) }}
-{{- fail "pilot.moving goes with restoring=true and the values of the split installation" }}
+{{- if .approvals.strictNamespaces }}
+{{- if not .approvals.namespaces }}
+{{- fail "approvals.strictNamespaces needs approvals.namespaces: list them, or remove both to allow changes in the whole cluster" }}
+{{- end }}
+{{- range $name, $task := .approvals.tasks }}
+{{- if not (has $task.namespace $.Values.approvals.namespaces) }}
+{{- fail (printf "approvals.tasks.%s runs outside approvals.namespaces: remove the task, or add %s there" $name $task.namespace) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if and .ingress.clusterIssuer .ingress.tlsSecret }}
 {{- fail "set ingress.clusterIssuer or ingress.tlsSecret, not both" }}

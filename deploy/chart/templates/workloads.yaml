@@ -16,7 +16,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "interlock.metadata" $this | nindent 2 }}
   {{- if and $chat (include "interlock.hasPilotData" $) }}
-  annotations: {interlock.io/pilot: "true"} # tells the install script that there is data to move
+  annotations: {interlock.io/pilot: {{ join "," $.Values.pilot.namespaces | quote }}} # tells the install script that there is data to move, and the limit to keep
   {{- end }}
 spec:
   {{- if $restoring }}
@@ -46,6 +46,18 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "interlock.selector" $this | nindent 14 }}
+      {{- if and $chat (eq (include "interlock.writer" $) "chat") }}
+      # After a move, a pilot would start with an empty database, and with the key that the move retired.
+      initContainers:
+        - name: refuse-moved-pilot
+          {{- include "interlock.container" $ | nindent 10 }}
+          {{- include "interlock.jobResources" $ | nindent 10 }}
+          command:
+            - sh
+            - -c
+            - test ! -e /state/interlock.moved || { echo "This pilot has moved to PostgreSQL. Run install-interlock.sh with the values of the split installation." >&2; exit 1; }
+          volumeMounts: [{name: state, mountPath: /state, readOnly: true}]
+      {{- end }}
       containers:
         - name: interlock
           {{- include "interlock.container" $ | nindent 10 }}

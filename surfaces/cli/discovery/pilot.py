@@ -32,7 +32,7 @@ def end_pilot(values: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
     """Return the values without the pilot. Its namespaces become those of the approvals service."""
     other_values = {key: value for key, value in values.items() if key != "pilot"}
     namespaces = list_pilot_namespaces(JsonView(dict(values)))
-    return merge_mappings(other_values, {"approvals": {"namespaces": namespaces}})
+    return merge_mappings(other_values, {"approvals": {"namespaces": namespaces, "strictNamespaces": True}})
 
 
 def describe_pilot(namespaces: Sequence[str], *, is_leaving: bool) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 import json
 import random
+import subprocess
 
 import pytest
 import yaml
@@ -19,6 +20,8 @@ SIGN_IN = {key: SPLIT[key] for key in ("host", "oidc", "access")}
 PILOT = SIGN_IN | {"pilot": {"namespaces": ["shop"]}}
 TASK = {"uses": "helm-rollback", "namespace": "elsewhere"}
 FORGE = {"kind": "github", "repositories": ["acme/gitops"], "secret": "team"}
+MOVE = {"restoring": True, "pilot": {"moving": True, "namespaces": ["shop", "billing"]}}
+LIMIT = {"approvals": {"namespaces": ["shop"], "strictNamespaces": True}}
 EXTRAS = (
     {"approvals": {"edits": {"startingSet": True}}},
     {"approvals": {"namespaces": ["elsewhere"]}},
@@ -73,6 +76,42 @@ def test_the_chat_writes_only_in_the_namespaces_of_a_pilot(seed):
         assert "pilot-key" not in list_secret_files(release.pods()["approvals"])
 
 
+@pytest.mark.parametrize("seed", range(16))
+def test_a_move_never_widens_where_interlock_writes(seed):
+    generator = random.Random(seed)
+    edits = (
+        *EXTRAS[:5],
+        {"approvals": {"namespaces": []}},
+        {"approvals": {"strictNamespaces": False}},
+        {"pilot": {"namespaces": []}},
+    )
+    values = merge_mappings(SPLIT | MOVE, LIMIT)
+    for edit in (edits[seed % len(edits)], *generator.sample(edits, seed // len(edits))):
+        values = merge_mappings(values, edit)
+    result = run_helm("template", "interlock", values=json.dumps(values))
+    if result.returncode:
+        assert "checks.yaml" in result.stderr
+        return
+    release = Release([document for document in yaml.load_all(result.stdout, yaml.CSafeLoader) if document])
+    assert not list_writable_namespaces(release, "interlock-chat")
+    bindings = release.roles("interlock-approvals")
+    assert {namespace for role, namespace in bindings if role not in ("reads", "reviews")} == {"shop"}
+    approvals = ApprovalsSettings(**yaml.safe_load(release.settings("approvals"))["approvals"])
+    assert not approvals.forges
+    reviewer = NamespaceAccessReviewer(approvals.clusters["prod"].namespaces, NoOpAccessReviewer())
+    with pytest.raises(PolicyDenied, match="changes only shop") as refusal:
+        reviewer.require_access("ana", [], [Access("patch", "deployments.apps", "data", "web")])
+    assert "approvals.namespaces" in refusal.value.hint
+
+
+def test_a_pilot_does_not_start_beside_its_moved_database(tmp_path):
+    [container] = render_release(json.dumps(PILOT)).pods()["chat"]["initContainers"]
+    command = [word.replace("/state", str(tmp_path)) for word in container["command"]]
+    assert subprocess.run(command, check=False).returncode == 0
+    (tmp_path / "interlock.moved").touch()
+    assert subprocess.run(command, check=False).returncode == 1
+
+
 def test_a_pilot_is_one_pod_whose_edits_pass_the_admission_policy():
     release = render_release(json.dumps(PILOT | EXTRAS[0]))
     assert [workload["spec"]["replicas"] for workload in release.all("StatefulSet")] == [1]
@@ -90,6 +129,8 @@ def test_a_pilot_is_one_pod_whose_edits_pass_the_admission_policy():
         (PILOT | {"access": {}}, "nobody could approve"),
         (PILOT | {"persistence": {"enabled": False}}, "persistence.enabled"),
         (SPLIT | {"pilot": {"moving": True}}, "restoring=true"),
+        (SPLIT | MOVE, "set approvals.namespaces to [shop, billing]"),
+        (SPLIT | {"restoring": True, "pilot": {"moving": True}}, "needs pilot.namespaces"),
         (SPLIT | {"ingress": {"tlsSecret": "a", "clusterIssuer": "b"}}, "not both"),
     ],
 )
@@ -98,10 +139,11 @@ def test_values_that_do_not_fit_name_their_fix(values, advice):
 
 
 def test_a_move_leaves_one_idle_pod_on_the_pilots_volume():
-    release = render_release(json.dumps(SPLIT | {"restoring": True, "pilot": {"moving": True}}))
+    release = render_release(json.dumps(merge_mappings(SPLIT | MOVE, LIMIT)))
     chat = release.one("StatefulSet", "chat")
     assert (chat["spec"]["replicas"], release.one("StatefulSet", "approvals")["spec"]["replicas"]) == (1, 0)
-    assert chat["metadata"]["annotations"] == {"interlock.io/pilot": "true"}
+    assert chat["metadata"]["annotations"] == {"interlock.io/pilot": "shop,billing"}
+    assert "initContainers" not in release.pods()["chat"]
     assert release.pods()["chat"]["containers"][0]["command"] == ["sleep", "infinity"]
     assert "pilot" not in json.dumps(render_release(TEAM).objects)
 
