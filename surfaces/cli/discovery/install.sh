@@ -33,6 +33,11 @@ check_certificate() {
   stop_with "the namespace $namespace has no Secret $tls_secret: create it there, or run init with --cert-manager"
 }
 
+check_ca() {
+  if [ -z "$ca_config_map" ] || [ -n "$ca_file" ] || has_object configmap "$ca_config_map"; then return; fi
+  stop_with "$values_file needs the ConfigMap $ca_config_map: create it in the namespace $namespace with the key ca.crt, or run init with --ca"
+}
+
 # Old values may still need a key that this script does not list, so no key is removed.
 merge_team_secret() {
   if ! has_object secret team; then apply_object secret generic team "$@"; return; fi
@@ -159,17 +164,21 @@ run_helm() {
     --set-string "podAnnotations.secret-version=$secret_version" ${task_options[@]+"${task_options[@]}"} --wait --timeout 15m "$@" || explain_failure
 }
 
-# The chart keeps the annotation until the last upgrade, so a run after a failure comes here again.
+# The chart keeps the annotation until the last upgrade, so a run after a failure moves again.
+read_pilot_namespaces() {
+  run_kubectl get statefulset interlock-chat --ignore-not-found -o 'jsonpath={.metadata.annotations.interlock\.io/pilot}'
+}
+
 move_pilot() {
-  local pilot_mark
-  pilot_mark=$(run_kubectl get statefulset interlock-chat --ignore-not-found -o 'jsonpath={.metadata.annotations.interlock\.io/pilot}')
-  [ -n "$pilot_mark" ] || return 0
   echo "Stopping the pilot, and taking its write rights."
-  run_helm "$@" --set restoring=true --set pilot.moving=true > /dev/null
+  run_helm "$@" "${move_options[@]}" > /dev/null
   run_kubectl rollout status statefulset/interlock-chat --timeout 15m
   run_kubectl exec interlock-chat-0 -- interlock store move ||
     stop_with "the pilot is stopped, and its data is safe. Correct the cause above, and run this script again."
 }
+
+# Helm keeps the installed revision and the new one. No rollback can then reach the pilot, or the idle pod of the move.
+forget_pilot_revisions() { run_helm "$@" --no-hooks --history-max 2 > /dev/null; }
 
 # New pods index their runbooks with all the CPU that they get. On a small cluster, a check can time out meanwhile.
 run_doctor() {
@@ -181,6 +190,7 @@ run_doctor() {
 
 check_prerequisites
 check_certificate
+check_ca
 has_tasks=false
 if grep -Eq '^[^#]*uses"?:' "$values_file"; then has_tasks=true; fi
 image_digest=
@@ -193,6 +203,12 @@ case $workloads in *interlock.io/pilot:*) is_pilot=true ;; esac
 if $is_pilot && has_object statefulset interlock-approvals; then
   stop_with "$values_file is a pilot's, but the split installation runs here: use its values"
 fi
+pilot_namespaces=$(read_pilot_namespaces)
+move_options=(--set restoring=true --set pilot.moving=true --set-string "pilot.namespaces={$pilot_namespaces}")
+is_moving=false
+if ! $is_pilot && [ -n "$pilot_namespaces" ]; then is_moving=true; fi
+# The chart refuses a move that could write in more places than the pilot.
+if $is_moving; then render_workloads "$@" "${move_options[@]}" > /dev/null; fi
 read_admin_password
 read_secrets
 save_client_id interlock OIDC_CLIENT_ID
@@ -216,7 +232,8 @@ lend_admin_password
 
 # Pods read their secrets when they start, so a changed Secret must replace them.
 secret_version=$(run_kubectl get secret team -o 'jsonpath={.metadata.resourceVersion}')
-if ! $is_pilot && ! $is_dry_run; then move_pilot "$@"; fi
+if $is_moving && ! $is_dry_run; then move_pilot "$@"; fi
 echo "Installing. Helm waits until the pods are ready."
 run_helm "$@"
+if $is_moving && ! $is_dry_run; then forget_pilot_revisions "$@"; fi
 if ! $is_dry_run; then run_doctor; fi

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from shlex import join, quote
 
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.cli.discovery.team import TeamOptions
 from interlock.surfaces.cli.discovery.team_steps import TeamSecret, list_team_secrets
 from interlock.surfaces.cli.first_settings import InitChoices
@@ -14,12 +15,14 @@ _TEMPLATE = Path(__file__).with_name("install.sh")
 
 
 def render_install_script(
-    team: TeamOptions, choices: InitChoices, values_file: Path, programs: Sequence[str] = ()
+    team: TeamOptions, choices: InitChoices, values_file: Path, values: JsonView, programs: Sequence[str] = ()
 ) -> str:
     """Render the script, which adds `programs` to an image that it builds. It collects every secret before it changes anything."""
-    secrets = list_team_secrets(team, choices)
+    secrets = list_team_secrets(team, choices, values)
     # Unlike --from-literal, a pipe keeps the secret out of the process list.
-    secret_options = [f'--from-file={secret.key}=<(printf %s "${secret.variable}")' for secret in secrets]
+    secret_options = [
+        f'--from-file={quote(secret.key)}=<(printf %s "${secret.variable}")' for secret in secrets
+    ]
     lines = [
         "read_secrets() {",
         *(f"  {_render_secret_command(secret)}" for secret in secrets),
@@ -30,6 +33,7 @@ def render_install_script(
         f"context={quote(choices.clusters[0].context)}",
         f"values_file={quote(str(values_file))}",
         f"ca_file={quote(str(team.ca_file or ''))}",
+        f"ca_config_map={quote(values.get_text('ca'))}",
         f"tls_secret={quote(team.certificate_secret)}",
         f"postgres_admin={quote(team.postgres_admin)}",
         f"builds_image={str(team.builds_image).lower()}",

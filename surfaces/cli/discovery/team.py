@@ -28,7 +28,7 @@ from interlock.surfaces.cli.discovery.starting_policy import StartingPolicy, cho
 from interlock.surfaces.cli.first_settings import InitChoices
 
 UPLOADED_TLS_SECRET = "interlock-tls"  # noqa: S105
-_TEAM = "team"
+TEAM_SECRET = "team"  # noqa: S105
 _OBJECT_NAME_PATTERN = r"([a-z0-9]([a-z0-9.-]*[a-z0-9])?)?"
 _POSTGRES_URL_PATTERN = (
     r"(?!.*password=)postgresql://[^:@/\[\]]+@([\w.,:-]+|\[[0-9A-Fa-f:]+\](:\d+)?)([/?][^@\s]*)?"
@@ -187,7 +187,7 @@ def render_team_values(
         "oidc": {
             "issuer": team.issuer,
             "clientId": _choose_chat_client_id(team, old_values),
-            "secret": _TEAM,
+            "secret": TEAM_SECRET,
         },
         "access": {
             "ask": [*dict.fromkeys([*team.askers, *team.approvers])],
@@ -203,7 +203,7 @@ def render_team_values(
     if team.ca_file:
         values["ca"] = "company-ca"
     if team.has_slack:
-        values["slack"] = {"secret": _TEAM}
+        values["slack"] = {"secret": TEAM_SECRET}
     if choices.model:
         values["model"] = _build_model_values(choices.model, team.model_url)
     if forges := choices.sources.forges:
@@ -217,7 +217,10 @@ def render_team_values(
         settings["logs"] = {"sources": {"loki": _build_loki_entry(team)}}
         values["extra"] = {
             "env": [
-                {"name": "LOKI_TOKEN", "valueFrom": {"secretKeyRef": {"name": _TEAM, "key": "loki-token"}}}
+                {
+                    "name": "LOKI_TOKEN",
+                    "valueFrom": {"secretKeyRef": {"name": TEAM_SECRET, "key": "loki-token"}},
+                }
             ]
         }
     if is_entra_issuer(team.issuer):
@@ -294,7 +297,7 @@ def _build_split_values(
         approvals["tasks"] = build_rollback_tasks(team.helm_rollback_namespaces)
     if forges:
         approvals["forges"] = _build_forge_entries([forge for forge in forges if forge.is_encrypted], "write")
-    postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": _TEAM}
+    postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": TEAM_SECRET}
     if team.postgres_admin:
         postgres["admin"] = {"user": team.postgres_admin}
     return {"replicas": 2, "postgres": postgres, "approvals": approvals}
@@ -320,7 +323,7 @@ def _build_model_values(model: str, url: str) -> dict[str, JsonValue]:
     provider = model.partition(":")[0]
     if not url and (PROVIDERS[provider].private or provider == "ollama"):
         click.echo(f"warning: {provider} needs an address: add --model-url URL, or set model.url", err=True)
-    return {"name": model, "url": url, "secret": _TEAM if needs_model_key(model) else ""}
+    return {"name": model, "url": url, "secret": TEAM_SECRET if needs_model_key(model) else ""}
 
 
 def _build_loki_entry(team: TeamOptions) -> dict[str, JsonValue]:
@@ -349,7 +352,7 @@ def build_knowledge_entries(
         free_name = next(candidate for candidate in candidates if candidate not in entries)
         entry: dict[str, JsonValue] = {
             "url": url,
-            "secret": _TEAM,
+            "secret": TEAM_SECRET,
             "tokenKey": token_keys[_extract_origin(url)],
         }
         if ref := team.knowledge_refs.get(url):
@@ -364,6 +367,6 @@ def _extract_origin(url: str) -> str:
 
 def _build_forge_entries(forges: Sequence[DiscoveredForge], access: str) -> dict[str, JsonValue]:
     return {
-        forge.name: forge.build_entry() | {"secret": _TEAM, "secretKey": forge.name_token_key(access)}
+        forge.name: forge.build_entry() | {"secret": TEAM_SECRET, "secretKey": forge.name_token_key(access)}
         for forge in forges
     }

@@ -94,15 +94,16 @@ class TeamSetup:
         if old_values is not None:
             _print_lines(describe_value_changes(output, old_values, values_text))
         write_settings_with_backup(output, values_text, existing_file)
+        values = read_old_values(output)
         script_file = output.with_name("install-interlock.sh")
-        _replace_file(script_file, render_install_script(team, choices, output, planner.programs))
+        _replace_file(script_file, render_install_script(team, choices, output, values, planner.programs))
         snippet_file = output.with_name(SNIPPET_NAME)
         _replace_file(snippet_file, read_alertmanager_snippet())
         _print_lines(self._describe_planner(planner))
         _print_lines(describe_pilot(team.pilot_namespaces, is_leaving=team.is_leaving_pilot))
         click.echo(f"wrote {output}, {script_file} and {snippet_file}\n\nThat was step 1. Next:")
         click.echo(render_remaining_steps(team, choices, script_file))
-        if group_warning := render_group_warning(team, read_old_values(output)):
+        if group_warning := render_group_warning(team, values):
             click.echo(f"\n{group_warning}", err=True)
 
     def _describe_planner(self, planner: PlannerSetup) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -9,13 +10,16 @@ from pathlib import Path
 from shlex import quote
 from urllib.parse import unquote, urlsplit
 
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.entra import is_entra_issuer
 from interlock.surfaces.cli.discovery.alerts import SNIPPET_NAME
 from interlock.surfaces.cli.discovery.entra_steps import render_registration
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
+from interlock.surfaces.cli.discovery.secret_references import iter_secret_keys
 from interlock.surfaces.cli.discovery.team import (
     APPROVALS_CLIENT,
     CHAT_CLIENT,
+    TEAM_SECRET,
     UPLOADED_TLS_SECRET,
     OidcClient,
     TeamOptions,
@@ -25,6 +29,9 @@ from interlock.surfaces.cli.first_settings import InitChoices
 from interlock.surfaces.slack.manifest import build_create_app_link
 
 _OWNER_PASSWORD_KEY = "postgres-password"  # noqa: S105
+_INIT_KEY_PATTERN = re.compile(
+    r"postgres-password|(oidc|approvals)-client-secret|model-key|(loki|slack-app|slack-bot|.+-read|.+-write)-token"
+)
 _DATABASE_STEP = """\
 Create the database with psql, and choose its password:
 CREATE ROLE {owner} LOGIN CREATEROLE PASSWORD 'POSTGRES_PASSWORD';
@@ -61,10 +68,13 @@ class TeamSecret:
     @property
     def variable(self) -> str:
         """The variable that may give the value. Shells often hold an administrator's POSTGRES_PASSWORD, which
-        must not replace the generated password of the owner.
+        must not replace the generated password of the owner. A key that a person chose, such as github-token,
+        gets the prefix for the same reason.
         """
-        name = self.key.upper().replace("-", "_")
-        return f"OWN_{name}" if self.is_generated else name
+        name = re.sub(r"[^A-Z0-9]", "_", self.key.upper())
+        if self.is_generated or not _INIT_KEY_PATTERN.fullmatch(self.key):
+            return f"OWN_{name}"
+        return name
 
 
 @dataclass(frozen=True)
@@ -88,14 +98,17 @@ def render_remaining_steps(team: TeamOptions, choices: InitChoices, script_file:
     )
 
 
-def list_team_secrets(team: TeamOptions, choices: InitChoices) -> list[TeamSecret]:
-    """List the secrets that the values refer to."""
+def list_team_secrets(team: TeamOptions, choices: InitChoices, values: JsonView) -> list[TeamSecret]:
+    """List the secrets of this run's steps, and then all others that the merged values refer to."""
     secrets = [secret for step in _iter_steps(team, choices) for secret in step.secrets]
     if team.postgres_admin:
         secrets.append(TeamSecret(_OWNER_PASSWORD_KEY, "PostgreSQL password of the owner", is_generated=True))
     if needs_model_key(choices.model):
         secrets.append(TeamSecret("model-key", f"Key for {choices.model}"))
-    return secrets
+    secrets_by_key = {secret.key: secret for secret in secrets}
+    for key in iter_secret_keys(values, TEAM_SECRET):
+        secrets_by_key.setdefault(key, TeamSecret(key, f"Value of {key} in the Secret {TEAM_SECRET}"))
+    return [*secrets_by_key.values()]
 
 
 def _iter_steps(team: TeamOptions, choices: InitChoices) -> Iterator[_Step]:

@@ -2,6 +2,7 @@
 
 import io
 import json
+import random
 import re
 import subprocess
 import sys
@@ -559,6 +560,45 @@ def test_a_pilot_moves_without_wider_rights_and_never_back(interlock, tmp_path):
     assert "Slack app" not in output
     assert "write-token" not in (tmp_path / "install-interlock.sh").read_text()
     assert "leave out --pilot" in interlock(*PILOT_OPTIONS, "--force").err
+    assert "namespaces:\n      - shop" in release.settings("approvals")
+
+
+def list_team_keys(document):
+    """The keys of the Secret `team` that rendered objects refer to."""
+    if isinstance(document, list):
+        return {key for child in document for key in list_team_keys(child)}
+    if not isinstance(document, dict):
+        return set()
+    if "team" in (document.get("name"), document.get("secretName")):
+        return {reference["key"] for reference in document.get("items", [document])}
+    return list_team_keys([*document.values()])
+
+
+@pytest.mark.usefixtures("requested_paths")
+@pytest.mark.parametrize("seed", range(3))
+def test_the_script_stores_each_secret_of_the_merged_values(interlock, tmp_path, seed):
+    generator = random.Random(seed)
+    options = ["--model=anthropic:claude-sonnet-5-6", "--loki=https://logs.test", "--ca=ca.crt"]
+    options += ["--knowledge=https://git.test/ops/docs.git"]
+    edits = {
+        "platforms": {"github": {"kind": "github", "repositories": ["a/b"], "secret": "team"}},
+        "databases": {"orders": {"kind": "postgres", "host": "db", "user": "a", "secret": "team"}},
+        "upstream": {"prefixes": [{"url": "ghcr.io/acme", "secret": "team", "secretKey": "oci.login"}]},
+        "slack": {"secret": "team", "clientId": "1.2", "botTokenKey": "bot"},
+    }
+    (tmp_path / "ca.crt").touch()
+    values_file = tmp_path / "values.yaml"
+    interlock(*PILOT_OPTIONS, *options)
+    values = yaml.safe_load(values_file.read_text()) | dict(generator.sample([*edits.items()], seed * 2))
+    values_file.write_text(yaml.safe_dump(values))
+    move_options = [option for option in TEAM_OPTIONS if option != "--slack"]
+    interlock("init", *move_options, "postgresql://interlock@db/interlock", "--force")
+    script = (tmp_path / "install-interlock.sh").read_text()
+    variables = dict(re.findall(r"(?m)^  read_secret (\S+) (\w+) '", script))
+    assert variables.keys() == list_team_keys(render_release(values_file.read_text()).objects)
+    assert (variables["model-key"], variables["slack-app-token"]) == ("MODEL_KEY", "SLACK_APP_TOKEN")
+    assert "GITHUB_TOKEN" not in variables.values()
+    assert "\nca_config_map=company-ca\n" in script
 
 
 @pytest.mark.usefixtures("requested_paths")

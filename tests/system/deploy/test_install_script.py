@@ -14,6 +14,7 @@ import pytest
 import yaml
 
 from evals.install.company import CERTIFICATES
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.cli.discovery.install_script import render_install_script
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 from interlock.surfaces.cli.discovery.search import DiscoveredSources
@@ -38,6 +39,14 @@ TEAM = TeamOptions(
     knowledge_urls=["https://git.example.com/ops/Run_Books.git"],
 )
 PASSWORD = " a'b\"$(touch ran)\\ %s"
+
+
+def build_values(team, choices):
+    return JsonView(yaml.safe_load(render_team_values(team, choices)))
+
+
+def list_secrets(team, choices):
+    return list_team_secrets(team, choices, build_values(team, choices))
 
 
 @pytest.fixture
@@ -65,7 +74,9 @@ def run_script(team, choices, kube_cluster, kube_namespace, tmp_path):
     if HELM is None:
         missing("no helm: run make test-deps")
     (tmp_path / "my values.yaml").write_text(render_team_values(team, choices))
-    (tmp_path / "install.sh").write_text(render_install_script(team, choices, Path("my values.yaml")))
+    (tmp_path / "install.sh").write_text(
+        render_install_script(team, choices, Path("my values.yaml"), build_values(team, choices))
+    )
     subprocess.run(["bash", "-ec", CERTIFICATES], cwd=tmp_path, check=True, capture_output=True)
     environment = {
         "PATH": f"{Path(HELM).parent}:{os.environ['PATH']}",
@@ -100,7 +111,7 @@ def run_script(team, choices, kube_cluster, kube_namespace, tmp_path):
 def test_answers_reach_the_pods_and_a_rerun_keeps_them(
     run_script, choices, kube_cluster, kube_namespace, tmp_path
 ):
-    keys = [secret.key for secret in list_team_secrets(TEAM, choices)]
+    keys = [secret.key for secret in list_secrets(TEAM, choices)]
     first_run = run_script([*(PASSWORD for _ in keys), "0oa-chat", "12345"])
     assert first_run.returncode == 0, first_run.stderr
     assert PASSWORD not in first_run.stdout + first_run.stderr
@@ -128,7 +139,7 @@ def test_answers_reach_the_pods_and_a_rerun_keeps_them(
 def test_a_pilot_takes_an_existing_certificate_and_removes_no_stored_secret(
     run_script, team, choices, kube_cluster, kube_namespace
 ):
-    variables = {secret.variable: "x" for secret in list_team_secrets(team, choices)}
+    variables = {secret.variable: "x" for secret in list_secrets(team, choices)}
     assert "has no Secret ours" in run_script(**variables).stderr
     for name in ("ours", "team"):
         secret = {"metadata": {"name": name}, "stringData": {"older": "x"}}
@@ -137,6 +148,13 @@ def test_a_pilot_takes_an_existing_certificate_and_removes_no_stored_secret(
     assert result.returncode == 0, result.stderr
     assert "interlock-tls" not in result.stdout
     assert {"older", "model-key"} <= kube_cluster.get("v1", "Secret", kube_namespace, "team")["data"].keys()
+
+
+def test_a_missing_ca_stops_the_script_before_any_change(run_script, choices, tmp_path):
+    team = replace(TEAM, ca_file=None)
+    script = render_install_script(team, choices, Path("my values.yaml"), build_values(TEAM, choices))
+    (tmp_path / "install.sh").write_text(script)
+    assert "needs the ConfigMap company-ca" in run_script().stderr
 
 
 def test_a_missing_secret_stops_the_script_before_any_change(run_script, kube_cluster, kube_namespace):
@@ -154,9 +172,7 @@ def test_the_administrators_password_is_lent_and_the_owners_is_generated_once(
         secrets = kube_cluster.list("v1", "Secret", kube_namespace)
         return {secret["metadata"]["name"]: secret["data"] for secret in secrets}
 
-    variables = {
-        secret.variable: "x" for secret in list_team_secrets(team, choices) if not secret.is_generated
-    }
+    variables = {secret.variable: "x" for secret in list_secrets(team, choices) if not secret.is_generated}
     assert "set POSTGRES_ADMIN_PASSWORD" in run_script(**variables).stderr
 
     first_run = run_script(POSTGRES_ADMIN_PASSWORD=PASSWORD, POSTGRES_PASSWORD=PASSWORD, **variables)
@@ -189,7 +205,7 @@ def test_the_image_that_helm_will_install_is_built(run_script, team, choices, he
     builder = tmp_path / "builder"
     builder.write_text('#!/bin/sh\necho "$@"\nexit 7\n')
     builder.chmod(0o755)
-    variables = {secret.variable: "x" for secret in list_team_secrets(team, choices)}
+    variables = {secret.variable: "x" for secret in list_secrets(team, choices)}
     result = run_script(
         helm_arguments=helm_arguments, is_dry_run=False, INSTALL_BUILDER=str(builder), **variables
     )
@@ -216,7 +232,7 @@ def test_tasks_get_the_digest_of_the_pushed_image(run_script, team, choices, pus
     for name, commands in stand_ins.items():
         (tmp_path / "bin" / name).write_text(f"#!/bin/sh\n{commands}\n")
         (tmp_path / "bin" / name).chmod(0o755)
-    variables = {secret.variable: "x" for secret in list_team_secrets(team, choices)}
+    variables = {secret.variable: "x" for secret in list_secrets(team, choices)}
     variables |= {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}", "INSTALL_BUILDER": "builder"}
     result = run_script(is_dry_run=False, DIGEST=digest, **variables)
     assert f"approvals.taskImage={team.image}@{digest}" in result.stdout, result.stderr
@@ -237,14 +253,43 @@ def test_the_doctor_gets_a_second_run_and_no_third(
     for name, commands in stand_ins.items():
         (tmp_path / "bin" / name).write_text(f"#!/bin/sh\n{commands}\n")
         (tmp_path / "bin" / name).chmod(0o755)
-    variables = {secret.variable: "x" for secret in list_team_secrets(TEAM, choices)}
+    variables = {secret.variable: "x" for secret in list_secrets(TEAM, choices)}
     result = run_script(is_dry_run=False, PATH=f"{tmp_path}/bin:{os.environ['PATH']}", **variables)
     assert result.returncode == exit_code, result.stderr
     assert (tmp_path / "runs").read_text().count("doctor") == doctor_runs
 
 
+@pytest.mark.parametrize("namespaces", [[], ["shop", "data"], ["shop"]])
+def test_a_move_keeps_the_pilots_limit_and_leaves_no_revision_of_it(
+    run_script, choices, tmp_path, namespaces
+):
+    kubectl_cases = "*/pilot}) echo shop,7; exit ;; *' exec '* | *' rollout '*) exit ;;"
+    stand_ins = {
+        "kubectl": f'case "$*" in {kubectl_cases} esac; exec {shutil.which("kubectl")} "$@"',
+        "helm": f'[ "$1" = upgrade ] || exec {HELM} "$@"; echo "$@" >> upgrades',
+    }
+    (tmp_path / "bin").mkdir()
+    for name, commands in stand_ins.items():
+        (tmp_path / "bin" / name).write_text(f"#!/bin/sh\n{commands}\n")
+        (tmp_path / "bin" / name).chmod(0o755)
+    limit = {"namespaces": namespaces, "strictNamespaces": True} if namespaces else {}
+    values = yaml.safe_load((tmp_path / "my values.yaml").read_text())
+    values["approvals"] |= limit | {"forges": {}}
+    (tmp_path / "my values.yaml").write_text(yaml.safe_dump(values))
+    variables = {secret.variable: "x" for secret in list_secrets(TEAM, choices)}
+    result = run_script(is_dry_run=False, PATH=f"{tmp_path}/bin:{os.environ['PATH']}", **variables)
+    if namespaces != ["shop"]:
+        assert "set approvals.namespaces to [shop, 7]" in result.stderr
+        assert not result.stdout
+        return
+    assert result.returncode == 0, result.stderr
+    upgrades = (tmp_path / "upgrades").read_text().splitlines()
+    assert ["pilot.moving" in upgrade for upgrade in upgrades] == [True, False, False]
+    assert "--history-max 2" in upgrades[-1]
+
+
 def test_helm_waits_longer_than_a_pod_may_finish_its_questions(choices):
-    script = render_install_script(TEAM, choices, Path("values.yaml"))
+    script = render_install_script(TEAM, choices, Path("values.yaml"), build_values(TEAM, choices))
     [timeout_minutes] = set(re.findall(r"--timeout (\d+)m", script))
     chat_pod = render_release(render_team_values(TEAM, choices)).pods()["chat"]
     assert int(timeout_minutes) * 60 > chat_pod["terminationGracePeriodSeconds"]
