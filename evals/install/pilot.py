@@ -192,9 +192,14 @@ def _move_pilot(company: Company, tenant: entra.Tenant) -> Iterator[Figure]:
     for variable in ("OIDC_CLIENT_SECRET", "SLACK_APP_TOKEN", "SLACK_BOT_TOKEN", "MODEL_KEY"):
         del lab.variables[variable]
     _, install_command = _run_init(lab, "Move a pilot", "")
+    output = steps.run_and_show(lab, f"! {install_command} --set-json 'approvals.namespaces=[]' 2>&1")
+    yield fact("a move with wider rights is refused", "a move keeps the pilot's limit" in output)
     output = steps.run_and_show(lab, f"{_INTERRUPTING_KUBECTL}{install_command} 2>&1")
     yield fact("an interrupted move says what to do", "run this script again" in output)
     output = steps.run_and_show(lab, install_command)
+    revisions = json.loads(lab.shell(f"helm history interlock -n {NAMESPACE} -o json"))
+    yield at_most("revisions that Helm keeps after the move", len(revisions), 2, "revisions")
+    steps.run_and_show(lab, page.commands("Roll back")[0])
     company.wait_for_ingress()
 
     row_counts = json.loads(lab.kubectl("exec", "interlock-chat-0", "--", "python", "-c", _COMPARE_ROWS))
@@ -207,6 +212,8 @@ def _move_pilot(company: Company, tenant: entra.Tenant) -> Iterator[Figure]:
     )
     yield fact("the chat's write rights are gone", not _list_writable_namespaces(lab, "chat"))
     yield fact("the approvals get no wider ones", _list_writable_namespaces(lab, "approvals") == [BROKEN])
+    refusal_text = _request_scale_outcome(requester, _OTHER_NAMESPACE)
+    yield fact("the gate still refuses another namespace", "changes only" in refusal_text)
     mounted_files = [
         lab.kubectl("exec", f"interlock-{side}-0", "--", "ls", "/etc/interlock/secrets")
         for side in ("chat", "approvals")
@@ -238,6 +245,16 @@ def _request_scale(client: Client, namespace: str) -> Response:
     return _show(
         client.post(f"{CHAT}/api/v1/changes", {"action": "scale", "args": args, "reason": "more orders"})
     )
+
+
+def _request_scale_outcome(client: Client, namespace: str) -> str:
+    """Return the refusal, or the change once the approvals service has looked at it."""
+    response = _request_scale(client, namespace)
+    if response.status >= 400:
+        return response.text
+    url = f"{CHAT}/api/v1/changes/{response.json().get_text('id')}"
+    until("the preview", lambda: client.get_json(url)["state"] != "REQUESTED")
+    return client.send(url).text
 
 
 def _approve(client: Client, service: str, change_id: str) -> Response:
