@@ -10,6 +10,7 @@ import click
 
 from interlock.agent.incidents.settings import CHANNEL_ID_PATTERN
 from interlock.core.errors import BadInput
+from interlock.core.formats.text_file import read_text_file
 from interlock.core.text.wording import join_first_names
 from interlock.surfaces.cli.discovery.repositories import MAX_REPOSITORIES, DiscoveredForge
 from interlock.surfaces.cli.discovery.team import TeamOptions
@@ -19,7 +20,7 @@ _NO_AUDIENCE = "none"
 
 
 def read_alertmanager_snippet() -> str:
-    return Path(__file__).with_name("alertmanager.yaml").read_text(encoding="utf-8")
+    return read_text_file(Path(__file__).with_name("alertmanager.yaml"), "Alertmanager snippet")
 
 
 def choose_alerts(team: TeamOptions, forges: Sequence[DiscoveredForge], *, may_ask: bool) -> TeamOptions:
