@@ -16,7 +16,7 @@ from interlock.core.assessment.dangers import DANGER_BY_RULE
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.drafts.preview import PreviewWarning
 from interlock.core.settings_files import describe_settings_edits
-from interlock.core.text.wording import format_count, shorten_with_ellipsis
+from interlock.core.text.wording import format_count, truncate_words_with_ellipsis
 from interlock.tools.drafts.review.report import ChangeReview
 from interlock.tools.terraform.report.markdown import (
     LEVEL_ICONS,
@@ -154,7 +154,7 @@ def _build_warning_bullet(warning: PreviewWarning) -> _Bullet:
 def _format_unchecked_line(review: ChangeReview, advice: CommentAdvice) -> str:
     coverage = review.coverage
     gaps = [*review.preview.gaps, *review.checks.gaps]
-    subjects = [_escape_line(shorten_with_ellipsis(gap, _MAX_OPEN_GAP_CHARS)) for gap in gaps[:1]]
+    subjects = [_escape_line(truncate_words_with_ellipsis(gap, _MAX_OPEN_GAP_CHARS)) for gap in gaps[:1]]
     if gaps[1:]:
         subjects.append(format_count(len(gaps) - 1, "other gap"))
     if coverage.planned_count < coverage.terraform_count:
@@ -170,7 +170,7 @@ def _format_unchecked_line(review: ChangeReview, advice: CommentAdvice) -> str:
 def _describe_missing_plans(problems: Sequence[str]) -> str:
     if not problems:
         return "what Terraform replaces"
-    reason = _escape_line(shorten_with_ellipsis(problems[0], _MAX_OPEN_REASON_CHARS))
+    reason = _escape_line(truncate_words_with_ellipsis(problems[0], _MAX_OPEN_REASON_CHARS))
     remainder = f", and {format_count(len(problems) - 1, 'other plan')}" if problems[1:] else ""
     return f"what Terraform replaces ({reason}{remainder})"
 

@@ -30,7 +30,7 @@ from interlock.tools.terraform.plan.document import PlanDocument
 from interlock.tools.terraform.plan.secrets import collect_plan_secrets, redact_plan_secrets
 
 _INDEX_PATTERN = re.compile(r"\[[^\[\]]*\]")
-_STEP_PATTERN = re.compile(r'((?:module\.|[\w-]+\.)[\w-]+)(\[(?:"(?:[^"\\]|\\.)*"|\d+)\])?')
+_STEP_PATTERN = re.compile(r'(?<![\w-])([\w-]++\.[\w-]++)(\[(?:"(?:[^"\\]|\\.)*+"|\d++)\])?')
 _MAX_UNKNOWN_KEYS = 5
 OUTLINE_VERSION = 2
 _DIGEST_BYTES = 6
