@@ -207,7 +207,7 @@ class SymptomSeries:
         remnant = _REMNANT_SHARE * self._compute_excess(self.before)
         for is_bad, group in groupby(samples, lambda sample: self._compute_excess(sample) > remnant):
             run = list(group)
-            is_long = counts_partial and len(run) > _SAMPLES_PER_MINUTE
+            is_long = counts_partial and run[-1].at - run[0].at >= SETTLING_TIME
             if is_bad and (is_long or any(map(self.shows_symptom, run))):
                 return run[0]
         return None

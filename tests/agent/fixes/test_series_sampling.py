@@ -147,3 +147,20 @@ def test_no_gap_of_up_to_a_minute_earns_credit(build_course):
             series, samples=[sample for sample in series.samples if not gap_start <= sample.at <= gap_end]
         )
         assert series.confirm_recovery(now, TIMEOUTS, now).state != "gone" or not earns_credit(series)
+
+
+@pytest.mark.parametrize("gap", [(215, 255), (230, 240)])
+def test_a_gap_does_not_shorten_a_partial_relapse(gap):
+    def read_value(second):
+        if second < 15:
+            return 670
+        return 250 if 200 <= second < 270 else 1
+
+    series = scrape_course(read_value, 5, 0, random.Random(0))
+    samples = [
+        sample
+        for sample in series.samples
+        if not gap[0] <= (sample.at - WRITTEN_AT).total_seconds() <= gap[1]
+    ]
+    now = WRITTEN_AT + TIMEOUTS.watch_period
+    assert replace(series, samples=samples).confirm_recovery(now, TIMEOUTS, now).state == "there"
