@@ -192,7 +192,8 @@ def _move_pilot(company: Company, tenant: entra.Tenant) -> Iterator[Figure]:
     for variable in ("OIDC_CLIENT_SECRET", "SLACK_APP_TOKEN", "SLACK_BOT_TOKEN", "MODEL_KEY"):
         del lab.variables[variable]
     _, install_command = _run_init(lab, "Move a pilot", "")
-    output = steps.run_and_show(lab, f"! {install_command} --set-json 'approvals.namespaces=[]' 2>&1")
+    wider_options = "--set-json 'approvals.namespaces=[]' --set approvals.strictNamespaces=false"
+    output = steps.run_and_show(lab, f"! {install_command} {wider_options} 2>&1")
     yield fact("a move with wider rights is refused", "a move keeps the pilot's limit" in output)
     output = steps.run_and_show(lab, f"{_INTERRUPTING_KUBECTL}{install_command} 2>&1")
     yield fact("an interrupted move says what to do", "run this script again" in output)

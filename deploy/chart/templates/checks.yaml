@@ -49,8 +49,8 @@
 {{- if or $otherNamespaces (not .approvals.strictNamespaces) }}
 {{- fail (printf "a move keeps the pilot's limit: set approvals.namespaces to [%s] and approvals.strictNamespaces to true; you can lift the limit after the move" (join ", " .pilot.namespaces)) }}
 {{- end }}
-{{- if or .approvals.forges (.approvals.settings).approvals }}
-{{- fail "a move adds no place to write: remove approvals.forges and approvals.settings.approvals, and add them after the move" }}
+{{- if or .approvals.forges .approvals.tasks (.approvals.settings).approvals }}
+{{- fail "a move adds no place to write: remove approvals.forges, approvals.tasks and approvals.settings.approvals, and add them after the move" }}
 {{- end }}
 {{- else if (.pilot).namespaces }}
 {{- if or .approvals.host .postgres.url }}

@@ -214,7 +214,13 @@ read_secrets
 save_client_id interlock OIDC_CLIENT_ID
 save_client_id interlock-approvals APPROVALS_CLIENT_ID
 is_dry_run=false
-case " $* " in *" --dry-run"*) is_dry_run=true ;; esac
+for argument in "$@"; do
+  case $argument in
+    --dry-run=none | --dry-run=false) is_dry_run=false ;;
+    --dry-run*) is_dry_run=true ;;
+    --*reuse-values*) ! $is_moving || stop_with "a move cannot reuse the pilot's values: leave out $argument" ;;
+  esac
+done
 if $builds_image && ! $is_dry_run; then
   build_and_push_image "$image"
   if $has_tasks; then

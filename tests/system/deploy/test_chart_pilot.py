@@ -76,6 +76,13 @@ def test_the_chat_writes_only_in_the_namespaces_of_a_pilot(seed):
         assert "pilot-key" not in list_secret_files(release.pods()["approvals"])
 
 
+def test_a_move_adds_no_task_even_in_the_pilots_namespace():
+    task_values = merge_mappings(EXTRAS[3], {"approvals": {"tasks": {"undo": {"namespace": "shop"}}}})
+    values = merge_mappings(merge_mappings(SPLIT | MOVE, LIMIT), task_values)
+    result = run_helm("template", "interlock", values=json.dumps(values))
+    assert "a move adds no place to write" in result.stderr
+
+
 @pytest.mark.parametrize("seed", range(16))
 def test_a_move_never_widens_where_interlock_writes(seed):
     generator = random.Random(seed)

@@ -277,7 +277,8 @@ def test_a_move_keeps_the_pilots_limit_and_leaves_no_revision_of_it(
     values["approvals"] |= limit | {"forges": {}}
     (tmp_path / "my values.yaml").write_text(yaml.safe_dump(values))
     variables = {secret.variable: "x" for secret in list_secrets(TEAM, choices)}
-    result = run_script(is_dry_run=False, PATH=f"{tmp_path}/bin:{os.environ['PATH']}", **variables)
+    variables["PATH"] = f"{tmp_path}/bin:{os.environ['PATH']}"
+    result = run_script(is_dry_run=False, helm_arguments=["--dry-run=none"], **variables)
     if namespaces != ["shop"]:
         assert "set approvals.namespaces to [shop, 7]" in result.stderr
         assert not result.stdout
@@ -286,6 +287,8 @@ def test_a_move_keeps_the_pilots_limit_and_leaves_no_revision_of_it(
     upgrades = (tmp_path / "upgrades").read_text().splitlines()
     assert ["pilot.moving" in upgrade for upgrade in upgrades] == [True, False, False]
     assert "--history-max 2" in upgrades[-1]
+    refusal = run_script(is_dry_run=False, helm_arguments=["--reuse-values"], **variables)
+    assert (refusal.returncode, "leave out --reuse-values" in refusal.stderr) == (2, True)
 
 
 def test_helm_waits_longer_than_a_pod_may_finish_its_questions(choices):
