@@ -217,7 +217,8 @@ is_dry_run=false
 for argument in "$@"; do
   case $argument in
     --dry-run=none | --dry-run=false) is_dry_run=false ;;
-    --dry-run*) is_dry_run=true ;;
+    --dry-run | --dry-run=client | --dry-run=server | --dry-run=true) is_dry_run=true ;;
+    --dry-run*) stop_with "write --dry-run=client or --dry-run=server, or leave out $argument" ;;
     --*reuse-values*) ! $is_moving || stop_with "a move cannot reuse the pilot's values: leave out $argument" ;;
   esac
 done

@@ -287,8 +287,9 @@ def test_a_move_keeps_the_pilots_limit_and_leaves_no_revision_of_it(
     upgrades = (tmp_path / "upgrades").read_text().splitlines()
     assert ["pilot.moving" in upgrade for upgrade in upgrades] == [True, False, False]
     assert "--history-max 2" in upgrades[-1]
-    refusal = run_script(is_dry_run=False, helm_arguments=["--reuse-values"], **variables)
-    assert (refusal.returncode, "leave out --reuse-values" in refusal.stderr) == (2, True)
+    for argument in ("--reuse-values", "--dry-run=0"):
+        refusal = run_script(is_dry_run=False, helm_arguments=[argument], **variables)
+        assert (refusal.returncode, f"leave out {argument}" in refusal.stderr) == (2, True)
 
 
 def test_helm_waits_longer_than_a_pod_may_finish_its_questions(choices):
