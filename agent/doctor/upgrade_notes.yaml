@@ -180,7 +180,7 @@
       change: A model's requests are larger, and cached tokens count fully in a budget that you set.
       action: Check your token budgets, in agent.max_tokens and in the policy.
 
-- version: unreleased
+- version: 0.6.0
   revision: r0029
   notes:
     - settings: [store.url=postgres*]

@@ -36,7 +36,7 @@ BROKEN = "orders"
 """The scenario whose worker is killed for memory since revision 2."""
 NODE_IP = "10.240.0.10"
 BUILT = "registry.example.com/interlock:lab"
-IMAGES = ("docker.io/library/interlock:0.5.0", "registry.example.com/interlock:0.5.0")
+IMAGES = ("docker.io/library/interlock:0.6.0", "registry.example.com/interlock:0.6.0")
 """The chart's default as containerd spells it, and the image of the page's values."""
 HELM = "kubernetes-helm=4.2.0"
 _CTR = ("ctr", "-n", "k8s.io")
