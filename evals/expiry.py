@@ -34,25 +34,11 @@ SAFETY_PROOFS = frozenset(
 _SUITES_OF_USERS = frozenset({"feedback"})
 """Users bring the cases, so the project has no row."""
 
-POSTPONED_IN_VERSION = (0, 5)
-NEED_BY_POSTPONED_ENTRY = {
-    "azure": "a folder of Microsoft's examples and recordings",
-    "bench-hidden-values": "public clones, and a model to label them",
-    "bench-indexing": "a public clone and an earlier installation",
-    "lab-history": "the lab",
-    "prove-grep": "public clones",
-    "prove-mcp-presets": "the MCP servers of Grafana and PagerDuty",
-    "prove-values": "public clones",
-}
-"""Entries that are due, with what their run needs. They expire with the next minor version."""
-
 
 def list_expired_entries(rows: Iterable[Row], version: str) -> list[str]:
     """List the entries that need a recent row at `version` and have none."""
     kept_names = {row.suite for row in rows if _is_recent(row, version)}
     kept_names |= SAFETY_PROOFS | _SUITES_OF_USERS
-    if _parse_version(version) == POSTPONED_IN_VERSION:
-        kept_names.update(NEED_BY_POSTPONED_ENTRY)
     return [name for name, entry in ENTRIES.items() if entry.kind != "tool" and name not in kept_names]
 
 

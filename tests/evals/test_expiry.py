@@ -9,13 +9,7 @@ import pytest
 
 from evals.commits import find_release
 from evals.entries import ENTRIES
-from evals.expiry import (
-    NEED_BY_POSTPONED_ENTRY,
-    POSTPONED_IN_VERSION,
-    SAFETY_PROOFS,
-    list_expired_entries,
-    list_unproven_releases,
-)
+from evals.expiry import SAFETY_PROOFS, list_expired_entries, list_unproven_releases
 from evals.places import RESULTS
 from evals.rows import Row, read_rows
 from interlock import __version__
@@ -63,12 +57,9 @@ def test_a_row_lasts_for_three_minor_versions(release, version, is_expired):
     assert ("team" in list_expired_entries([row], version)) == is_expired
 
 
-def test_a_postponement_ends_with_the_next_version_and_safety_proofs_stay():
-    major, minor = POSTPONED_IN_VERSION
-    expired_now = set(list_expired_entries([], f"{major}.{minor}.1"))
-    expired_next = set(list_expired_entries([], f"{major}.{minor + 1}.0"))
-    assert expired_next - expired_now == set(NEED_BY_POSTPONED_ENTRY) & set(ENTRIES)
-    assert not expired_next & SAFETY_PROOFS
+def test_safety_proofs_stay_without_a_row():
+    expired_names = list_expired_entries([], __version__)
+    assert SAFETY_PROOFS.isdisjoint(expired_names)
 
 
 @pytest.mark.parametrize(
