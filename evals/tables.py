@@ -36,21 +36,32 @@ def render_development_table(rows: Sequence[Row]) -> str:
     return _render_counts(newest_runs)
 
 
-def render_bench_table(rows: Sequence[Row]) -> str:
-    """Show the newest run of each bench and proof, with every figure that misses its target."""
-    newest_row_by_suite = {row.suite: row for row in rows}
-    newest_runs = [row for row in newest_row_by_suite.values() if not row.counts]
-    lines = [
-        (_describe_suite(run.suite), _list_versions([run]), _describe_result(run))
-        for run in sorted(newest_runs, key=lambda run: _rank_suite(run.suite))
-    ]
-    return _render_table(("what runs", "version", "result"), lines)
+def render_missed_table(rows: Sequence[Row]) -> str:
+    """Show each bench and proof whose newest run failed, with one line for each missed target."""
+    lines = []
+    for run in _list_newest_bench_runs(rows):
+        if not _has_passed(run):
+            lines += _build_missed_lines(run)
+    return _render_table(("what runs", "version", "missed", "figure", "measured", "target"), lines)
+
+
+def render_passed_table(rows: Sequence[Row]) -> str:
+    """Name the other benches and proofs, grouped by the version of their newest run."""
+    names_by_version: dict[str, list[str]] = defaultdict(list)
+    for run in _list_newest_bench_runs(rows):
+        if _has_passed(run):
+            note = " (no target)" if run.figures and not _list_targeted_figures(run) else ""
+            names_by_version[run.version].append(f"`{run.suite}`{note}")
+    versions = sorted(names_by_version, key=_rank_version, reverse=True)
+    lines = [(version, ", ".join(sorted(names_by_version[version]))) for version in versions]
+    return _render_table(("version", "benches and proofs"), lines)
 
 
 _RENDERER_BY_TABLE: dict[str, Callable[[Sequence[Row]], str]] = {
     "unseen": render_unseen_table,
     "development": render_development_table,
-    "benches": render_bench_table,
+    "missed": render_missed_table,
+    "passed": render_passed_table,
 }
 
 
@@ -98,22 +109,40 @@ def _format_outcomes(runs: Sequence[Row]) -> tuple[str, ...]:
     return str(counts.total), right, str(counts.partly), str(counts.wrong), str(counts.abstained)
 
 
-def _describe_result(row: Row) -> str:
-    figures = [figure for figure in row.figures if figure.target not in _NO_TARGET]
-    misses = [figure for figure in figures if not figure.holds]
-    if misses:
-        return f"**Missed {len(misses)} of {len(figures)} targets.** " + " ".join(map(_describe_miss, misses))
-    if not row.passed:
-        return "**Failed.**"
-    if row.figures and not figures:
-        return "Ran, without a target."
-    return f"Met its {len(figures)} targets." if len(figures) > 1 else "Passed."
+def _list_newest_bench_runs(rows: Sequence[Row]) -> list[Row]:
+    newest_row_by_suite = {row.suite: row for row in rows}
+    runs = [row for row in newest_row_by_suite.values() if not row.counts]
+    return sorted(runs, key=lambda run: _rank_suite(run.suite))
 
 
-def _describe_miss(figure: Measurement) -> str:
+def _rank_version(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)]
+
+
+def _list_targeted_figures(run: Row) -> list[Measurement]:
+    return [figure for figure in run.figures if figure.target not in _NO_TARGET]
+
+
+def _has_passed(run: Row) -> bool:
+    return bool(run.passed) and all(figure.holds for figure in _list_targeted_figures(run))
+
+
+def _build_missed_lines(run: Row) -> list[tuple[str, ...]]:
+    """Only the first line names the run."""
+    figures = _list_targeted_figures(run)
+    misses = [_format_miss(figure) for figure in figures if not figure.holds]
+    description = _describe_suite(run.suite)
+    if not misses:
+        return [(description, run.version, "the run failed", "", "", "")]
+    first_line = (description, run.version, f"{len(misses)} of {len(figures)}", *misses[0])
+    other_lines = [("", "", "", *miss) for miss in misses[1:]]
+    return [first_line, *other_lines]
+
+
+def _format_miss(figure: Measurement) -> tuple[str, str, str]:
     value = f"{figure.value:,.0f}" if figure.value >= 100 else f"{figure.value:.3g}"
     amount = f"{value} {figure.unit.removesuffix('share')}".strip()
-    return f'"{figure.name.replace("_", " ")}" is {amount} (target {figure.target}).'
+    return figure.name.replace("_", " "), amount, figure.target
 
 
 def _render_table(headings: Sequence[str], lines: Iterable[Sequence[str]]) -> str:

@@ -14,8 +14,9 @@ from evals.tables import (
     BLOCK,
     RESULTS_PAGE,
     read_rows_for_tables,
-    render_bench_table,
     render_development_table,
+    render_missed_table,
+    render_passed_table,
     render_unseen_table,
     replace_tables,
 )
@@ -27,7 +28,7 @@ def build_row(suite, counts=None, **fields):
 
 
 def split_cells(table):
-    return [line.strip("| ").split(" | ") for line in table.splitlines()[2:]]
+    return [line[2:-2].split(" | ") for line in table.splitlines()[2:]]
 
 
 def test_the_page_holds_the_tables_of_the_rows():
@@ -74,13 +75,30 @@ def test_a_bench_names_each_miss_and_a_failed_run_is_no_pass():
     miss = Measurement(name="ask_cpu", value=4.74, unit="s", target="<= 2", holds=False)
     hit = miss.model_copy(update={"holds": True})
     rows = [
-        build_row("bench-startup", figures=(miss, hit), passed=False),
+        build_row("bench-startup", figures=(miss, hit, miss), passed=True),
         build_row("prove-index", figures=(hit, hit), passed=False),
     ]
-    assert [line[2] for line in split_cells(render_bench_table(rows))] == [
-        '**Missed 1 of 2 targets.** "ask cpu" is 4.74 s (target <= 2).',
-        "**Failed.**",
+    assert [line[2:] for line in split_cells(render_missed_table(rows))] == [
+        ["2 of 3", "ask cpu", "4.74 s", "<= 2"],
+        ["", "ask cpu", "4.74 s", "<= 2"],
+        ["the run failed", "", "", ""],
     ]
+    assert split_cells(render_passed_table(rows)) == []
+
+
+def test_passed_runs_are_grouped_with_the_newest_version_first():
+    size = Measurement(name="size", value=1, unit="MB", target="none", holds=True)
+    rows = [
+        build_row("prove-index", release="0.8.0", passed=False),
+        build_row("prove-index", release="0.9.0", passed=True),
+        build_row("bench-startup", release="0.9.0", figures=(size,), passed=True),
+        build_row("prove-serve", release="0.10.0", passed=True),
+    ]
+    assert split_cells(render_passed_table(rows)) == [
+        ["0.10.0", "`prove-serve`"],
+        ["0.9.0", "`bench-startup` (no target), `prove-index`"],
+    ]
+    assert split_cells(render_missed_table(rows)) == []
 
 
 def test_committed_rows_have_their_intervals_and_no_location() -> None:
