@@ -17,7 +17,7 @@ What `diagnose` looks for. Every check is a module or a row of `logs.yaml` under
 `python -m interlock.tools.diagnose.docgen` and compared in the tests. A check states what it found about
 one object and whether it still holds; rules in `tools/diagnose/relations/` tie findings into cause chains.
 
-The last three columns say where other tools look for the same, and what they make of it. They were read in these versions:
+**Elsewhere** says which of three other tools look for the same, and what they make of it. Without that line, none does. They were read in these versions:
 
 - **k8sgpt** at commit 05247a8 (2026-08-19), files under `pkg/analyzer/`;
 - **Popeye** at commit 5d07838 (2025-04-14), files under `internal/lint/`, with the codes of its messages;
@@ -32,38 +32,18 @@ _RENDERED_SECTIONS = ("Detects", "Source", "Severity", "Fix", "Example")
 
 def render_checks_page() -> str:
     """Render the full Markdown page of all checks."""
-    rows = "".join(map(_render_check_table_row, load_all_checks()))
-    sections = "\n".join(map(_render_check_section, load_all_checks()))
-    table_header = (
-        f"| check | what it finds | severity | {' | '.join(_COMPARED_TOOLS)} |\n|---|---|---|---|---|---|\n"
-    )
-    return f"{_PAGE_HEADER}{table_header}{rows}\n{sections}"
+    return _PAGE_HEADER + "\n".join(map(_render_check_section, load_all_checks()))
 
 
-def _render_check_table_row(check: RegisteredCheck) -> str:
-    doc_sections = parse_docstring_sections(check.doc.split("\n\n", 1)[-1])
-    coverage_by_tool = parse_other_tool_coverage(" ".join(doc_sections["Elsewhere"].split()))
-    cells = (
-        f"[{check.id}](#{check.id})",
-        _extract_check_summary(check),
-        doc_sections["Severity"].strip(),
-        *(coverage_by_tool[tool_name] for tool_name in _COMPARED_TOOLS),
-    )
-    return f"| {' | '.join(cells)} |\n"
-
-
-def parse_other_tool_coverage(text: str) -> dict[str, str]:
-    """Parse a check's `Elsewhere` section into the equivalent in each compared tool, with `-` if the tool has
-    none.
-    """
-    coverage_by_tool = dict.fromkeys(_COMPARED_TOOLS, "-")
-    for part in text.rstrip(".").split("; "):
-        tool_name, _, coverage = part.partition(" ")
-        if tool_name in coverage_by_tool:
-            coverage_by_tool[tool_name] = coverage
-        elif part != "none":
+def _render_other_tools(section_text: str) -> str:
+    """Render the line for a check's `Elsewhere` section, or nothing if no compared tool has an equivalent."""
+    coverage = " ".join(section_text.split()).rstrip(".")
+    if coverage == "none":
+        return ""
+    for part in coverage.split("; "):
+        if part.partition(" ")[0] not in _COMPARED_TOOLS:
             raise ValueError(f"Elsewhere names no known tool: {part}")
-    return coverage_by_tool
+    return f"- **Elsewhere**: {coverage}.\n"
 
 
 def _extract_check_summary(check: RegisteredCheck) -> str:
@@ -73,6 +53,7 @@ def _extract_check_summary(check: RegisteredCheck) -> str:
 def _render_check_section(check: RegisteredCheck) -> str:
     doc_sections = parse_docstring_sections(check.doc.split("\n\n", 1)[-1])
     lines = "".join(f"- **{name}**: {' '.join(doc_sections[name].split())}\n" for name in _RENDERED_SECTIONS)
+    lines += _render_other_tools(doc_sections["Elsewhere"])
     return f"## {check.id}\n\n{_extract_check_summary(check)}\n\n{lines}"
 
 
