@@ -39,5 +39,5 @@ nav:
       [concepts/glossary.md, concepts/answers.md, concepts/reads.md, concepts/diagnosis.md, concepts/comparisons.md, concepts/timeline.md, concepts/risk.md, concepts/related-changes.md, concepts/signed-writes.md, concepts/trusted-core.md,
        concepts/review-checks.md, concepts/redaction.md, concepts/threat-model.md, figures.md, speed.md, architecture.md, extending.md, rendering.md, caches.md, dependencies.md]
   - Reference:
-      [reference/cli.md, reference/settings.md, reference/tools.md, reference/actions.md, reference/checks.md, reference/reviews.md, reference/requests.md, reference/question-limits.md, reference/change-limits.md, reference/code-limits.md, reference/attacks.md, reference/json.md,
+      [reference/cli.md, reference/settings.md, reference/tools.md, reference/actions.md, reference/checks.md, reference/reviews.md, reference/requests.md, reference/question-limits.md, reference/change-limits.md, reference/code-limits.md, reference/layouts.md, reference/attacks.md, reference/json.md,
        reference/questions.md, reference/python.md]
