@@ -94,6 +94,8 @@ class Question:
     """What all attempts at a question without a `key` have in common."""
     recurred_at: datetime | None = None
     """When the alert's incident last fired again. Its triage does not continue the turns before that."""
+    has_request_scope: bool = True
+    """False if the user's token lacks the scope `request`. The answer can then only offer a change."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:

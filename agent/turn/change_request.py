@@ -86,6 +86,9 @@ class ChangeRequester:
     """False if no person asked the question."""
     list_requester_ids: Callable[[Offer], Iterable[str]] | None = None
     """Names the speakers behind one change. Without it, all of them count."""
+    has_request_scope: bool = True
+    notices: tuple[str, ...] = ()
+    """The refusals that the answer shows, whatever the model writes."""
 
     def submit_change_request(
         self,
@@ -106,6 +109,7 @@ class ChangeRequester:
         """
         if not self.can_request:
             raise PolicyDenied("nobody asked for a change", rule="no-wish", hint="call offer_fix")
+        self._require_request_scope()
         if action == DRAFT_ACTION:  # these arguments would skip the check for copied text
             raise PolicyDenied(
                 "a person requests a draft with its button", rule="draft-audience", hint="call iac_draft"
@@ -130,6 +134,12 @@ class ChangeRequester:
     def adopt_earlier_changes(self) -> None:
         """Count the requests of earlier attempts at this question as this attempt's own."""
         self.requested_changes += self.earlier_attempts.load_changes()
+
+    def _require_request_scope(self) -> None:
+        if not self.has_request_scope:
+            refusal = "this token lacks the scope request, so no change was requested or withdrawn"
+            self.notices = (refusal,)
+            raise PolicyDenied(refusal, rule="token-scope", hint="use a token with that scope")
 
     def _submit_new_request(self, request: Offer, *, is_fix: bool | None) -> Submission:
         if len(self.requested_changes) >= MAX_CHANGES_PER_QUESTION:
@@ -164,6 +174,7 @@ class ChangeRequester:
         """Withdraw a request of this conversation. Raises NotFound, or the errors of `ChangeClient.withdraw_change`."""
         if not self.can_request or self.principal.kind != "person":
             raise PolicyDenied("nobody asked to withdraw a change", rule="no-wish")
+        self._require_request_scope()
         record = load_incident_record(self.runtime, self.principal, self.conversation)
         change_id = self.change_client.get(self.principal, change_id).id  # it may have joined another
         if all(change.id != change_id for change in record.changes):
@@ -221,6 +232,7 @@ def create_change_requester(
         earlier_attempts=EarlierAttempts(runtime.approvals.change_client, question, principal),
         contributors=contributors,
         can_request=question.can_request_changes,
+        has_request_scope=question.has_request_scope,
     )
     with suppress(InterlockError):  # Each request looks again, and fails if it cannot.
         requester.adopt_earlier_changes()

@@ -136,6 +136,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
             *result_notices,
             *table_notices,
             *turn.notices,
+            *(turn.change_requester.notices if turn.change_requester else ()),
             *turn.unread_notices,
         ],
     )

@@ -62,7 +62,7 @@ GUARDS = (
     _one("5 expiry", "tokens", "point_05_a_token_that",
          (OIDC, "now=lambda: int(self._clock.now().timestamp()),", "now=lambda: 0,")),
     _one("5 scope", "tokens", "point_05_a_token_without",
-         (ENTRY, " if token_scopes & _list_scope_spellings(name)", "")),
+         ("surfaces/auth/oauth_scopes.py", " if token_scopes & _list_scope_spellings(name)", "")),
     _one("5 metadata", "tokens", "point_05_without", (ENTRY, 'params["resource_metadata"]', 'params["x"]')),
     _one("6 in a URL", "tokens", "point_06_a_token", (ENTRY, "    if param_names & _TOKEN_QUERY_PARAMS:", "    if False:")),
     _one("7", "tokens", "point_07", ("surfaces/mcp/caller.py", "        if scope not in self.scopes:", "        if False:")),

@@ -13,7 +13,7 @@ configured.
 from __future__ import annotations
 
 from base64 import b64decode
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 
 from fastapi import Request
@@ -25,6 +25,7 @@ from interlock.core.identity.people import IdentityMap, ResolvedPrincipal
 from interlock.core.identity.supplied_tokens import SuppliedToken, find_token
 from interlock.core.identity.tokens import Tokens
 from interlock.core.principal import Principal
+from interlock.surfaces.auth.oauth_scopes import OAuthScope, resolve_oauth_scopes
 from interlock.surfaces.auth.sessions import SESSION_COOKIE, Session, Sessions
 
 PEER_CERTIFICATE_KEY = "interlock.peer_certificate"
@@ -76,6 +77,7 @@ class Authenticator:
         on_failure: Callable[[str, str], None] = lambda _way, _why: None,
         supplied_tokens: tuple[SuppliedToken, ...] = (),
         on_claims: Callable[[Claims], None] = lambda _: None,
+        oauth_scope_names: Mapping[OAuthScope, str] | None = None,
     ) -> None:
         """Store the configured methods. Nothing is verified yet.
 
@@ -89,6 +91,8 @@ class Authenticator:
 
         `on_failure` is called with the type of each invalid credential and the reason. `on_claims` is
         called with the claims of each valid token of the identity provider.
+
+        `oauth_scope_names` is `mcp.scopes`. A token that may only read over MCP may only read here too.
         """
         self._people = people
         self._tokens = tokens
@@ -99,6 +103,7 @@ class Authenticator:
         self._on_failure = on_failure
         self._supplied_tokens = supplied_tokens
         self._on_claims = on_claims
+        self._oauth_scope_names = oauth_scope_names or {}
 
     def authenticate_request(self, request: Request) -> Caller:
         """Authenticate a request and return its caller.
@@ -171,7 +176,9 @@ class Authenticator:
             )
         claims = self._issuer.verify_token(token_text)
         self._on_claims(claims)
-        return self._build_caller_with_all_scopes(claims.to_principal("http"), claims)
+        caller = self._build_caller_with_all_scopes(claims.to_principal("http"), claims)
+        oauth_scopes = resolve_oauth_scopes(claims, self._oauth_scope_names)
+        return replace(caller, scopes=oauth_scopes) if oauth_scopes == {"read"} else caller
 
     def _build_caller_with_all_scopes(
         self, principal: Principal, login: Session | Claims | None = None

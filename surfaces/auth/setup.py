@@ -38,6 +38,7 @@ from interlock.surfaces import error_responses
 from interlock.surfaces.auth.authn import Authenticator
 from interlock.surfaces.auth.csrf import Csrf
 from interlock.surfaces.auth.login import Login
+from interlock.surfaces.auth.oauth_scopes import OAuthScope
 from interlock.surfaces.auth.roles import Roles
 from interlock.surfaces.auth.security_middleware import LOOPBACK_HOSTS, App, BodyLimit, SecurityMiddleware
 from interlock.surfaces.auth.sessions import Sessions, load_session_key
@@ -90,6 +91,7 @@ def build_auth_setup(
     access: AccessSettings = AccessSettings(),  # noqa: B008 - frozen
     directory: GroupDirectory | None = None,
     secret: bytes = b"",
+    oauth_scope_names: Mapping[OAuthScope, str] | None = None,
 ) -> AuthSetup:
     """Build the authentication components from the settings.
 
@@ -120,6 +122,7 @@ def build_auth_setup(
         on_failure=signins.record_failure,
         supplied_tokens=configured_tokens,
         on_claims=on_id_token,
+        oauth_scope_names=oauth_scope_names,
     )
     login_router = None
     if identity.oidc and issuer and identity.oidc.client_id:

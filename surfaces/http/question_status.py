@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Annotated
 
 from fastapi import APIRouter, Header, Path, Request
@@ -52,6 +53,7 @@ class QuestionStatusRoutes:
 
     def respond_with_id(self, caller: Caller, question: Question, idempotency_key: str) -> Response:
         self._questions.enforce_per_minute_limit(caller)
+        question = replace(question, has_request_scope=caller.has_scope("request"))
         ticket = self._client.accept_question(
             question, token_id=caller.token_id, idempotency_key=idempotency_key, will_follow=False
         )

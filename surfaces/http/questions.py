@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Collection, Generator, Iterator, Mapping
 from contextlib import ExitStack
+from dataclasses import replace
 from functools import partial
 
 import anyio
@@ -96,6 +97,7 @@ class QuestionRunner:
     async def _accept_question(
         self, caller: Caller, question: Question, idempotency_key: str
     ) -> tuple[Ticket, ExitStack]:
+        question = replace(question, has_request_scope=caller.has_scope("request"))
         await self._rate_limiter.acquire_connection_slot(caller.principal.id)
         with ExitStack() as cleanup:
             cleanup.callback(self._rate_limiter.slots.release_slot)

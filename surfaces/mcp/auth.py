@@ -26,6 +26,7 @@ from interlock.core.errors import InterlockError, Unauthenticated
 from interlock.core.identity.oidc import Claims
 from interlock.surfaces.auth.authn import Authenticator
 from interlock.surfaces.auth.authn import Caller as Authenticated
+from interlock.surfaces.auth.oauth_scopes import resolve_oauth_scopes
 from interlock.surfaces.auth.security_middleware import App, Receive, Send
 from interlock.surfaces.auth.security_middleware import Scope as Connection
 from interlock.surfaces.error_responses import (
@@ -99,10 +100,7 @@ class OAuthResource:
     def resolve_granted_scopes(self, authenticated: Authenticated) -> frozenset[Scope]:
         """Return the MCP scopes that the caller's credentials grant."""
         if isinstance(authenticated.login, Claims) and self.scopes:
-            token_scopes = _parse_scope_claims(authenticated.login.raw)
-            return frozenset(
-                scope for scope, name in self.scopes.items() if token_scopes & _list_scope_spellings(name)
-            )
+            return resolve_oauth_scopes(authenticated.login, self.scopes)
         return frozenset(scope for scope in ALL_SCOPES if authenticated.has_scope(scope))
 
 
@@ -235,26 +233,7 @@ def _replay_body(body: bytes, receive: Receive) -> Receive:
     return receive_message
 
 
-def _list_scope_spellings(name: str) -> set[str]:
-    """Entra ID is asked for `APPLICATION_URI/read`, and issues `read` in a token for that application."""
-    return {name, name.rpartition("/")[2]} if "://" in name else {name}
-
-
 def _reject_token_in_url(request: Request) -> None:
     param_names = {name.lower() for name, _ in parse_qsl(request.url.query, keep_blank_values=True)}
     if param_names & _TOKEN_QUERY_PARAMS:
         raise _TokenInUrl("a token in a URL is not taken", hint="send it as Authorization: Bearer ...")
-
-
-def _parse_scope_claims(claims: Mapping[str, Any]) -> set[str]:
-    """Return a token's scopes from the `scope` claim (RFC 9068) and from `scp`, which some providers use
-    instead.
-    """
-    scopes: set[str] = set()
-    for claim_name in ("scope", "scp"):
-        claim = claims.get(claim_name)
-        if isinstance(claim, str):
-            scopes |= set(claim.split())
-        elif isinstance(claim, list):
-            scopes |= {scope for scope in claim if isinstance(scope, str)}
-    return scopes

@@ -112,6 +112,7 @@ class _QuestionTool(McpTool):
         from interlock.core.store.conversations import generate_conversation_id
 
         question = self._build_question(caller, args)
+        question = replace(question, has_request_scope="request" in caller.scopes)
         runtime = self._get_runtime()
         withheld = runtime.settings.withheld
         withheld.refuse_keys(

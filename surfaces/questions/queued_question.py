@@ -52,6 +52,7 @@ class QueuedQuestion:
     token_id: str
     accepted_at: datetime
     file_names_by_key: dict[str, str] = field(default_factory=dict)
+    has_request_scope: bool = True
 
     @classmethod
     def from_question(cls, question: Question, token_id: str, runtime: Runtime) -> QueuedQuestion:
@@ -82,6 +83,7 @@ class QueuedQuestion:
             file_names_by_key={
                 quote.upload.key: redact(quote.upload.name) for quote in question.quotes if quote.upload
             },
+            has_request_scope=question.has_request_scope,
         )
 
     @classmethod
@@ -122,6 +124,7 @@ class QueuedQuestion:
             key=key,
             quotes=tuple(quotes),
             note_request=self.note_request,
+            has_request_scope=self.has_request_scope,
         )
 
     def require_valid_asker(self, runtime: Runtime) -> None:

@@ -142,6 +142,7 @@ def create_app(
         clock=clock,
         access=access,
         directory=build_scim_directory(runtime.settings, clock),
+        oauth_scope_names=runtime.settings.get_section(McpSettings).scopes,
     )
     auth = add_demo_roles(auth) if runtime.demo else auth
     authenticator, signins = auth.authenticator, auth.signins

@@ -47,6 +47,7 @@ from interlock.surfaces.http.pages.routes import ChangePages
 from interlock.surfaces.http.pages.sign_in import SignInPages
 from interlock.surfaces.http.probes import build_probe_router
 from interlock.surfaces.http.request_log import RequestLog
+from interlock.surfaces.mcp.settings import McpSettings
 from interlock.surfaces.serve_settings import ServeSettings
 
 
@@ -90,6 +91,7 @@ def create_approvals_app(
         secret=read_key_file(resolve_signing_key_path(settings.get_section(ApprovalsSettings), state_dir))
         if serve_settings.session_key
         else b"",
+        oauth_scope_names=settings.get_section(McpSettings).scopes,
     )
 
     @asynccontextmanager

@@ -117,7 +117,8 @@ def _triage_demo_alert(runtime: Runtime) -> None:
 
 
 def _build_admin_token_settings(token: str) -> dict[str, JsonValue]:
-    admin_token: JsonValue = {"token": token, "kind": "person", "scopes": ["read", "operate", "metrics"]}
+    scopes: JsonValue = ["read", "request", "operate", "metrics"]
+    admin_token: JsonValue = {"token": token, "kind": "person", "scopes": scopes}
     return {"identity": {"tokens": {"admin": admin_token}}, "serve": {"plain_http": True}}
 
 

@@ -184,6 +184,8 @@ class ChangePages:
         """Cancel a change."""
 
         def record_revocation(form: Form, caller: Caller) -> None:
+            if not caller.has_scope("request"):
+                raise PolicyDenied("this token lacks the scope request", rule="token-scope")
             self._verify_form_csrf_token(request, name, form, caller)
             self._backends.require_approval_workflow().revoke_change(
                 caller.identity, name, _require_form_reason(form)

@@ -86,9 +86,9 @@ def service(start_replica):
         yield replica
 
 
-def sign_in(service, person=ANA, scope="read"):
+def sign_in(service, person=ANA, scopes=("read", "request")):
     tokens = Tokens(service.runtime.store, SystemClock())
-    token, _ = tokens.create(person, scopes=[scope], lifetime=timedelta(hours=1), kind="person")
+    token, _ = tokens.create(person, scopes=scopes, lifetime=timedelta(hours=1), kind="person")
     return {"authorization": f"Bearer {token}"}
 
 
@@ -184,7 +184,7 @@ def test_a_question_and_its_key_belong_to_one_caller(service, client):
     colleague = sign_in(service, BO)
     assert client.get(location, headers=colleague).status_code == 404
     assert client.delete(location, headers=colleague).status_code == 404
-    assert client.get(location, headers=sign_in(service, scope="metrics")).status_code == 403
+    assert client.get(location, headers=sign_in(service, scopes=["metrics"])).status_code == 403
     other_body = {"question": "show api"}
     assert client.post(ASK, json=other_body, headers=headers).status_code == 409
     assert (
