@@ -54,6 +54,11 @@ RUN --mount=type=secret,id=ca \
 FROM system
 COPY --from=programs /renderers /usr/local
 COPY --from=packages /opt/interlock /opt/interlock
+# tini collects the processes that a command under `kubectl exec` leaves.
+# hadolint ignore=DL3008
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends tini \
+ && rm -rf /var/lib/apt/lists/*
 COPY --from=build /model/models /opt/interlock/models
 COPY --from=build /code/opt/interlock /opt/interlock
 LABEL org.opencontainers.image.title="Interlock" \
@@ -69,5 +74,6 @@ ENV PATH=/opt/interlock/bin:/usr/local/bin:/usr/bin:/bin \
 USER 65532:65532
 WORKDIR /tmp
 EXPOSE 8080
-ENTRYPOINT ["interlock"]
+# -s lets tini run where it is not the first process, as in the planner's pod.
+ENTRYPOINT ["tini", "-s", "--", "interlock"]
 CMD ["--help"]
