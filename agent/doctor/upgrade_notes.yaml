@@ -200,3 +200,6 @@
       security: true
       change: The token that downloads plans from HCP Terraform can also apply them.
       action: Post the plans instead, and revoke that token.
+    - security: true
+      change: A secret could stay unredacted in a CSV cell, a query's table, Grafana's secureJsonData or a log, and a review could show a sensitive Terraform variable.
+      action: Rotate such secrets. The changelog's security fixes name each case.
