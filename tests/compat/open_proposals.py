@@ -61,7 +61,8 @@ def store_proposals(output_folder):
                 ),
             }
             ids = {name: gate.approve_change(change).id for name, change in changes.items()}
-            ids["undecided"] = gate.request_action(restart).id
+            # From 493dcdc05 on, a repeated request joins the open one, so this one must differ.
+            ids["undecided"] = gate.request_action(build_edit_step("undecided")).id
             ids["executed patch"] = gate.run_change(gate.request_action(build_scale_step(2))).id
             ids["executed creation"] = gate.run_change(gate.request_action(creation)).id
         database = (Path(scratch) / "interlock.db").read_bytes()

@@ -117,6 +117,7 @@ def test_conversations_and_their_evidence_are_read_whole(upgraded: Upgraded) -> 
             answers = [json.loads(turn["answer"]) for turn in turns if turn["conversation"] == conversation]
             for answer in answers:
                 answer.pop("uncited", None)  # The records that decide who may see it are never shown.
+                answer.pop("finding", None)  # 493dcdc05 began to store it, and did not show it either.
             assert [event["answer"] for event in said["events"]] == answers
             assert all(render_full_answer(parse_stored_answer(answer))[0] for answer in answers)
         for row in evidence:

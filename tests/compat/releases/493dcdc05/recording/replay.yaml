@@ -1,0 +1,2 @@
+now: 2027-01-02T22:44:08Z
+cluster: cluster
