@@ -99,13 +99,6 @@ BENCHES = (
     ),
     Entry(
         "bench",
-        "bench-indexing",
-        "A first index and a cold search of a repository, beside an earlier installation",
-        "evals.bench.indexing",
-        fetch=needs.embedder,
-    ),
-    Entry(
-        "bench",
         "bench-crossing",
         "The search ranking, chosen on some corpora and measured on another",
         "evals.bench.crossing",

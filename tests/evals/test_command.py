@@ -60,7 +60,7 @@ def test_the_row_of_a_bench_has_its_figures(tmp_path: Path) -> None:
 
 def test_help_and_bad_usage_write_no_row(tmp_path: Path) -> None:
     assert "--runs" in evals(tmp_path, "run", "bench-terraform", "--help").output
-    assert evals(tmp_path, "run", "bench-indexing").exit_code == 2
+    assert evals(tmp_path, "run", "bench-hidden-values").exit_code == 2
     assert not read_rows(tmp_path / "evals" / "results")
 
 
