@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import runpy
 import shutil
 import subprocess  # noqa: TID251 - the stand-in runs beside the bench
@@ -20,12 +21,13 @@ from typing import Any
 
 import click
 
+from evals.bench.investigating_model import serve_model
 from evals.bench.report import Figure, report
 from evals.places import ROOT
 
 SCALE = Path(os.environ.get("INTERLOCK_SHARED", ROOT.parent / "shared")) / "scale"
 PROGRAM = str(Path(sys.executable).with_name("interlock"))
-QUESTIONS = ("why-ns", "why", "count", "alert", "broken", "changed", "model")
+QUESTIONS = ("why-ns", "why", "count", "alert", "broken", "changed")
 POLICY_QUESTIONS = ("count", "why", "broken")
 POLICY = """\
 @id("read") permit(principal is Interlock::Person, action == Interlock::Action::"read", resource);
@@ -53,15 +55,29 @@ def write_program_with_policy(folder: Path) -> str:
     bundle.mkdir()
     (bundle / "policy.yaml").write_text('version: 1\nname: bench\nsecond_signature: "off"\n')
     (bundle / "main.cedar").write_text(POLICY)
-    script = folder / "with-policy"
+    return write_program(folder / "with-policy", {"policy": {"bundle": str(bundle)}})
+
+
+def write_program(script: Path, settings: dict[str, Any]) -> str:
+    """Write a script that adds these settings to those of the harness and runs the product. Return its path."""
     script.write_text(
         f"#!{sys.executable}\nimport json, os, pathlib, sys\n"
         "settings = pathlib.Path(os.environ['INTERLOCK_CONFIG'])\n"
-        f"settings.write_text(json.dumps(json.loads(settings.read_text()) | {json.dumps({'policy': {'bundle': str(bundle)}})}))\n"
+        f"settings.write_text(json.dumps(json.loads(settings.read_text()) | {settings!r}))\n"
         f"os.execv({PROGRAM!r}, [{PROGRAM!r}, *sys.argv[1:]])\n"
     )
     script.chmod(0o700)
     return str(script)
+
+
+def measure_model_question(harness: dict[str, Any], url: str, folder: Path) -> dict[str, Any]:
+    """The question counts as right if the model's investigation gives it the cause."""
+    with serve_model() as (agent, model_requests):
+        program = write_program(folder / "with-model", {"agent": agent})
+        row = harness["measure"](program, url, "model", folder, MAX_SECONDS)
+    first_request = json.dumps(model_requests[:1])
+    has_cause = all(re.search(pattern, first_request) for pattern in harness["CAUSE"])
+    return {**row, "right": has_cause}
 
 
 def build_ceiling_figures(row: dict[str, Any]) -> list[Figure]:
@@ -103,6 +119,7 @@ def main(kubectl: str) -> None:
             small = harness["measure"](PROGRAM, url, "broken", folder, MAX_SECONDS)
         with serve_stand_in(10_000) as url:
             rows = {name: harness["measure"](PROGRAM, url, name, folder, MAX_SECONDS) for name in QUESTIONS}
+            rows["model"] = measure_model_question(harness, url, folder)
             kubectl_command = [
                 kubectl,
                 "--server",

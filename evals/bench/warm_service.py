@@ -19,6 +19,7 @@ from typing import Any
 
 import click
 
+from evals.bench.investigating_model import serve_model
 from evals.bench.large_service import MEMORY_LIMIT_MB, PEOPLE, run_large_service
 from evals.bench.report import Figure, report
 from evals.prove.alerting import asked, until
@@ -35,9 +36,10 @@ _IDLE_SECONDS = 20
 @click.option("--no-churn", is_flag=True, help="Leave out the churn and the expired watches.")
 def main(pods: int, no_churn: bool) -> None:
     """Measure the CPU, memory and requests of a service that watches a large cluster."""
-    with run_large_service(pods, {"history": {"enabled": True, "max_megabytes": MAX_MEGABYTES}}) as (
-        service,
-        folder,
+    history = {"enabled": True, "max_megabytes": MAX_MEGABYTES}
+    with (
+        serve_model() as (agent, model_requests),
+        run_large_service(pods, {"history": history, "agent": agent}) as (service, folder),
     ):
         database = next(folder.rglob("interlock.db"))
         _wait_for_periods(database, _RECORDED_RESOURCE_COUNT)
@@ -47,7 +49,7 @@ def main(pods: int, no_churn: bool) -> None:
             _build_figure("start, until recorded", start_cpu, "CPU s"),
             _build_figure("memory after the start", start_memory, "MB", MEMORY_LIMIT_MB),
             _build_figure("idle", 100 * (service.used()[0] - start_cpu) / _IDLE_SECONDS, "% of a core"),
-            *_measure_repeated_question(service),
+            *_measure_repeated_question(service, model_requests),
             *_measure_twenty_people(service),
         ]
         if not no_churn:
@@ -74,16 +76,18 @@ def _wait_for_periods(database: Path, count: int) -> None:
     until(has_periods, _PATIENCE_SECONDS)
 
 
-def _measure_repeated_question(service: Any) -> Iterator[Figure]:  # noqa: ANN401 - served.Service
-    cpu_url = f"{service.url}/_cpu?pid={service.child.pid}"
+def _measure_repeated_question(service: Any, model_requests: list[Any]) -> Iterator[Figure]:  # noqa: ANN401 - served.Service
     service.step("why")
-    asked(cpu_url)
+    model_requests.clear()
     cpu_before = service.used()[0]
     _, stats = service.step("why")
+    cpu_seconds = service.used()[0] - cpu_before
+    if "128Mi" not in str(model_requests):
+        raise click.ClickException("the model did not get the memory limit that causes the fault")
     lists = [path for *_, path in stats["requests"] if "limit=" in path]
     click.echo(f"lists of the repeated question: {lists}", err=True)
     yield _build_figure("repeated question: lists", len(lists), "requests", 0)
-    yield _build_figure("until its first model request", asked(cpu_url)[0] - cpu_before, "CPU s", 1)
+    yield _build_figure("repeated question: CPU", cpu_seconds, "CPU s", 1)
 
 
 def _measure_twenty_people(service: Any) -> Iterator[Figure]:  # noqa: ANN401
