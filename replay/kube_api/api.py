@@ -85,9 +85,11 @@ class ReplayState:
             raise BadInput(
                 f"the replay {replay.folder} holds no cluster", hint="name one in replay.yaml: cluster: DIR"
             )
-        # The recorder rounds its time down to the second.
-        logs_end_at = replay.now.replace(microsecond=999_999) if replay.has_stated_time else None
-        return cls(Dump.open(replay.cluster), replay.now, logs_end_at=logs_end_at)
+        dump = Dump.open(replay.cluster)
+        # The recorder of 0.1.0 took its time before it read the logs, so a pod's whole log can be later.
+        if dump.recording_metadata or not replay.has_stated_time:
+            return cls(dump, replay.now)
+        return cls(dump, replay.now, logs_end_at=replay.now.replace(microsecond=999_999))
 
     @cached_property
     def catalogue(self) -> DiscoveryCatalogue:
