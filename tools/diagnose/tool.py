@@ -5,6 +5,7 @@ It loads the diagnosis context, runs the checks and returns a verdict whose clai
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import timedelta
 from typing import ClassVar
 
@@ -31,7 +32,7 @@ from interlock.tools.diagnose.report.all_clear import add_change_beside_old_nois
 from interlock.tools.diagnose.report.answer import build_diagnosis_result
 from interlock.tools.diagnose.report.data import DiagnosisReport
 from interlock.tools.diagnose.report.verdict import build_diagnosis_verdict
-from interlock.tools.kubernetes.names import require_namespace
+from interlock.tools.kubernetes.names import find_missing_namespace_error, require_namespace
 from interlock.tools.platforms.sources import Platforms
 from interlock.tools.tool import Args, Context, Cost
 from interlock.tools.typed_tool import TypedResult, TypedTool
@@ -82,6 +83,7 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
                 context,
                 _format_single_target(diagnosis_context),
             )
+            result = replace(result, echoes=_list_unconfirmed_arguments(args, diagnosis_context, result.data))
             # Its caches refer back to it, so its log lines would stay until the next full collection.
             vars(diagnosis_context).clear()
             return result
@@ -91,6 +93,21 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
         data that it examined.
         """
         return "\n".join(report.report)
+
+
+def _list_unconfirmed_arguments(
+    args: DiagnoseArgs, diagnosis_context: DiagnosisContext, report: DiagnosisReport
+) -> tuple[str, ...]:
+    """List a kind that the report does not name, and a namespace that neither the cluster nor a log has."""
+    is_kind_named = args.kind.lower() in "\n".join(report.report).lower()
+    kinds = () if is_kind_named else (args.kind,)
+    if diagnosis_context.pods or not (diagnosis_context.cluster and args.namespace):
+        return kinds
+    if any(line.namespace == args.namespace for line in diagnosis_context.lines):
+        return kinds
+    if find_missing_namespace_error(diagnosis_context.cluster, args.namespace):
+        return (*kinds, args.namespace)
+    return kinds
 
 
 def _run_checks_and_comparison(diagnosis_context: DiagnosisContext, context: Context) -> CheckedDiagnosis:

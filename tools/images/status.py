@@ -66,6 +66,10 @@ class ImageStatus(TypedTool[ImageStatusArgs, ImageReport]):
         if omitted_count := len(references[_MAX_IMAGES:]):
             reader.limits.append(f"{omitted_count} more images are left out: name a workload or an image")
         states = [reader.read_state(image, uses_by_image[image]) for image in references[:_MAX_IMAGES]]
+        echoes = [f"none that matches {args.vulnerability}"]
+        is_in_cluster = any(uses_by_image.values()) or any(state.scans for state in states)
+        if not is_in_cluster and all(state.exists is None for state in states):
+            echoes += [args.image, *map(str, references)]
         return TypedResult(
             kind="report",
             subject="",
@@ -74,7 +78,7 @@ class ImageStatus(TypedTool[ImageStatusArgs, ImageReport]):
             limits=tuple(dict.fromkeys(reader.limits)),
             summary=format_count(len(states), "image"),
             says_none_found=not states,
-            echoes=(f"none that matches {args.vulnerability}",) if states else None,
+            echoes=tuple(echoes) if states else None,
         )
 
     def render_data(self, report: ImageReport) -> str:
