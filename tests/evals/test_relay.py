@@ -127,7 +127,8 @@ def test_a_question_is_played_graded_ranked_and_planted(tmp_path: Path) -> None:
         player = Player(tmp_path / "players" / "1")
         first = player.start()
         assert str(tmp_path) not in first
-        cited = re.search(r"uvicorn\. (\[E\d+\])", first)
+        diagnosis = player.reply('CALL investigate {"subject": "tracking"}')
+        cited = re.search(r"uvicorn\. (\[E\d+\])", diagnosis)
         assert cited
         result = player.reply('CALL kubernetes_list {"kind": "pods", "namespace": "tracking"}')
         assert "=== TOOL ===" in result and "You are Interlock" not in result
@@ -135,8 +136,8 @@ def test_a_question_is_played_graded_ranked_and_planted(tmp_path: Path) -> None:
         assert "You check" in player.reply(text)
         assert player.reply("1. holds").startswith("DONE")
         answer, _ = answers = grading.graded(folder)
-        assert (answer.outcome, len(answer.played.sizes), answer.played.tool_calls) == ("right", 3, 1)
-        assert answer.played.calls_to_answer == 2
+        assert (answer.outcome, len(answer.played.sizes), answer.played.tool_calls) == ("right", 4, 2)
+        assert answer.played.calls_to_answer == 3
         for number in folder.add(grading.reading_jobs(folder, grading.planted(folder, [answer]))):
             reader = Player(tmp_path / "players" / str(number))
             statement = reader.start().partition("\n1. ")[2].split("\n")[0]

@@ -12,7 +12,9 @@ from interlock.agent.backends.wiring import open_knowledge_base
 from interlock.core.audit import AuditLog
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.clusters.connect import build_cluster_reader_from_url
+from interlock.core.clusters.directory import ClusterDirectory
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.clusters.snapshot import SnapshotReader
 from interlock.core.identity import Principal
 from interlock.core.policy import LocalReadPolicy
@@ -23,6 +25,7 @@ from interlock.core.store.evidence import EvidenceStore
 from interlock.replay.manifest import Replay
 from interlock.replay.recording.recorder import Recording, record_cluster
 from interlock.replay.server import create_replay_server
+from interlock.tools.fleet.survey import Fleet
 from interlock.tools.registry import ToolDependencies, ToolRunner
 from tests.fakes.recording_proxy import RecordingProxy
 from tests.support.cluster.binaries import Programs
@@ -108,6 +111,7 @@ def door(recorded: Recorded, tmp_path_factory: pytest.TempPathFactory) -> Iterat
     library = open_knowledge_base(Settings({}), None, [code], Redactor(), folder / "cache")
     with closing(open_default_sqlite_store(folder / "state")) as store:
         clock = FixedClock(recorded.replay.now)
+        fleet = Fleet(ClusterDirectory([NAME], ClustersSettings()), lambda _: None)
 
         def open_door(reader: ClusterReader) -> ToolRunner:
             wiring = ToolDependencies(
@@ -116,7 +120,7 @@ def door(recorded: Recorded, tmp_path_factory: pytest.TempPathFactory) -> Iterat
                 clock=clock,
                 clusters={NAME: SnapshotReader(reader)},
                 default_cluster=NAME,
-                backends=(library,),
+                backends=(library, fleet),
                 evidence=EvidenceStore(store),
                 audit=AuditLog(store, clock),
             )

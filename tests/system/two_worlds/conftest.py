@@ -58,7 +58,9 @@ def build_stages(tmp_path_factory, cleanup, namespaces):
 
 
 def pair_worlds(worlds):
-    pair = WorldPair(*worlds)
+    first, second = worlds
+    now = datetime.now(UTC)
+    pair = WorldPair(first.stop_clock(now), second.stop_clock(now))
     results = pair.call_tool(
         "kubernetes_fields", {"kinds": ["pods"], "namespace": NAMESPACE, "fields": ["env"]}
     )

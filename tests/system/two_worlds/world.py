@@ -5,14 +5,15 @@ from __future__ import annotations
 import json
 import os
 import re
-from contextlib import contextmanager
-from dataclasses import dataclass, fields
+from contextlib import closing, contextmanager
+from dataclasses import dataclass, fields, replace
 
 import pytest
 import yaml
 from pydantic_core import to_jsonable_python
 
 import interlock
+from interlock.core.clock import FixedClock
 from interlock.core.errors import InterlockError
 from interlock.core.settings import SECTIONS
 from tests.support.database.migrated import migrated
@@ -55,6 +56,12 @@ class World:
             outcome["limits"] = sorted(evidence.limits, key=remove_marker_numbers)
             outcome["gaps"] = sorted(evidence.gaps, key=lambda gap: remove_marker_numbers(gap.text))
         return json.dumps(self.normalize_value(to_jsonable_python(outcome)), indent=1, ensure_ascii=False)
+
+    def stop_clock(self, now):
+        """Return this world at a fixed time, so that ages and windows stay the same through a long run."""
+        runtime = replace(self.client._runtime, clock=FixedClock(now))
+        self.stage.cleanup.enter_context(closing(runtime))
+        return World(self.stage, type(self.client)(runtime))
 
     def insert_local_texts(self, text):
         for placeholder, local_text in self.stage.local_texts.items():
