@@ -1,4 +1,4 @@
-"""One Slack thread, from an alert through a runbook, a SQL count, advice and an approval to its verdict."""
+"""One Slack thread, from an alert through a runbook, a log search, advice and an approval to its verdict and return."""
 
 from __future__ import annotations
 
@@ -11,34 +11,51 @@ from evals.install.company import APPROVALS, CHAT
 from evals.install.lab import fact, until
 from evals.install.upgrade import shop
 from evals.install.upgrade.installation import Installation
+from evals.install.upgrade.log_store import OLD_REQUEST_ERROR, OLD_REQUEST_ID
 from evals.lab.cluster import report
-from evals.lab.repairs.people import COLLEAGUES, ON_CALL, SLACK_USERS
+from evals.lab.repairs.people import CHANNEL, COLLEAGUES, ON_CALL, SLACK_USERS
 from evals.lab.repairs.thread import Thread, find_alert_thread
 from evals.lab.scenarios import LabError
 from tests.fakes.openai_server import Json
 from tests.fakes.slack_rules import shown
 
 _VERDICT_PATTERN = "Fixed:|This did not help:|The symptom is back:|Not known whether this helped:"
+_SEARCH_QUESTION = f"<@U0BOT> search the last day for {OLD_REQUEST_ID}"
+_SEARCH_ANSWER_PATTERN = r"(?s)The search .*"
+
+
+def check_limited_search(installation: Installation) -> Iterator[Figure]:
+    """An upgrade alone must not let a search reach further, and the result must name the setting that does."""
+    root = installation.slack.say(SLACK_USERS[ON_CALL], CHANNEL, _SEARCH_QUESTION)
+    _, answer = _wait_for_text(Thread(installation.slack, root), _SEARCH_ANSWER_PATTERN)
+    report(answer)
+    yield fact(
+        "with the old settings, a search is cut and names the new one",
+        OLD_REQUEST_ERROR not in answer and "word_search" in answer,
+    )
 
 
 def check_incident(installation: Installation) -> Iterator[Figure]:
-    """Break the shop, mend it from the alert's thread, and print that thread."""
-    with shop.send_alerts(installation.lab):
-        shop.break_shop(installation.lab)
-        thread = until("the alert", lambda: find_alert_thread(installation.slack, shop.ALERT), 300)
-        assert thread
-        try:
-            yield from _follow_runbook(installation, thread)
-            change_id = until("the request", thread.find_change_id)
-            yield from _check_advice(installation, thread, change_id)
-            yield from _check_approval(installation, thread, change_id)
-        finally:
-            report("\n\n".join(map(shown, thread.list_messages())))
+    """Break the shop twice, mend it from the alert's thread, and print that thread."""
+    shop.break_shop(installation.lab)
+    thread = until("the alert", lambda: find_alert_thread(installation.slack, shop.ALERT), 300)
+    assert thread
+    try:
+        _, path = _wait_for_text(thread, r"for this alert is (\S+\.md)")
+        yield fact("the triage finds the runbook in Git", path.endswith("price-list.md"))
+        thread.write_reply(ON_CALL, _SEARCH_QUESTION)
+        _, answer = _wait_for_text(thread, _SEARCH_ANSWER_PATTERN)
+        yield fact("a search finds a request of 20 hours ago", OLD_REQUEST_ERROR in answer)
+        yield from _follow_runbook(installation, thread, path)
+        change_id = until("the request", thread.find_change_id)
+        yield from _check_advice(installation, thread, change_id)
+        yield from _check_approval(installation, thread, change_id)
+        yield from _check_recurrence(installation, thread, change_id)
+    finally:
+        report("\n\n".join(map(shown, thread.list_messages())))
 
 
-def _follow_runbook(installation: Installation, thread: Thread) -> Iterator[Figure]:
-    _, path = _wait_for_text(thread, r"for this alert is (\S+\.md)")
-    yield fact("the triage finds the runbook in Git", path.endswith("price-list.md"))
+def _follow_runbook(installation: Installation, thread: Thread, path: str) -> Iterator[Figure]:
     end = datetime.now(UTC).replace(microsecond=0)
     thread.write_reply(ON_CALL, f"<@U0BOT> follow {path}, and count until {end:%Y-%m-%dT%H:%M:%SZ}")
     answer, label = _wait_for_text(thread, r"(?s)Offered.*?\[(Request: [^\]]+)\]")
@@ -87,6 +104,28 @@ def _check_approval(installation: Installation, thread: Thread, change_id: str) 
     )
     _, verdict = _wait_for_text(thread, _VERDICT_PATTERN, seconds=900)
     yield fact("the verdict is fixed, and orders succeed", verdict == "Fixed:" and shop.is_shop_healthy(lab))
+
+
+def _check_recurrence(installation: Installation, thread: Thread, first_change_id: str) -> Iterator[Figure]:
+    lab = installation.lab
+    shop.break_shop(lab)
+    finding, label = _wait_for_text(thread, r"(?s)Last time.*?\[(Request: [^\]]+)\]", seconds=400)
+    report(f"the model got: {installation.model.recalled_change}")
+    yield fact(
+        "the same alert gets that fix",
+        first_change_id in installation.model.recalled_change and shop.RUNBOOK_MEMORY in shown(finding),
+    )
+    installation.slack.press(SLACK_USERS[ON_CALL], finding, label)
+    until("the second request", lambda: thread.find_change_id() != first_change_id)
+    change_id = thread.find_change_id()
+    change = installation.wait_for_next_state(change_id, "REQUESTED")
+    yield fact(
+        "the recalled fix waits for a new approval",
+        change["state"] == "PROPOSED" and shop.read_memory_limit(lab) == "48Mi",
+    )
+    state = installation.execute_change(change_id)
+    until("orders to succeed", lambda: shop.is_shop_healthy(lab))
+    yield fact("it ends the second outage", state == "SUCCEEDED")
 
 
 def _wait_for_text(thread: Thread, pattern: str, seconds: float = 240) -> tuple[Json, str]:

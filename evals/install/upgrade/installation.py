@@ -15,23 +15,25 @@ import yaml
 from evals.install import page, stand_ins
 from evals.install.client import Client
 from evals.install.company import CHAT, TEAM, Company, open_company
-from evals.install.lab import BUILT, IMAGES, Lab, until
+from evals.install.lab import BUILT, IMAGES, NODE_IP, Lab, free_port, until
 from evals.install.team import SERVICES
+from evals.install.upgrade.log_store import open_log_store
 from evals.install.upgrade.model import ScriptedModel
 from evals.install.upgrade.shop import PRICES_MANIFEST, RUNBOOK, SHOP
 from evals.lab.cluster import report
 from evals.lab.repairs.people import CHANNEL, COLLEAGUES, ON_CALL, SLACK_USERS, People
 from evals.lab.scenarios import LabError
 from evals.places import ROOT
+from interlock.core.formats.mappings import merge_mappings
 from tests.fakes import forges
 from tests.fakes.openai_server import Json, serving
 
-RELEASE_COMMIT = "e134f64b"
+RELEASE_COMMIT = "493dcdc05"
 CHAT_PODS = ("interlock-chat-0", "interlock-chat-1")
 APPROVALS_POD = "interlock-approvals-0"
 FORGE_URL = "https://forge.example.com"
 MANIFEST_PATH = "apps/prices.yaml"
-_RELEASE_IMAGE = "registry.example.com/interlock:0.4.0"
+_RELEASE_IMAGE = "registry.example.com/interlock:0.5.0"
 _WATCH_SECONDS = 60
 """In place of the product's ten minutes."""
 
@@ -46,6 +48,7 @@ class Installation:
     forge: forges.Forge
     people: People
     values: Json
+    prometheus_port: int
 
     @property
     def lab(self) -> Lab:
@@ -66,11 +69,19 @@ class Installation:
             self.open_session(name)
 
     def upgrade_release(self) -> None:
-        """Back up and upgrade. Beside the image, only `agent.advice` is new in the values."""
+        """Back up and upgrade. Only the image is new in the values."""
         report("upgrading")
         self.lab.shell(page.block("Back up"))
         self.values["image"] = IMAGES[1]
-        self.values["settings"]["agent"] = {"advice": True}
+        self._run_helm(page.block("Upgrade"))
+
+    def apply_new_settings(self) -> None:
+        """Add today's values of the manual, and the channel's audience, as `init` writes them."""
+        report("applying the new settings")
+        audiences = {CHANNEL: {"group": "sre", "allow_public": True}}
+        self.values["settings"]["alerts"]["audiences"] = audiences
+        manual_values = yaml.safe_load(page.block(TEAM, "yaml"))
+        self.values.update(merge_mappings(self.values, manual_values))
         self._run_helm(page.block("Upgrade"))
 
     def open_session(self, name: str, service: str = CHAT) -> Client:
@@ -129,14 +140,14 @@ def load_release_image(lab: Lab) -> None:
 
 
 @contextmanager
-def prepare_installation(lab: Lab) -> Iterator[Installation]:
+def prepare_installation(lab: Lab, model: ScriptedModel, log_line_count: int) -> Iterator[Installation]:
     """Start everything but Interlock."""
-    model = ScriptedModel()
     files = {
         MANIFEST_PATH: PRICES_MANIFEST.read_bytes(),
         "apps/kustomization.yaml": b"resources: [prices.yaml]\n",
     }
     with (
+        open_log_store(lab, log_line_count) as log_source,
         open_company(lab) as company,
         serving(model.answer_request) as model_server,
         forges.forge_server("gitea", files) as forge,
@@ -150,9 +161,21 @@ def prepare_installation(lab: Lab) -> Iterator[Installation]:
         for name, user in SLACK_USERS.items():
             slack.add_user(user, name=name, email=f"{name}@example.com")
         slack.add_channel(CHANNEL, *SLACK_USERS.values(), "U0BOT")
+        prometheus_port = free_port()
+        lab.kit("expose.sh", str(prometheus_port))
         values = _build_release_values(lab, slack_values)
+        values["prometheus"] = {"url": f"http://{NODE_IP}:{prometheus_port}"}
+        values["settings"]["logs"] = {"sources": {"opensearch": log_source}}
         try:
-            yield Installation(company, slack, model, forge, people=People(company), values=values)
+            yield Installation(
+                company,
+                slack,
+                model,
+                forge,
+                people=People(company),
+                values=values,
+                prometheus_port=prometheus_port,
+            )
         finally:
             lab.uninstall_release("database", SHOP)
 
@@ -160,7 +183,9 @@ def prepare_installation(lab: Lab) -> Iterator[Installation]:
 def _build_release_values(lab: Lab, slack_values: Json) -> Json:
     values: Json = yaml.safe_load(page.block(TEAM, "yaml", lab.home / "release"))
     values |= yaml.safe_load(page.block(SERVICES, "yaml"))
-    values |= slack_values
+    values = merge_mappings(values, slack_values)
+    values["settings"]["agent"] = {"advice": True}
+    values["settings"]["slack"]["hear_replies"] = True
     values["settings"] |= {"alerts": {"channel": CHANNEL}, "approvals": {"watch_seconds": _WATCH_SECONDS}}
     forge = {
         "kind": "gitea",

@@ -1,13 +1,15 @@
 """Twenty people ask three questions each. A replica gets SIGKILL while all their first questions wait for the model.
 
 A question is refused if its asker got an error and the model never saw it. Every other question is accepted, including
-every Slack message. An accepted question is lost if the right answer does not come. Nobody repeats a question.
+every Slack message. An accepted question is lost if the right answer does not come. Nobody asks anew: an API caller
+whose connection breaks repeats the call with its idempotency key, as the manual says.
 """
 
 from __future__ import annotations
 
 import random
 import time
+import uuid
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -34,6 +36,8 @@ _QUESTIONS_PER_PERSON = 3
 _MAX_PAUSE_SECONDS = 10
 _ANSWER_SECONDS = 400
 """Slack's last redelivery of an event comes after six minutes."""
+_MAX_API_CALLS = 5
+_GATEWAY_ERRORS = (502, 503, 504)
 _CHANNEL = "CQUESTIONS"
 _ANSWER_START = "The namespace has"
 _BROWSER_LOCK = Lock()
@@ -46,6 +50,7 @@ class Reply:
 
     text: str
     is_error: bool = False
+    repeat_count: int = 0
 
 
 @dataclass(frozen=True)
@@ -110,8 +115,8 @@ def _count_outcomes(
     yield at_most(f"{surface}: lost", len(lost_replies), 0, "questions")
     yield measured(f"{surface}: longest wait", max(exchange.seconds for exchange in exchanges), "s")
     if surface == "API":
-        yield at_most(
-            "API: lost without an error", sum(not reply.is_error for reply in lost_replies), 0, "questions"
+        yield measured(
+            "API: repeated calls", sum(exchange.reply.repeat_count for exchange in exchanges), "calls"
         )
         return
     restart_count = sum(start_counts[exchange.ticket] > 1 for exchange in exchanges)
@@ -189,10 +194,13 @@ def _ask_in_browser(tab: browser.Tab, question: str) -> Reply:
 
 
 def _ask_api(session: Client, question: str) -> Reply:
-    try:
-        response = session.post(f"{CHAT}/api/v1/ask", {"question": question})
-    except (OSError, HTTPException) as error:
-        return Reply(str(error), is_error=True)
-    if response.status != 200:
-        return Reply(f"status {response.status}", is_error=True)
-    return Reply(response.json().get_text("answer"))
+    headers = {"Idempotency-Key": str(uuid.uuid4())}
+    for repeat_count in range(_MAX_API_CALLS):
+        time.sleep(repeat_count)
+        with suppress(OSError, HTTPException):
+            response = session.post(f"{CHAT}/api/v1/ask", {"question": question}, headers)
+            if response.status == 200:
+                return Reply(response.json().get_text("answer"), repeat_count=repeat_count)
+            if response.status not in _GATEWAY_ERRORS:
+                return Reply(f"status {response.status}", is_error=True, repeat_count=repeat_count)
+    return Reply("no replica answered", is_error=True, repeat_count=_MAX_API_CALLS - 1)

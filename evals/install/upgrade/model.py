@@ -12,7 +12,8 @@ from dataclasses import dataclass, field
 from threading import Event
 
 from evals.install.stand_ins import answer_doctor
-from evals.install.upgrade.shop import ALERT, SHOP
+from evals.install.upgrade.shop import ALERT, ERRORS_QUERY, SHOP
+from evals.lab.cluster import report
 from interlock.agent.advice.prompts import ADVICE_PROMPT
 from tests.fakes.openai_server import Json, Reply, ToolCall
 
@@ -31,6 +32,7 @@ class ScriptedModel:
     held_tickets: set[str] = field(default_factory=set)
     release: Event = field(default_factory=Event)
     fix_advice_call_count: int = 0
+    recalled_change: str = ""
 
     def answer_request(self, request: Json) -> Reply:
         if reply := answer_doctor(request):
@@ -51,6 +53,10 @@ class ScriptedModel:
             return self._count_pods(ticket, results)
         if match := re.search(r"follow (\S+), and count until (\S+Z)", question):
             return _follow_runbook(match[1], match[2], results)
+        if request_id := _extract_value(r"search the last day for ([0-9a-f-]+)", question):
+            return _search_logs(request_id, results)
+        if "Change then:" in question:
+            return self._offer_earlier_fix(question, results)
         if ALERT in question:
             return _find_runbook(results)
         return _REFUSAL
@@ -64,6 +70,15 @@ class ScriptedModel:
             self.release.wait(_MAX_HOLD_SECONDS)
         query = f"SELECT count(*) AS pods FROM pods WHERE namespace = '{SHOP}'"
         return Reply(calls=(ToolCall.of("sql_query", query=query),))
+
+    def _offer_earlier_fix(self, question: str, results: Sequence[str]) -> Reply:
+        """Take the limit from the recalled change alone."""
+        self.recalled_change = _extract_value(r"Change then: (.*)", question)
+        memory = _extract_value(r"arguments: .*?(\d+Mi)", self.recalled_change)
+        if not results:
+            return Reply(calls=(_build_offer(memory, reason="It helped before."),))
+        evidence_id = re.findall(_EVIDENCE_PATTERN, question.partition("Earlier:")[0])[-1]
+        return Reply(f"Last time, the memory limit of prices was set to {memory} [{evidence_id}].")
 
     def _advise_on_change(self, evidence: str) -> Reply:
         """Quote the ConfigMap of the workload to fix. The first attempt fails."""
@@ -84,17 +99,29 @@ def _find_runbook(results: Sequence[str]) -> Reply:
     return Reply(f"The runbook for this alert is {path} [{_extract_value(_EVIDENCE_PATTERN, results[0])}].")
 
 
+def _search_logs(request_id: str, results: Sequence[str]) -> Reply:
+    if not results:
+        call = ToolCall.of("log_search", source="opensearch", text=request_id, since_minutes=24 * 60)
+        return Reply(calls=(call,))
+    evidence_id = _extract_value(_EVIDENCE_PATTERN, results[0])
+    if message := _extract_value(r"Charges : (\w+ \w+)", results[0]):
+        return Reply(f"The search found `{message}` [{evidence_id}].")
+    setting = _extract_value(r"(redaction\.\w+)", results[0])
+    return Reply(f"The search names `{setting}` [{evidence_id}].")
+
+
 def _follow_runbook(path: str, end: str, results: Sequence[str]) -> Reply:
     if not results:
         query = (
-            f"SELECT count(*) AS failed_orders FROM logs WHERE namespace = '{SHOP}' AND workload = 'checkout' "
-            f"AND message LIKE '%order failed%' AND ts < '{end}'"
+            f"SELECT count(*) AS failed_orders FROM logs('pods') WHERE namespace = '{SHOP}' "
+            f"AND workload = 'checkout' AND message LIKE '%order failed%' AND ts < '{end}'"
         )
         return Reply(calls=(ToolCall.of("runbook_read", path=path), ToolCall.of("sql_query", query=query)))
     runbook, table, *offers = results
     memory = _extract_value(r"limit to (\d+Mi)", runbook)
     if not offers:
-        return Reply(calls=(_build_offer(path, memory),))
+        return Reply(calls=(_build_offer(memory, reason="Step 2.", runbook=path),))
+    report(f"the model got: {offers[0]}")
     count = _extract_value(_COUNT_PATTERN, table)
     return Reply(
         f"1. **Checked:** {count} orders failed [{_extract_value(_EVIDENCE_PATTERN, table)}].\n"
@@ -102,18 +129,11 @@ def _follow_runbook(path: str, end: str, results: Sequence[str]) -> Reply:
     )
 
 
-def _build_offer(path: str, memory: str) -> ToolCall:
+def _build_offer(memory: str, **arguments: str) -> ToolCall:
     target = {"namespace": SHOP, "kind": "Deployment", "name": "prices", "container": "prices"}
     step = {"action": "set-resources", "args": {**target, "limits": {"memory": memory}}}
-    symptom = {
-        "title": "failed orders",
-        "namespace": SHOP,
-        "workload": "checkout",
-        "lines": "order failed",
-        "among": "order",
-        "at_most": 0.05,
-    }
-    return ToolCall.of("offer_fix", steps=[step], reason="Step 2.", runbook=path, symptom=symptom)
+    symptom = {"title": "failed orders", "query": ERRORS_QUERY, "at_most": 0}
+    return ToolCall.of("offer_fix", steps=[step], symptom=symptom, **arguments)
 
 
 def _read_text(message: Json) -> str:

@@ -13,6 +13,7 @@ from evals.lab.repairs.alerting import run_alertmanager
 
 SHOP = "store"
 ALERT = "CheckoutErrors"
+ERRORS_QUERY = "increase(checkout_errors_total[20s])"
 RUNBOOK_MEMORY = "224Mi"
 """No revision had this limit, so only the runbook can be its source."""
 RUNBOOK = f"""\
@@ -52,13 +53,13 @@ def is_shop_healthy(lab: Lab) -> bool:
 
 
 @contextmanager
-def send_alerts(lab: Lab) -> Iterator[None]:
+def send_alerts(lab: Lab, prometheus_port: int) -> Iterator[None]:
     """Run Prometheus and Alertmanager, which alert while the checkout's errors grow."""
     checkout_port = free_port()
     lab.kit("forward.sh", f"{SHOP}/checkout:8000", str(checkout_port))
     rule = {
         "alert": ALERT,
-        "expr": "increase(checkout_errors_total[20s]) > 0",
+        "expr": f"{ERRORS_QUERY} > 0",
         "for": "15s",
         "labels": {"severity": "critical", "namespace": SHOP, "deployment": "checkout"},
         "annotations": {"summary": "orders fail at the checkout"},
@@ -78,7 +79,7 @@ def send_alerts(lab: Lab) -> Iterator[None]:
         options = [
             "--config.file=prometheus.yml",
             "--storage.tsdb.path=metrics",
-            "--web.listen-address=127.0.0.1:0",
+            f"--web.listen-address=127.0.0.1:{prometheus_port}",
         ]
         with lab.background(["prometheus", *options], lab.home / "prometheus.log"):
             yield

@@ -56,12 +56,13 @@ class NotNamed(Exception):
 
 
 @contextmanager
-def opensearch(storage: Path | None = None) -> Iterator[str]:
+def opensearch(storage: Path | None = None, installation: Path | None = None) -> Iterator[str]:
     """The address of an OpenSearch with 512 MB of memory and without its security plugin; or of one that runs on loopback."""
-    if os.environ.get("OPENSEARCH", "").startswith("http://127.0.0.1:"):
+    if not installation and os.environ.get("OPENSEARCH", "").startswith("http://127.0.0.1:"):
         yield os.environ["OPENSEARCH"]
         return
-    place, port = named("OPENSEARCH"), free_port()
+    place = installation or named("OPENSEARCH")
+    port = free_port()
     own = place / "libexec/opensearch"
     (own / "plugins").mkdir(exist_ok=True)
     if storage:
