@@ -203,3 +203,7 @@
     - security: true
       change: A secret could stay unredacted in a CSV cell, a query's table, Grafana's secureJsonData or a log, and a review could show a sensitive Terraform variable.
       action: Rotate such secrets. The changelog's security fixes name each case.
+    - settings: [approvals.enabled]
+      security: true
+      change: A token without the scope request could request or withdraw a change in words.
+      action: Add that scope to the tokens that should do so.
