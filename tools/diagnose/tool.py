@@ -83,7 +83,7 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
                 context,
                 _format_single_target(diagnosis_context),
             )
-            result = replace(result, echoes=_list_unconfirmed_arguments(args, diagnosis_context, result.data))
+            result = replace(result, echoes=_list_unconfirmed_arguments(args, diagnosis_context))
             # Its caches refer back to it, so its log lines would stay until the next full collection.
             vars(diagnosis_context).clear()
             return result
@@ -95,12 +95,12 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
         return "\n".join(report.report)
 
 
-def _list_unconfirmed_arguments(
-    args: DiagnoseArgs, diagnosis_context: DiagnosisContext, report: DiagnosisReport
-) -> tuple[str, ...]:
-    """List a kind that the report does not name, and a namespace that neither the cluster nor a log has."""
-    is_kind_named = args.kind.lower() in "\n".join(report.report).lower()
-    kinds = () if is_kind_named else (args.kind,)
+def _list_unconfirmed_arguments(args: DiagnoseArgs, diagnosis_context: DiagnosisContext) -> tuple[str, ...]:
+    """List a kind that selected no object, and a namespace that neither the cluster nor a log has.
+
+    The report is not redacted yet, so a search in its text would confirm a guessed secret.
+    """
+    kinds = () if args.name and diagnosis_context.targets else (args.kind,)
     if diagnosis_context.pods or not (diagnosis_context.cluster and args.namespace):
         return kinds
     if any(line.namespace == args.namespace for line in diagnosis_context.lines):
