@@ -26,6 +26,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.measures import read_high_workload_metrics
 from interlock.tools.diagnose.inputs.monitors import read_monitors
 from interlock.tools.diagnose.inputs.needed_reads import waive_unrelated_gaps
+from interlock.tools.diagnose.inputs.object_lists import is_kind_served
 from interlock.tools.diagnose.inputs.scope import AlertIn, build_diagnosis_scope
 from interlock.tools.diagnose.log_rules import TeamLogRules
 from interlock.tools.diagnose.report.all_clear import add_change_beside_old_noise, qualify_all_clear
@@ -96,16 +97,19 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
 
 
 def _list_unconfirmed_arguments(args: DiagnoseArgs, diagnosis_context: DiagnosisContext) -> tuple[str, ...]:
-    """List a kind that selected no object, and a namespace that neither the cluster nor a log has.
+    """List a kind that the cluster does not serve, and a namespace that neither the cluster nor a log has.
 
     The report is not redacted yet, so a search in its text would confirm a guessed secret.
     """
-    kinds = () if args.name and diagnosis_context.targets else (args.kind,)
-    if diagnosis_context.pods or not (diagnosis_context.cluster and args.namespace):
+    cluster = diagnosis_context.cluster
+    if cluster is None:
+        return ()
+    kinds = (args.kind,) if args.kind and not is_kind_served(cluster, args.kind) else ()
+    if diagnosis_context.pods or not args.namespace:
         return kinds
     if any(line.namespace == args.namespace for line in diagnosis_context.lines):
         return kinds
-    if find_missing_namespace_error(diagnosis_context.cluster, args.namespace):
+    if find_missing_namespace_error(cluster, args.namespace):
         return (*kinds, args.namespace)
     return kinds
 

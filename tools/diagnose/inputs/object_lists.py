@@ -103,7 +103,7 @@ class ObjectLists:
             else frozenset()
         )
         # Run API discovery first. Otherwise every thread would request it.
-        kinds = [kind for kind in PREFETCH_KINDS if kind not in bulk_kinds and _is_kind_served(cluster, kind)]
+        kinds = [kind for kind in PREFETCH_KINDS if kind not in bulk_kinds and is_kind_served(cluster, kind)]
         if self.is_large_cluster_scan:
             self._prefetch_large_cluster(kinds)
         self._prefetch_lists([(kind, namespace) for namespace in namespaces for kind in kinds])
@@ -465,7 +465,7 @@ def _group_by_namespace(listing: Listing) -> dict[str, list[KubeObject]]:
     return objects_by_namespace
 
 
-def _is_kind_served(cluster: ClusterReads, kind: str) -> bool:
+def is_kind_served(cluster: ClusterReads, kind: str) -> bool:
     try:
         return bool(cluster.discovery.resolve_resource_type(kind))
     except InterlockError:
