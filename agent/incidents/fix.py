@@ -129,7 +129,7 @@ def infer_incident_fix(
     `answer` is the answer of its triage.
     """
     changes = list_incident_changes(runtime, incident, principal)
-    changes = [change for change in changes if not _ran_before_recurrence(runtime, incident, change)]
+    changes = [change for change in changes if not has_run_before_recurrence(runtime, incident, change)]
     if executed_fix := build_executed_fix(runtime, incident, changes, answer):
         return executed_fix
     if cluster_fix := _find_cluster_fix(runtime, incident, principal, answer, changes):
@@ -151,14 +151,14 @@ def _build_fix_from_changes(changes: Sequence[Change], source: Literal["change",
 def _select_possible_fixes(
     runtime: IncidentServices, incident: Incident, changes: Sequence[Change]
 ) -> list[Change]:
-    changes = [change for change in changes if not _ran_before_recurrence(runtime, incident, change)]
+    changes = [change for change in changes if not has_run_before_recurrence(runtime, incident, change)]
     if incident.resolved_at is None:
         return [change for change in changes if change.follow_up and change.follow_up.stage == "held"]
     possible_fixes = filter(_is_possible_fix, changes)
     return [change for change in possible_fixes if not _find_late_write(runtime, incident, change)]
 
 
-def _ran_before_recurrence(runtime: IncidentServices, incident: Incident, change: Change) -> bool:
+def has_run_before_recurrence(runtime: IncidentServices, incident: Incident, change: Change) -> bool:
     if incident.recurred_at is None:
         return False
     written_at = FollowUpStore(runtime.store, runtime.clock).find_write_time(change.id)

@@ -13,7 +13,7 @@ from interlock.agent.incidents.announcer import IncidentAnnouncer
 from interlock.agent.incidents.answers import list_standing_findings, load_triage_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.correlation import AlertCorrelator
-from interlock.agent.incidents.fix import list_incident_changes
+from interlock.agent.incidents.fix import has_run_before_recurrence, list_incident_changes
 from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage
@@ -75,7 +75,13 @@ def create_incident_worker(
         turn = load_first_finding(incident)
         offers = parse_answer_offers(turn.answer if turn else {})
         changes = list_incident_changes(runtime, incident, triage.principal)
-        made_changes = [change for change in changes if change.outcome and change.outcome.changed]
+        made_changes = [
+            change
+            for change in changes
+            if change.outcome
+            and change.outcome.changed
+            and not has_run_before_recurrence(runtime, incident, change)
+        ]
         return tuple(
             index
             for index, offer in enumerate(offers)

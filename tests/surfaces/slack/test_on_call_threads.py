@@ -172,6 +172,15 @@ def test_an_alert_reaches_its_verdict_in_seven_messages_and_260_words(tmp_path, 
             assert "Saved as" in shown(shift.slack.answers[-1])
 
 
+def test_an_alert_that_fires_again_has_a_button_for_the_fix_that_ended_it(shift):
+    start_ledger_incident(shift)
+    shift.say("ana", "restart it pls", "Requested [CITE].", call_request(RESTART))
+    approve_and_recover(shift, "LedgerBacklog")
+    assert "[Request: " not in shown(shift.list_messages("COPS")[0])
+    break_ledger(shift)
+    assert "[Request: " in shown(shift.list_messages("COPS")[0])
+
+
 def test_a_correction_after_a_vote_notifies_the_approver_again(shift):
     shift.kube.deploy(NAMESPACE, "fraud-check")
     for limit in ("128Mi", "256Mi"):
