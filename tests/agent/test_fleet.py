@@ -58,6 +58,14 @@ def build_cluster(name):
     return cluster
 
 
+def serve_empty_logs(cluster):
+    """A cluster whose logs cannot be read gets no all-clear."""
+    cluster.add_node("node-a")
+    for pod in cluster.must("GET", "/api/v1/pods")["items"]:
+        for container in pod["spec"]["containers"]:
+            cluster.write_log(pod["metadata"]["namespace"], pod["metadata"]["name"], container["name"], "")
+
+
 @pytest.fixture(scope="module")
 def servers():
     with ExitStack() as stack:
@@ -86,6 +94,7 @@ def named_clusters(servers, real_clusters, tmp_path_factory):
         for name in real_clusters:
             cluster = stack.enter_context(as_written(tmp_path_factory.mktemp(name)))
             store_objects(cluster, group_objects_by_plural(build_cluster(name)))
+            serve_empty_logs(cluster)
             named[name] = {"kubeconfig": str(cluster.kubeconfig)}
         named["prod-us"] |= {"aliases": ["virginia"], "labels": {"region": "america"}}
         named["ml-us"] |= {"labels": {"region": "america"}}
@@ -128,7 +137,7 @@ def test_the_health_of_any_cluster_is_a_table_of_all_and_the_slow_one_is_asked_o
     answer = ask(runtime, "is anything broken in any cluster?")
     assert answer["brief"].startswith("In cluster prod-us, checkout (storefront) is killed for memory")
     assert "512Mi to 128Mi" in answer["brief"]
-    assert UNREAD_SENTENCE[:-1] in answer["brief"]
+    assert UNREAD_SENTENCE[:-1] in answer["brief"], answer["limits"]
     states = {cluster: state for cluster, state, *_ in get_table_rows(answer)}
     assert len(states) == 12
     assert [states.pop(name) for name in ("prod-us", "edge-dead", "edge-slow")] == [
