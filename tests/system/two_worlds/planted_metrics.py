@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from contextlib import contextmanager
+
 import yaml
 
+from evals.prove.alerting import asked, until
 from tests.fakes.faulty_network import forward_request
 from tests.fakes.grafana import Grafana
 from tests.fakes.http_service import Reply
@@ -50,8 +53,12 @@ def format_rules(secrets):
     return yaml.safe_dump({"groups": [{"name": "payments", "rules": [rule]}]})
 
 
+@contextmanager
 def run_prometheus(secrets, folder):
-    return serving(folder, format_rules(secrets), build_series(secrets))
+    """Prometheus stores ALERTS only from a rule's third evaluation, and the worlds' clock must stop after that."""
+    with serving(folder, format_rules(secrets), build_series(secrets)) as url:
+        until(lambda: asked(f"{url}/api/v1/query?query=ALERTS")["data"]["result"])
+        yield url
 
 
 def build_monitoring_documents(stage):
