@@ -73,8 +73,30 @@ def get_container_images(template: JsonView) -> dict[str, str]:
 
 
 def get_last_rollout_activity(deployment: KubeObject) -> datetime | None:
-    """Return when a Deployment's last rollout last made progress, or None if its status does not say."""
-    return deployment.get_condition("Progressing").get_time("lastUpdateTime")
+    """Return when a Deployment's last rollout last made progress, or None if its status does not say.
+
+    When `Recreate` returns to an old ReplicaSet, Kubernetes can leave the Progressing condition unchanged.
+    Such a rollout writes the template and interrupts the availability. Either can happen again for another
+    reason, so the earlier of the two dates it.
+    """
+    progressed_at = deployment.get_condition("Progressing").get_time("lastUpdateTime")
+    if deployment.get_text("spec", "strategy", "type") != "Recreate":
+        return progressed_at
+    written_at = _find_last_template_write(deployment)
+    availability_changed_at = deployment.get_condition("Available").get_time("lastTransitionTime")
+    if not (progressed_at and written_at and availability_changed_at):
+        return progressed_at
+    replaced_at = min(written_at, availability_changed_at)
+    return max(progressed_at, replaced_at)
+
+
+def _find_last_template_write(workload: KubeObject) -> datetime | None:
+    write_times = (
+        entry.get_time("time")
+        for entry in workload.get_children("metadata", "managedFields")
+        if "f:template" in entry.get_child("fieldsV1", "f:spec").raw
+    )
+    return max(filter(None, write_times), default=None)
 
 
 def list_revisions(holders: Iterable[KubeObject]) -> tuple[Revision, ...]:

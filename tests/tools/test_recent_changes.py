@@ -89,9 +89,20 @@ def test_a_namespace_that_is_not_there_did_not_stay_unchanged(
         changes(calls, served, shop, namespace="pay")
 
 
+@pytest.mark.parametrize(
+    ("strategy", "progressed", "written", "availability_changed"),
+    [
+        pytest.param("RollingUpdate", 50, 55, 56, id="a rolling update reports its progress"),
+        pytest.param("Recreate", 41, 50, 51, id="Recreate leaves the earlier progress"),
+        pytest.param("Recreate", 41, 50, 58, id="a later outage"),
+        pytest.param("Recreate", 41, 58, 50, id="a later write that replaced no pod"),
+        pytest.param("Recreate", 50, 49, 58, id="Recreate after an unfinished rollout"),
+        pytest.param("Recreate", 50, None, 58, id="no managed fields"),
+    ],
+)
 def test_a_rollback_is_dated_by_its_deployment_and_not_by_the_old_replica_set(
-    shop: Tree, served: Serve, calls: MakeCalls, make_object: Make
-) -> None:
+    *, shop, served, calls, make_object, strategy, progressed, written, availability_changed
+):
     folder = shop.folder / "cluster" / "shop" / "replicasets.apps.json"
     items = json.loads(folder.read_text())["items"]
     items[0]["metadata"]["annotations"] = {
@@ -99,14 +110,28 @@ def test_a_rollback_is_dated_by_its_deployment_and_not_by_the_old_replica_set(
         "deployment.kubernetes.io/revision-history": "1",
     }
     shop.objects("shop", "replicasets.apps", *items)
-    done = {"type": "Progressing", "status": "True", "lastUpdateTime": "2026-03-02T11:50:00Z"}
-    meta = {"creationTimestamp": "2026-01-01T00:00:00Z"}
-    cart = make_object("Deployment", "cart", metadata=meta, status={"conditions": [done]})
+    format_minute = "2026-03-02T11:{}:00Z".format
+    conditions = [
+        {"type": "Progressing", "status": "True", "lastUpdateTime": format_minute(progressed)},
+        {"type": "Available", "status": "True", "lastTransitionTime": format_minute(availability_changed)},
+    ]
+    writes = [
+        {"manager": "helm", "time": format_minute(written), "fieldsV1": {"f:spec": {"f:template": {}}}},
+        {"manager": "keda", "time": format_minute(59), "fieldsV1": {"f:spec": {"f:replicas": {}}}},
+    ]
+    meta = {"creationTimestamp": "2026-01-01T00:00:00Z", "managedFields": writes if written else []}
+    spec = {"strategy": {"type": strategy}}
+    cart = make_object("Deployment", "cart", metadata=meta, spec=spec, status={"conditions": conditions})
     shop.objects("shop", "deployments.apps", cart)
-    assert changes(calls, served, shop, minutes=60, what=["rollout"])[1] == (
+    assert changes(calls, served, shop, minutes=60, what=["rollout"])[1].removesuffix(" (by helm)") == (
         "2026-03-02T11:50:00Z Deployment shop/cart went back to an earlier revision as revision 3: "
         "spec.containers[cart].image: shop/cart:2 -> shop/cart:1"
     )
+    tools = calls(cluster=served(shop.replay()))
+    target = {"namespace": "shop", "name": "cart"}
+    assert "rolled back to at 2026-03-02T11:50:00Z" in tools.call_tool("rollout_history", target).text
+    facts = tools.call_tool("kubernetes_facts", target | {"parts": ["rollouts"]})
+    assert "last rolled out 2026-03-02T11:50:00Z" in facts.text
 
 
 def test_an_edit_tells_what_was_applied_before(

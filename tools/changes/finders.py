@@ -330,8 +330,8 @@ def _find_rollback_time(
     """Return when a rollback happened, or None.
 
     A Deployment has the time in its conditions. For other workloads, the creation time of the first recreated
-    pod is used. `managedFields` do not help: older servers keep the old time when a manager rewrites its own
-    fields.
+    pod is used. `managedFields` alone are not enough: older servers keep the old time when a manager rewrites
+    its own fields.
     """
     if owner.kind == "Deployment":
         deployment = next(
@@ -342,7 +342,7 @@ def _find_rollback_time(
             ),
             None,
         )
-        return deployment.get_condition("Progressing").get_time("lastUpdateTime") if deployment else None
+        return get_last_rollout_activity(deployment) if deployment else None
     # StatefulSet pods are labelled with the revision's name, DaemonSet pods with its hash.
     hashes = (revision.holder.name, revision.holder.labels.get(_REVISION_HASH_LABEL, ""))
     pod_creation_times = (

@@ -23,7 +23,7 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.object_diff import TextChange, diff_flattened_fields
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.clusters.revisions import Revision
+from interlock.core.clusters.revisions import Revision, get_last_rollout_activity
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import ObjectLocator
 from interlock.core.formats.json_view import JsonView, view_json
@@ -99,12 +99,11 @@ class RolloutHistory(Tool[HistoryArgs]):
 
 
 def _find_last_progress_time(workload: KubeObject) -> str | None:
-    """Return the last update time of the workload's `Progressing` condition, or None.
+    """Return when the workload's pods were last replaced, or None.
 
-    That is when its pods were last replaced. It dates a rollback, because the restored revision was created
-    earlier.
+    That dates a rollback, because the restored revision was created earlier.
     """
-    at = workload.get_condition("Progressing").get_time("lastUpdateTime")
+    at = get_last_rollout_activity(workload)
     return format_time(at) if at else None
 
 

@@ -12,10 +12,12 @@ from typing import Literal
 
 from pydantic import Field, JsonValue
 
+from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.revisions import get_last_rollout_activity
 from interlock.core.clusters.selectors import format_label_selector
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
@@ -256,12 +258,9 @@ def _describe_last_rollout(cluster: ClusterReads, deployment: KubeObject) -> Ite
 
 
 def format_last_rollout_time(deployment: KubeObject) -> str:
-    """Return the time when a Deployment's last rollout finished or last progressed, from its Progressing
-    condition.
-
-    The result is `at an unknown time` if the condition has no time.
-    """
-    return deployment.get_condition("Progressing").get_text("lastUpdateTime") or "at an unknown time"
+    """Return when a Deployment's last rollout finished or last progressed, or `at an unknown time`."""
+    progressed_at = get_last_rollout_activity(deployment)
+    return format_time(progressed_at) if progressed_at else "at an unknown time"
 
 
 TOOL = KubernetesFacts()
