@@ -73,30 +73,37 @@ def get_container_images(template: JsonView) -> dict[str, str]:
 
 
 def get_last_rollout_activity(deployment: KubeObject) -> datetime | None:
-    """Return when a Deployment's last rollout last made progress, or None if its status does not say.
-
-    When `Recreate` returns to an old ReplicaSet, Kubernetes can leave the Progressing condition unchanged.
-    Such a rollout writes the template and interrupts the availability. Either can happen again for another
-    reason, so the earlier of the two dates it.
-    """
-    progressed_at = deployment.get_condition("Progressing").get_time("lastUpdateTime")
-    if deployment.get_text("spec", "strategy", "type") != "Recreate":
-        return progressed_at
-    written_at = _find_last_template_write(deployment)
+    """Return the latest time at which a Deployment may have rolled out, or None if its status does not say."""
     availability_changed_at = deployment.get_condition("Available").get_time("lastTransitionTime")
-    if not (progressed_at and written_at and availability_changed_at):
-        return progressed_at
-    replaced_at = min(written_at, availability_changed_at)
-    return max(progressed_at, replaced_at)
+    return _correct_progress_time(deployment, [availability_changed_at])
 
 
-def _find_last_template_write(workload: KubeObject) -> datetime | None:
-    write_times = (
-        entry.get_time("time")
-        for entry in workload.get_children("metadata", "managedFields")
-        if "f:template" in entry.get_child("fieldsV1", "f:spec").raw
+def find_rollback_time(deployment: KubeObject, replica_sets: Iterable[KubeObject]) -> datetime | None:
+    """Return when a Deployment returned to an old ReplicaSet. `replica_sets` are those that it no longer uses."""
+    scale_down_times = (
+        write.get_time("time")
+        for replica_set in replica_sets
+        if replica_set.get_int("spec", "replicas") == 0
+        for write in list_replica_writes(replica_set.get_child("metadata"))
     )
-    return max(filter(None, write_times), default=None)
+    return _correct_progress_time(deployment, scale_down_times)
+
+
+def list_replica_writes(metadata: JsonView) -> list[JsonView]:
+    """Return the `managedFields` entries that own the replica count, without their other fields."""
+    return [
+        JsonView({**entry.raw, "fieldsV1": {"f:spec": {"f:replicas": {}}}})
+        for entry in metadata.get_children("managedFields")
+        if "f:replicas" in entry.get_child("fieldsV1", "f:spec").raw
+    ]
+
+
+def _correct_progress_time(deployment: KubeObject, other_times: Iterable[datetime | None]) -> datetime | None:
+    """When `Recreate` returns to an old ReplicaSet, Kubernetes can leave the Progressing condition unchanged."""
+    progressed_at = deployment.get_condition("Progressing").get_time("lastUpdateTime")
+    if progressed_at is None or deployment.get_text("spec", "strategy", "type") != "Recreate":
+        return progressed_at
+    return max([progressed_at, *filter(None, other_times)])
 
 
 def list_revisions(holders: Iterable[KubeObject]) -> tuple[Revision, ...]:

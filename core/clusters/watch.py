@@ -22,6 +22,7 @@ from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.discovery import Discovery, ResourceType
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.revisions import list_replica_writes
 from interlock.core.clusters.transport import GONE, Expired, Transport, encode_path_segment
 from interlock.core.errors import Forbidden, InterlockError, NotServed, Unreachable
 from interlock.core.formats.interning import share_equal_subtrees
@@ -298,7 +299,10 @@ class ResourceWatcher:
 def _trim_and_compress(resource_type: ResourceType, raw_object: dict[str, Any]) -> WatchedObject:
     metadata = raw_object.get("metadata") or {}
     if resource_type.full_name in _RESOURCES_WITHOUT_MANAGED_FIELDS:
+        replica_writes = list_replica_writes(JsonView(metadata))
         metadata.pop("managedFields", None)
+        if replica_writes:  # their times date a rollback
+            metadata["managedFields"] = [dict(write.raw) for write in replica_writes]
     # The items of a list have no type fields.
     raw_object["kind"] = resource_type.kind
     raw_object["apiVersion"] = f"{resource_type.group}/{resource_type.version}".lstrip("/")

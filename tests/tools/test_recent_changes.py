@@ -90,40 +90,41 @@ def test_a_namespace_that_is_not_there_did_not_stay_unchanged(
 
 
 @pytest.mark.parametrize(
-    ("strategy", "progressed", "written", "availability_changed"),
+    ("strategy", "progressed", "scaled_down"),
     [
-        pytest.param("RollingUpdate", 50, 55, 56, id="a rolling update reports its progress"),
-        pytest.param("Recreate", 41, 50, 51, id="Recreate leaves the earlier progress"),
-        pytest.param("Recreate", 41, 50, 58, id="a later outage"),
-        pytest.param("Recreate", 41, 58, 50, id="a later write that replaced no pod"),
-        pytest.param("Recreate", 50, 49, 58, id="Recreate after an unfinished rollout"),
-        pytest.param("Recreate", 50, None, 58, id="no managed fields"),
+        pytest.param("RollingUpdate", 50, 55, id="a rolling update reports its progress"),
+        pytest.param("Recreate", 41, 50, id="Recreate leaves the earlier progress"),
+        pytest.param("Recreate", 50, 40, id="an older server keeps the time of the first write"),
+        pytest.param("Recreate", 50, None, id="no managed fields"),
     ],
 )
-def test_a_rollback_is_dated_by_its_deployment_and_not_by_the_old_replica_set(
-    *, shop, served, calls, make_object, strategy, progressed, written, availability_changed
+def test_a_rollback_is_dated_neither_by_its_old_replica_set_nor_by_later_writes_and_outages(
+    *, shop, served, calls, make_object, strategy, progressed, scaled_down
 ):
+    format_minute = "2026-03-02T11:{}:00Z".format
     folder = shop.folder / "cluster" / "shop" / "replicasets.apps.json"
     items = json.loads(folder.read_text())["items"]
     items[0]["metadata"]["annotations"] = {
         "deployment.kubernetes.io/revision": "3",
         "deployment.kubernetes.io/revision-history": "1",
     }
+    items[1]["spec"]["replicas"] = 0
+    if scaled_down:
+        items[1]["metadata"]["managedFields"] = [
+            {"time": format_minute(scaled_down), "fieldsV1": {"f:spec": {"f:replicas": {}}}},
+            {"time": format_minute(59), "fieldsV1": {"f:metadata": {"f:labels": {}}}},
+        ]
     shop.objects("shop", "replicasets.apps", *items)
-    format_minute = "2026-03-02T11:{}:00Z".format
     conditions = [
         {"type": "Progressing", "status": "True", "lastUpdateTime": format_minute(progressed)},
-        {"type": "Available", "status": "True", "lastTransitionTime": format_minute(availability_changed)},
+        {"type": "Available", "status": "True", "lastTransitionTime": format_minute(58)},
     ]
-    writes = [
-        {"manager": "helm", "time": format_minute(written), "fieldsV1": {"f:spec": {"f:template": {}}}},
-        {"manager": "keda", "time": format_minute(59), "fieldsV1": {"f:spec": {"f:replicas": {}}}},
-    ]
-    meta = {"creationTimestamp": "2026-01-01T00:00:00Z", "managedFields": writes if written else []}
+    later_write = {"manager": "helm", "time": format_minute(58), "fieldsV1": {"f:spec": {"f:template": {}}}}
+    meta = {"creationTimestamp": "2026-01-01T00:00:00Z", "managedFields": [later_write]}
     spec = {"strategy": {"type": strategy}}
     cart = make_object("Deployment", "cart", metadata=meta, spec=spec, status={"conditions": conditions})
     shop.objects("shop", "deployments.apps", cart)
-    assert changes(calls, served, shop, minutes=60, what=["rollout"])[1].removesuffix(" (by helm)") == (
+    assert changes(calls, served, shop, minutes=60, what=["rollout"])[1] == (
         "2026-03-02T11:50:00Z Deployment shop/cart went back to an earlier revision as revision 3: "
         "spec.containers[cart].image: shop/cart:2 -> shop/cart:1"
     )

@@ -20,6 +20,7 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import (
     REVISION_RESOURCES,
     Revision,
+    find_rollback_time,
     get_last_rollout_activity,
     list_revisions,
 )
@@ -342,7 +343,7 @@ def _find_rollback_time(
             ),
             None,
         )
-        return get_last_rollout_activity(deployment) if deployment else None
+        return find_rollback_time(deployment, [previous.holder]) if deployment else None
     # StatefulSet pods are labelled with the revision's name, DaemonSet pods with its hash.
     hashes = (revision.holder.name, revision.holder.labels.get(_REVISION_HASH_LABEL, ""))
     pod_creation_times = (

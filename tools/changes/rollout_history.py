@@ -21,9 +21,9 @@ from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.object_diff import TextChange, diff_flattened_fields
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.clusters.revisions import Revision, get_last_rollout_activity
+from interlock.core.clusters.revisions import Revision, find_rollback_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import ObjectLocator
 from interlock.core.formats.json_view import JsonView, view_json
@@ -76,7 +76,9 @@ class RolloutHistory(Tool[HistoryArgs]):
         ]
         newest_revision = revisions[-1] if revisions else None
         if isinstance(newest_revision, dict) and newest_revision["earlier"] and revision_history.workload:
-            newest_revision["rolled_back"] = _find_last_progress_time(revision_history.workload)
+            previous_holders = [revision.holder for revision in revision_history.revisions[-2:-1]]
+            rolled_back_at = find_rollback_time(revision_history.workload, previous_holders)
+            newest_revision["rolled_back"] = format_time(rolled_back_at) if rolled_back_at else None
         subject = ObjectRef(revision_history.kind, revision_history.namespace, revision_history.name)
         revision_views = JsonView({"revisions": revisions}).get_children("revisions")
         changes: list[JsonValue] = [
@@ -96,15 +98,6 @@ class RolloutHistory(Tool[HistoryArgs]):
     def render_text(self, data: JsonValue) -> str:
         """Render one statement per line, oldest revision first."""
         return "\n".join(_iter_history_lines(view_json(data)))
-
-
-def _find_last_progress_time(workload: KubeObject) -> str | None:
-    """Return when the workload's pods were last replaced, or None.
-
-    That dates a rollback, because the restored revision was created earlier.
-    """
-    at = get_last_rollout_activity(workload)
-    return format_time(at) if at else None
 
 
 def _build_history_locators(cluster: str, revision_history: RevisionHistory) -> tuple[ObjectLocator, ...]:

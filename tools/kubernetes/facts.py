@@ -17,7 +17,7 @@ from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.clusters.revisions import get_last_rollout_activity
+from interlock.core.clusters.revisions import find_rollback_time
 from interlock.core.clusters.selectors import format_label_selector
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
@@ -241,11 +241,12 @@ def _describe_last_rollout(cluster: ClusterReads, deployment: KubeObject) -> Ite
         return
     revision = replica_sets[-1].annotations.get(REVISION_ANNOTATION)
     if REVISION_HISTORY_ANNOTATION in replica_sets[-1].annotations:
-        # After a rollback, the ReplicaSet is older than the rollback. Only the Deployment records when the
-        # rollback happened.
+        # After a rollback, the ReplicaSet is older than the rollback.
+        rolled_back_at = find_rollback_time(deployment, replica_sets[-2:-1])
+        time_text = format_time(rolled_back_at) if rolled_back_at else "at an unknown time"
         yield (
             "rollout",
-            f"last rolled out {format_last_rollout_time(deployment)} by going back to an earlier revision, as revision {revision}",
+            f"last rolled out {time_text} by going back to an earlier revision, as revision {revision}",
         )
     else:
         yield (
@@ -255,12 +256,6 @@ def _describe_last_rollout(cluster: ClusterReads, deployment: KubeObject) -> Ite
     for previous_replica_set in replica_sets[-2:-1]:
         for image in list_container_images(previous_replica_set.get_child("spec", "template")):
             yield "image before", f"image before the last rollout {image}"
-
-
-def format_last_rollout_time(deployment: KubeObject) -> str:
-    """Return when a Deployment's last rollout finished or last progressed, or `at an unknown time`."""
-    progressed_at = get_last_rollout_activity(deployment)
-    return format_time(progressed_at) if progressed_at else "at an unknown time"
 
 
 TOOL = KubernetesFacts()
