@@ -4,11 +4,13 @@ import random
 
 import pytest
 
+from interlock.core.clusters.discovery import Discovery
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.clusters.watch import ResourceWatcher
 from interlock.core.errors import Forbidden
 from interlock.core.identity import Principal
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
-from tests.core.history.recording import ANA, open_product, put_config_map, record, write_policy
+from tests.core.history.recording import ANA, managed_by, open_product, put_config_map, record, write_policy
 
 BO, CY = Principal("oidc:bo"), Principal("oidc:cy")
 CACHE = {"cache": True}
@@ -64,6 +66,21 @@ def test_lists_from_the_cache_equal_the_servers(api, tmp_path, seed):
         assert api.count_lists("pods") == lists_before and len(answers[0][0]) > 500
         live = ClusterReader("prod", recording.transport)
         assert answers == [list_names(live, "pods", namespace, **options) for namespace, options in queries]
+
+
+def test_the_cache_keeps_only_the_managed_field_that_dates_a_rollback(api, tmp_path):
+    scaled_at = "2026-03-02T11:50:00Z"
+    metadata = managed_by("controller", {"f:spec": {"f:replicas": {}, "f:template": {}}}, at=scaled_at)
+    api.put("ReplicaSet", "shop", "cart-2", metadata=metadata)
+    with open_product(api, tmp_path, clusters=CACHE) as runtime, record(api, runtime.store) as recording:
+        watcher = ResourceWatcher(recording.transport, Discovery(recording.transport), "replicasets.apps")
+        recording.watchers["replicasets.apps"] = watcher
+        recording.step()
+        use_as_cache(runtime, recording)
+        [replica_set] = runtime.clusters.get_reader("prod", ANA).list_objects("replicasets.apps").objects
+    [write] = replica_set.get_children("metadata", "managedFields")
+    assert write.get_text("time") == scaled_at
+    assert write.get_child("fieldsV1").raw == {"f:spec": {"f:replicas": {}}}
 
 
 def test_a_cache_whose_watch_expired_is_not_used(api, tmp_path):
