@@ -236,14 +236,21 @@ def test_a_token_of_ours_may_ask_where_its_scope_says_so_and_never_decides(chang
     assert change_client.kube.real_writes == []
 
 
-@pytest.mark.parametrize("claims", [{"scope": "interlock:read"}, {"scp": ["read"]}])
-def test_an_access_token_which_an_ide_holds_asks_and_never_decides(change_client: Desk, claims: Any) -> None:
+@pytest.mark.parametrize(
+    ("claims", "refusal"),
+    [
+        ({"scope": "interlock:read"}, "lacks the scope decide"),
+        ({"scope": "interlock:read interlock:request"}, "access token"),
+        ({"scp": ["read"]}, "access token"),
+    ],
+)
+def test_an_access_token_which_an_ide_holds_asks_and_never_decides(change_client, claims, refusal):
     made = change_client.asked()
     said = {"digest": made["digest"], "verdict": "approve", "reason": "x"}
     with change_client.as_person("bo", **claims) as client:
         answer = client.post(f"{CHANGES}/{made['id']}/decisions", json=said)
         assert client.get(f"{CHANGES}/{made['id']}").json()["state"] == "PROPOSED"
-    assert answer.status_code == 403 and "access token" in answer.json()["error"]
+    assert answer.status_code == 403 and refusal in answer.json()["error"]
     assert change_client.kube.real_writes == []
 
 
