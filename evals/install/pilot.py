@@ -135,10 +135,12 @@ def _install_pilot(company: Company) -> Iterator[Figure]:
     lab = company.lab
     audience = f"--alert-channel {_ALERT_CHANNEL} --alert-audience {entra.GROUP_IDS['sre']}"
     instructions, install_command = _run_init(lab, "A pilot", f"{audience} {_LAB_OPTIONS}")
-    yield at_most("steps", int(re.findall(r"(?m)^ ?(\d+)\. ", instructions)[-1]), 7, "steps")
+    step_numbers = re.findall(r"(?m)^ ?(\d+)\. ", instructions)
+    yield at_most("steps that init prints", int(step_numbers[-1]), 7, "steps")
     lab.shell(_CERTIFICATE)
     output = steps.run_and_show(lab, install_command)
-    yield at_most("supplied secrets", len(lab.get("secret/team").get_child("data").raw), 4, "secrets")
+    stored_secrets = lab.get("secret/team").get_child("data").raw
+    yield at_most("secrets that the script asks for", len(stored_secrets), 4, "secrets")
     yield fact("the doctor names the pilot's risk", "the chat holds the write credential" in output)
     company.wait_for(f"{CHAT}/readyz")
 
