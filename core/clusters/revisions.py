@@ -32,6 +32,8 @@ REVISION_RESOURCES: Mapping[str, str] = {
 }
 """Maps each workload kind to the resource that stores its pod templates."""
 _CONTROLLER_LABELS = ("pod-template-hash", "controller-revision-hash", "pod-template-generation")
+_COMPLETE_ROLLOUT_REASON = "NewReplicaSetAvailable"
+"""When `Recreate` returns to an old ReplicaSet, Kubernetes leaves a Progressing condition with this reason unchanged."""
 
 
 @dataclass(frozen=True)
@@ -74,19 +76,39 @@ def get_container_images(template: JsonView) -> dict[str, str]:
 
 def get_last_rollout_activity(deployment: KubeObject) -> datetime | None:
     """Return the latest time at which a Deployment may have rolled out, or None if its status does not say."""
-    availability_changed_at = deployment.get_condition("Available").get_time("lastTransitionTime")
-    return _correct_progress_time(deployment, [availability_changed_at])
+    progress = deployment.get_condition("Progressing")
+    progressed_at = progress.get_time("lastUpdateTime")
+    if progressed_at is None or not _is_recreated(deployment):
+        return progressed_at
+    if progress.get_text("reason") != _COMPLETE_ROLLOUT_REASON:
+        return progressed_at
+    # Recreate stops all pods, so its rollback changes the availability, unless that was lost already.
+    availability = deployment.get_condition("Available")
+    if availability.get_text("status") != "True":
+        return None
+    return max(progressed_at, availability.get_time("lastTransitionTime") or progressed_at)
 
 
 def find_rollback_time(deployment: KubeObject, replica_sets: Iterable[KubeObject]) -> datetime | None:
-    """Return when a Deployment returned to an old ReplicaSet. `replica_sets` are those that it no longer uses."""
-    scale_down_times = (
-        write.get_time("time")
+    """Return when a Deployment returned to an old ReplicaSet, or None if that is unknown.
+
+    `replica_sets` are those that it no longer uses.
+    """
+    progressed_at = deployment.get_condition("Progressing").get_time("lastUpdateTime")
+    if progressed_at is None or not _is_recreated(deployment):
+        return progressed_at
+    scale_down_times = [
+        written_at
         for replica_set in replica_sets
         if replica_set.get_int("spec", "replicas") == 0
         for write in list_replica_writes(replica_set.get_child("metadata"))
-    )
-    return _correct_progress_time(deployment, scale_down_times)
+        if (written_at := write.get_time("time"))
+    ]
+    if scale_down_times:
+        return max(progressed_at, *scale_down_times)
+    if get_last_rollout_activity(deployment) == progressed_at:
+        return progressed_at
+    return None
 
 
 def list_replica_writes(metadata: JsonView) -> list[JsonView]:
@@ -98,12 +120,8 @@ def list_replica_writes(metadata: JsonView) -> list[JsonView]:
     ]
 
 
-def _correct_progress_time(deployment: KubeObject, other_times: Iterable[datetime | None]) -> datetime | None:
-    """When `Recreate` returns to an old ReplicaSet, Kubernetes can leave the Progressing condition unchanged."""
-    progressed_at = deployment.get_condition("Progressing").get_time("lastUpdateTime")
-    if progressed_at is None or deployment.get_text("spec", "strategy", "type") != "Recreate":
-        return progressed_at
-    return max([progressed_at, *filter(None, other_times)])
+def _is_recreated(deployment: KubeObject) -> bool:
+    return deployment.get_text("spec", "strategy", "type") == "Recreate"
 
 
 def list_revisions(holders: Iterable[KubeObject]) -> tuple[Revision, ...]:

@@ -14,6 +14,7 @@ from interlock.tools.changes.model import parse_changes_from_tool_data
 from tests.fakes.replays import Json, Make, MakeCalls, Serve, Tree
 
 OWNER = {"kind": "Deployment", "name": "cart", "controller": True}
+YESTERDAY = "2026-03-01T12:00:00Z"
 
 
 @pytest.fixture
@@ -133,6 +134,65 @@ def test_a_rollback_is_dated_neither_by_its_old_replica_set_nor_by_later_writes_
     assert "rolled back to at 2026-03-02T11:50:00Z" in tools.call_tool("rollout_history", target).text
     facts = tools.call_tool("kubernetes_facts", target | {"parts": ["rollouts"]})
     assert "last rolled out 2026-03-02T11:50:00Z" in facts.text
+
+
+def add_unreported_rollback(shop, make_object, *, availability, scale_down_writes=(), other_deployments=()):
+    """Return `cart` to its first template, as `Recreate` does: the Progressing condition stays a day old."""
+    items = json.loads((shop.folder / "cluster" / "shop" / "replicasets.apps.json").read_text())["items"]
+    items[0]["metadata"]["annotations"] = {
+        "deployment.kubernetes.io/revision": "3",
+        "deployment.kubernetes.io/revision-history": "1",
+    }
+    items[1]["metadata"] |= {"creationTimestamp": YESTERDAY, "managedFields": list(scale_down_writes)}
+    items[1]["spec"]["replicas"] = 0
+    shop.objects("shop", "replicasets.apps", *items)
+    conditions = [
+        {"type": "Progressing", "reason": "NewReplicaSetAvailable", "lastUpdateTime": YESTERDAY},
+        {"type": "Available", **availability},
+    ]
+    spec = {"strategy": {"type": "Recreate"}}
+    cart = make_object("Deployment", "cart", spec=spec, status={"conditions": conditions})
+    shop.objects("shop", "deployments.apps", cart, *other_deployments)
+
+
+@pytest.mark.parametrize("deployment_count", [0, 300])
+def test_a_rollback_in_a_long_outage_is_found_in_a_cluster_of_any_size(
+    shop, served, calls, make_object, deployment_count
+):
+    old_progress = {"conditions": [{"type": "Progressing", "lastUpdateTime": YESTERDAY}]}
+    add_unreported_rollback(
+        shop,
+        make_object,
+        availability={"status": "False", "lastTransitionTime": YESTERDAY},
+        scale_down_writes=[{"time": "2026-03-02T11:50:00Z", "fieldsV1": {"f:spec": {"f:replicas": {}}}}],
+        other_deployments=[
+            make_object("Deployment", f"quiet-{number}", status=old_progress)
+            for number in range(deployment_count)
+        ],
+    )
+    lines = changes(calls, served, shop, minutes=60, what=["rollout"])
+    assert lines[1].startswith("2026-03-02T11:50:00Z Deployment shop/cart went back")
+
+
+@pytest.mark.parametrize(
+    ("status", "changed_at", "is_known", "may_be_recent"),
+    [
+        pytest.param("True", "2026-03-02T11:51:00Z", False, True, id="available again in the window"),
+        pytest.param("False", YESTERDAY, False, True, id="unavailable all along"),
+        pytest.param("True", "2026-03-02T06:00:00Z", False, False, id="available again before the window"),
+        pytest.param("True", YESTERDAY, True, False, id="available since the reported progress"),
+    ],
+)
+def test_a_dump_without_managed_fields_states_no_stale_time_of_a_rollback(
+    *, shop, served, calls, make_object, status, changed_at, is_known, may_be_recent
+):
+    availability = {"status": status, "lastTransitionTime": changed_at}
+    add_unreported_rollback(shop, make_object, availability=availability)
+    tools = calls(cluster=served(shop.replay()))
+    history = tools.call_tool("rollout_history", {"namespace": "shop", "name": "cart"})
+    assert ("rolled back to at" in history.text) == is_known
+    recent_changes = tools.call_tool("recent_changes", {"minutes": 60, "what": ["rollout"]})
+    assert ("when Deployment shop/cart went back" in recent_changes.text.split("\n")[0]) == may_be_recent
 
 
 def test_an_edit_tells_what_was_applied_before(

@@ -26,7 +26,7 @@ from interlock.core.clusters.revisions import (
 )
 from interlock.core.clusters.rules.kinds import pluralize_kind
 from interlock.core.errors import Forbidden, InterlockError, NotServed
-from interlock.core.evidence.gaps import report_error_gap
+from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.changes.edits import (
@@ -343,7 +343,7 @@ def _find_rollback_time(
             ),
             None,
         )
-        return find_rollback_time(deployment, [previous.holder]) if deployment else None
+        return _find_deployment_rollback_time(reader, deployment, previous) if deployment else None
     # StatefulSet pods are labelled with the revision's name, DaemonSet pods with its hash.
     hashes = (revision.holder.name, revision.holder.labels.get(_REVISION_HASH_LABEL, ""))
     pod_creation_times = (
@@ -356,6 +356,20 @@ def _find_rollback_time(
         (at for at in pod_creation_times if at and previous.created_at and at > previous.created_at),
         default=None,
     )
+
+
+def _find_deployment_rollback_time(
+    reader: ChangeReader, deployment: KubeObject, previous: Revision
+) -> datetime | None:
+    """Return the time. If it is unknown and may be in the reader's window, report that as a gap."""
+    if rolled_back_at := find_rollback_time(deployment, [previous.holder]):
+        return rolled_back_at
+    latest_time = get_last_rollout_activity(deployment)
+    if latest_time and reader.window_start and latest_time < reader.window_start:
+        return None
+    gap_text = f"when {deployment} went back to an earlier revision: its objects do not have that time"
+    reader.limits.append(report_gap("changes", "unknown_shape", gap_text))
+    return None
 
 
 def _format_template_differences(differences: Sequence[TextChange]) -> str:
