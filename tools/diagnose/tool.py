@@ -97,7 +97,7 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
 
 
 def _list_unconfirmed_arguments(args: DiagnoseArgs, diagnosis_context: DiagnosisContext) -> tuple[str, ...]:
-    """List a kind that the cluster does not serve, and a namespace that neither the cluster nor a log has.
+    """List a kind that the cluster does not serve, and each namespace that neither the cluster nor a log has.
 
     The report is not redacted yet, so a search in its text would confirm a guessed secret.
     """
@@ -105,13 +105,14 @@ def _list_unconfirmed_arguments(args: DiagnoseArgs, diagnosis_context: Diagnosis
     if cluster is None:
         return ()
     kinds = (args.kind,) if args.kind and not is_kind_served(cluster, args.kind) else ()
-    if diagnosis_context.pods or not args.namespace:
-        return kinds
-    if any(line.namespace == args.namespace for line in diagnosis_context.lines):
-        return kinds
-    if find_missing_namespace_error(cluster, args.namespace):
-        return (*kinds, args.namespace)
-    return kinds
+    seen_namespaces = {pod.workload.namespace for pod in diagnosis_context.pods}
+    seen_namespaces.update(line.namespace for line in diagnosis_context.lines)
+    missing_namespaces = (
+        namespace
+        for namespace in diagnosis_context.scope.namespaces
+        if namespace not in seen_namespaces and find_missing_namespace_error(cluster, namespace)
+    )
+    return (*kinds, *missing_namespaces)
 
 
 def _run_checks_and_comparison(diagnosis_context: DiagnosisContext, context: Context) -> CheckedDiagnosis:

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from tests.support.statement_checks import list_unsupported_values
 from tests.tools.diagnose.dump import Dump
 
 NS, POD = "store", "embedder-6d5f7c9b8-aaaaa"
@@ -53,3 +54,14 @@ def test_what_does_not_contradict_the_alert_leaves_it_standing(
 def test_a_second_firing_monitor_leaves_it_standing(diagnose: Any, tmp_path: Path) -> None:
     d = _quiet((9, IDLE), (1, IDLE)).monitor("embedder latency", "Alert")
     assert diagnose(d.write(tmp_path / "incident")).verdict["category"] != "healthy"
+
+
+@pytest.mark.parametrize(("namespace", "unsupported_values"), [("qzx-4711", ["qzx-4711"]), (NS, [])])
+def test_a_namespace_that_only_the_alert_names_is_no_evidence(
+    diagnose, tmp_path, namespace, unsupported_values
+):
+    dump = _quiet((9, IDLE))
+    dump.add("Namespace", "namespaces", NS, "", {})
+    dump.alert("DocumentsLow", namespace, "embedder", "embedder works on fewer documents than usual")
+    diagnosis = diagnose(dump.write(tmp_path / "incident"))
+    assert list_unsupported_values(f"The pods run in `{namespace}`.", diagnosis.report) == unsupported_values
