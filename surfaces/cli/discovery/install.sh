@@ -10,6 +10,22 @@ stop_with() { echo "error: $1" >&2; exit 2; }
 run_kubectl() { kubectl --context "$context" -n "$namespace" "$@"; }
 apply_object() { run_kubectl create "$@" --dry-run=client -o yaml | run_kubectl apply --server-side -f -; }
 
+# Helm would print its own help and succeed, and the script would go on without it.
+print_help_if_asked() {
+  for argument in "$@"; do
+    case $argument in
+      -h | --help | --help=*)
+        echo "usage: bash $0 [OPTION OF HELM UPGRADE...]"
+        echo "Installs or upgrades Interlock in the namespace $namespace of the context $context, with $values_file."
+        echo "example: bash $0 -f more-values.yaml"
+        echo "With --dry-run=client, it builds and installs nothing, but still stores the namespace and the secrets."
+        echo "manual: interlock manual start/install"
+        exit 0
+        ;;
+    esac
+  done
+}
+
 check_prerequisites() {
   for program in kubectl helm; do
     command -v "$program" > /dev/null || stop_with "$program is not installed"
@@ -188,6 +204,7 @@ run_doctor() {
   run_kubectl exec interlock-chat-0 -- interlock doctor
 }
 
+print_help_if_asked "$@"
 check_prerequisites
 check_certificate
 check_ca

@@ -292,6 +292,19 @@ def test_a_move_keeps_the_pilots_limit_and_leaves_no_revision_of_it(
         assert (refusal.returncode, f"leave out {argument}" in refusal.stderr) == (2, True)
 
 
+@pytest.mark.parametrize("option", ["--help", "-h"])
+def test_asking_for_help_starts_no_program(choices, tmp_path, option):
+    script = render_install_script(TEAM, choices, Path("values.yaml"), build_values(TEAM, choices))
+    (tmp_path / "install.sh").write_text(script)
+    command = [shutil.which("bash"), "install.sh", "--debug", option]
+    empty_path = {"PATH": str(tmp_path)}
+    result = subprocess.run(
+        command, cwd=tmp_path, env=empty_path, capture_output=True, text=True, check=False
+    )
+    assert (result.returncode, result.stderr) == (0, "")
+    assert result.stdout.startswith("usage: bash install.sh")
+
+
 def test_helm_waits_longer_than_a_pod_may_finish_its_questions(choices):
     script = render_install_script(TEAM, choices, Path("values.yaml"), build_values(TEAM, choices))
     [timeout_minutes] = set(re.findall(r"--timeout (\d+)m", script))
