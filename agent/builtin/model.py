@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Literal
 
 from interlock.agent.answers.offers import Command
 from interlock.agent.answers.parts import Part
-from interlock.agent.context.calls import Fact
+from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.comparison import EarlierComparison
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.evidence.good_news import GoodNews, conclude_good_news
+from interlock.core.text.wording import capitalize_sentence, shorten_with_ellipsis
 
 Verdict = Literal["yes", "no", "unknown"]
 Role = Literal["state", "cause", "since", "next", "quote", "aside", "harmless", "unknown"]
+_MAX_GAP_CHARS = 250
+"""A gap of this length fits into the brief, after the sentence that it qualifies."""
 
 
 @dataclass(frozen=True)
@@ -146,6 +150,15 @@ class Reply:
 def drop_none_statements(*statements: Statement | None) -> tuple[Statement, ...]:
     """Return the statements that are not None."""
     return tuple(statement for statement in statements if statement)
+
+
+def qualify_none_found(reply: Reply, call: CompletedCall) -> Reply:
+    """Add the read that `call` missed, if any, to a reply that says that nothing was found."""
+    news = conclude_good_news("none found", call.evidence.gaps if call.evidence else ())
+    if isinstance(news, GoodNews):
+        return reply
+    gap_text = shorten_with_ellipsis(news.gap.limit.rstrip("."), _MAX_GAP_CHARS)
+    return replace(reply, statements=(*reply.statements, Statement(f"{capitalize_sentence(gap_text)}.")))
 
 
 def build_cannot_tell_reply(

@@ -9,10 +9,14 @@ from typing import Any
 import pytest
 
 from interlock.agent.question.model import Question
-from interlock.agent.runtime import Runtime
+from interlock.agent.runtime import Runtime, open_runtime
+from interlock.core.clusters.revisions import REVISION_ANNOTATION, REVISION_HISTORY_ANNOTATION
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import ToolFinished, ToolStarted
+from interlock.core.settings import Settings
+from tests.fakes.small_cluster import SmallCluster, ago
+from tests.support.database.migrated import migrated
 
 pytestmark = pytest.mark.system
 
@@ -177,3 +181,40 @@ def test_every_question_and_model_call_is_on_record(opened: Open, answered: Foll
     calls = [record.body for record in runtime.audit.tail(100) if record.kind == "model.call"]
     assert {call["provider"] for call in calls} == {"built-in"}
     assert all(len(str(call["sha256_out"])) == 64 for call in calls)
+
+
+@pytest.mark.parametrize(
+    "question", ["what changed in books?", "what changed in namespace books in the last hour?"]
+)
+@pytest.mark.parametrize("has_unknown_rollback", [True, False])
+def test_no_change_is_reported_together_with_what_was_not_read(
+    tmp_path, answered, question, has_unknown_rollback
+):
+    cluster = SmallCluster()
+    cluster.add("Namespace", "namespaces", "books", "", {})
+    conditions = [
+        {"type": "Progressing", "reason": "NewReplicaSetAvailable", "lastUpdateTime": ago(9000)},
+        {
+            "type": "Available",
+            "status": "True",
+            "lastTransitionTime": ago(5 if has_unknown_rollback else 9000),
+        },
+    ]
+    deployment = {"spec": {"strategy": {"type": "Recreate"}}, "status": {"conditions": conditions}}
+    cluster.add("Deployment", "deployments", "ledger", "books", deployment, creationTimestamp=ago(9900))
+    owners = [{"kind": "Deployment", "name": "ledger", "controller": True}]
+    for number, earlier_numbers in (("2", ""), ("3", "1")):
+        annotations = {REVISION_ANNOTATION: number, REVISION_HISTORY_ANNOTATION: earlier_numbers}
+        metadata = {"annotations": annotations, "ownerReferences": owners, "creationTimestamp": ago(9000)}
+        cluster.add("ReplicaSet", "replicasets", f"ledger-{number}", "books", {}, **metadata)
+    with open_runtime(
+        Settings({}),
+        principal=Principal(id="local:ana"),
+        replay=cluster.write(tmp_path / "books"),
+        state_dir=migrated(tmp_path / "state"),
+        cache_dir=tmp_path / "cache",
+        environment={},
+    ) as runtime:
+        answer = answered(runtime.ask(question))
+    assert ("when Deployment books/ledger went back" in answer["brief"]) == has_unknown_rollback
+    assert bool(unverified(answer)) == has_unknown_rollback

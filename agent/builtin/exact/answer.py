@@ -10,7 +10,13 @@ from dataclasses import replace
 
 from interlock.agent.answers.parts import Table
 from interlock.agent.builtin.exact.plans import CHANGES, FACTS, QUERY, USES, Plan
-from interlock.agent.builtin.model import Reply, Section, Statement, build_cannot_tell_reply
+from interlock.agent.builtin.model import (
+    Reply,
+    Section,
+    Statement,
+    build_cannot_tell_reply,
+    qualify_none_found,
+)
 from interlock.agent.context.calls import CompletedCall, Fact, QuestionCalls
 from interlock.agent.context.names import parse_object_ref
 from interlock.core.clusters.objects import ObjectRef
@@ -56,6 +62,8 @@ def answer_exact_question(calls: QuestionCalls, plan: Plan) -> Reply | None:
             if measured_attributes
             else build_cannot_tell_reply(f"nothing says the {' or '.join(plan.wanted)} of {plan.name}")
         )
+    if plan.use.tool == CHANGES and completed_call.data.get_int("count") == 0:
+        return qualify_none_found(_build_reply_from_facts(facts), completed_call)
     table = _build_query_table(completed_call) if plan.use.tool == QUERY and not plan.wanted else None
     if table is None:
         return replace(_build_reply_from_facts(facts), subjects=_list_follow_up_objects(completed_call))

@@ -19,6 +19,7 @@ from interlock.agent.builtin.model import (
     Statement,
     build_cannot_tell_reply,
     drop_none_statements,
+    qualify_none_found,
 )
 from interlock.agent.builtin.situation import Sources, diagnose_objects, find_target_object
 from interlock.agent.context.calls import Fact
@@ -363,13 +364,14 @@ def _answer_namespace_or_cluster_changes(question: ParsedQuestion, reader: Reade
     report = call.parse_data(ChangesReport)
     harmed_subjects = report.harmed or []
     changes.sort(key=lambda cited_change: str(cited_change.change.subject) not in harmed_subjects)
-    return build_recent_changes_overview(
+    reply = build_recent_changes_overview(
         [reader.add_edited_value_facts(cited_change) for cited_change in changes],
         question.namespace or "the cluster",
         minutes,
         reader.now,
         call.build_fact(report.lines[0]),
     )
+    return reply if changes else qualify_none_found(reply, call)
 
 
 def _is_manual_change(cited_change: CitedChange) -> bool:
