@@ -190,7 +190,7 @@ def test_a_dump_without_managed_fields_states_no_stale_time_of_a_rollback(
     add_unreported_rollback(shop, make_object, availability=availability)
     tools = calls(cluster=served(shop.replay()))
     history = tools.call_tool("rollout_history", {"namespace": "shop", "name": "cart"})
-    assert ("rolled back to at" in history.text) == is_known
+    assert f"rolled back to at {YESTERDAY if is_known else 'an unknown time'}" in history.text
     recent_changes = tools.call_tool("recent_changes", {"minutes": 60, "what": ["rollout"]})
     assert ("when Deployment shop/cart went back" in recent_changes.text.split("\n")[0]) == may_be_recent
 

@@ -183,8 +183,8 @@ def _iter_revision_summary_lines(revision: JsonView) -> Iterator[str]:
     if revision.get_text("change-cause"):
         yield f"change-cause: {' '.join(revision.get_text('change-cause').split())}"
     if revision.get_text("earlier"):
-        time_suffix = f" at {revision.get_text('rolled_back')}" if revision.get_text("rolled_back") else ""
-        yield f"was revision {revision.get_text('earlier')} before, so it was rolled back to{time_suffix}"
+        time_text = revision.get_text("rolled_back") or "an unknown time"
+        yield f"was revision {revision.get_text('earlier')} before, so it was rolled back to at {time_text}"
 
 
 def _iter_revision_diff_lines(previous: JsonView | None, revision: JsonView) -> Iterator[str]:
