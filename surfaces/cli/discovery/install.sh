@@ -14,7 +14,7 @@ apply_object() { run_kubectl create "$@" --dry-run=client -o yaml | run_kubectl 
 print_help_if_asked() {
   for argument in "$@"; do
     case $argument in
-      -h | --help | --help=*)
+      -h* | --help | --help=*)
         echo "usage: bash $0 [OPTION OF HELM UPGRADE...]"
         echo "Installs or upgrades Interlock in the namespace $namespace of the context $context, with $values_file."
         echo "example: bash $0 -f more-values.yaml"

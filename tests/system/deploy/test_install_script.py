@@ -292,7 +292,7 @@ def test_a_move_keeps_the_pilots_limit_and_leaves_no_revision_of_it(
         assert (refusal.returncode, f"leave out {argument}" in refusal.stderr) == (2, True)
 
 
-@pytest.mark.parametrize("option", ["--help", "-h"])
+@pytest.mark.parametrize("option", ["--help", "-h", "-hf"])
 def test_asking_for_help_starts_no_program(choices, tmp_path, option):
     script = render_install_script(TEAM, choices, Path("values.yaml"), build_values(TEAM, choices))
     (tmp_path / "install.sh").write_text(script)
