@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from importlib import import_module
 from pathlib import Path
+from typing import get_origin
 
 import pytest
 
@@ -28,7 +29,10 @@ def broken(release: str) -> Iterator[str]:
         if f"{module}:{name}" not in today:
             with warnings.catch_warnings():
                 warnings.simplefilter("ignore", DeprecationWarning)
-                today.update(signatures(f"{module}:{name}", getattr(import_module(module), name)))
+                value = getattr(import_module(module), name)
+                if get_origin(value):
+                    continue  # Whether a type alias has a signature depends on the version of Python.
+                today.update(signatures(f"{module}:{name}", value))
         if key not in today:
             yield f"{key} is gone"
         elif (release, key) not in TWO_CALLS:
