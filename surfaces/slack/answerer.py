@@ -52,7 +52,7 @@ from interlock.surfaces.slack.blocks import (
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.charts import build_chart_blocks
 from interlock.surfaces.slack.content import Piece, parse_message_time
-from interlock.surfaces.slack.deliveries import STOP_KIND, VIA_ALERT, VIA_REPLY
+from interlock.surfaces.slack.deliveries import APP_MESSAGE_KIND, STOP_KIND, VIA_ALERT, VIA_REPLY
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.drafts import build_model_answer_message
@@ -157,10 +157,25 @@ class Answerer:
         question = ThreadQuestion.from_delivery(delivery)
         if question.via == VIA_ALERT:
             self._triage_alert_post(question)
+        elif delivery.kind == APP_MESSAGE_KIND:
+            self._refuse_app_message(question, str(delivery.body["bot_id"]))
         elif delivery.body.get("edits") and delivery.kind != STOP_KIND:
             self._answer_edit(delivery, question)
         else:
             self._answer_message(delivery, question)
+
+    def _refuse_app_message(self, message: ThreadQuestion, bot_id: str) -> None:
+        """An app that has a person's token can write without that person, so it cannot ask for them."""
+        _log.warning(
+            "a message of the app %s in %s is ignored: only people may ask", bot_id, message.thread.channel
+        )
+        if message.user and not self._people.accounts.get_account(message.user).get_bool("is_bot"):
+            denial = PolicyDenied(
+                "I ignored your message: an app sent it in your name, so I cannot tell that you wrote it",
+                rule="no-bots",
+                hint="write it in Slack itself",
+            )
+            self._audit_and_send_refusal(message, denial)
 
     def _answer_edit(self, delivery: Delivery, edit: ThreadQuestion) -> None:
         if self._interruptions.queue_added_mention(delivery) or not self._should_answer_edit(edit):

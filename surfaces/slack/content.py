@@ -179,7 +179,8 @@ def _build_file_piece(file: JsonView, author: str) -> Piece:
         is_file=True,
         file_name=file.get_text("name"),
         is_picture=is_picture,
-        url=file.get_text("url_private"),
+        # For a PDF, `url_private` redirects to a viewer.
+        url=file.get_text("url_private_download") or file.get_text("url_private"),
         size=file.get_int("size") or 0,
     )
 

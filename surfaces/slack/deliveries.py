@@ -29,6 +29,8 @@ from interlock.surfaces.slack.markup import UserMessage, parse_user_message
 QUESTION_KIND = unread_messages.QUESTION_KIND
 STOP_KIND = unread_messages.STOP_KIND
 PRESS_KIND = "slack.press"
+APP_MESSAGE_KIND = "slack.app_message"
+"""A message that another app sent to the bot. It has no text, and it asks, stops and holds nothing."""
 AGAIN_ACTION = "request_again"
 RELEASE_ACTION = "release_hold"
 OFFER_ACTION_PREFIX, UNDO_ACTION = "offer_", "undo"
@@ -87,11 +89,9 @@ def parse_slack_payload(
         event = payload_view.get_child("event")
         if event.get_text("subtype") == "message_changed":
             return _parse_message_change(event, bot_user_id, redact)
-        return (
-            _parse_app_post(payload_view, bot_user_id, redact, triaged_apps or {})
-            if is_posted_by_app(event)
-            else _parse_user_message_event(event, bot_user_id, redact)
-        )
+        if is_posted_by_app(event):
+            return _parse_app_post(payload_view, bot_user_id, redact, triaged_apps or {})
+        return _parse_user_message_event(event, bot_user_id, redact)
     if payload_view.get_text("type") == "block_actions":
         return _parse_button_press(payload_view, redact)
     if (
@@ -169,9 +169,7 @@ def _build_typed_delivery(key: str, body: Mapping[str, JsonValue], lane: str = "
 def _parse_app_post(
     payload: JsonView, bot_user_id: str, redact: Callable[[str], str], triaged_apps: TriagedApps
 ) -> NewDelivery | None:
-    """Convert another app's top-level post to a delivery, if the channel is configured to triage that app's
-    posts.
-    """
+    """Convert another app's post to a delivery, if the channel triages it or if it addresses the bot."""
     post = payload.get_child("event")
     channel, app = post.get_text("channel"), post.get_text("app_id") or post.get_text("bot_profile", "app_id")
     app_names = {
@@ -182,13 +180,11 @@ def _parse_app_post(
         post.get_text("bot_profile", "name"),
     } - {""}
     is_own_post = post.get_text("user") == bot_user_id or (app and app == payload.get_text("api_app_id"))
-    is_new = post.get_text("type") == "message" and post.get_text("subtype") in _APP_SUBTYPES
-    if (
-        is_own_post
-        or not is_new
-        or post.get_text("thread_ts")
-        or app_names.isdisjoint(triaged_apps.get(channel, ()))
-    ):
+    if is_own_post:
+        return None
+    if post.get_text("thread_ts") or app_names.isdisjoint(triaged_apps.get(channel, ())):
+        return _parse_app_message(post, bot_user_id)
+    if post.get_text("type") != "message" or post.get_text("subtype") not in _APP_SUBTYPES:
         return None
     body = _build_question_body(
         channel,
@@ -200,6 +196,16 @@ def _parse_app_post(
     )
     key = format_alert_post_key(channel, post.get_text("ts"))
     return NewDelivery(key, QUESTION_KIND, body, _ALERTS_LANE, head_start=_ALERT_HEAD_START)
+
+
+def _parse_app_message(post: JsonView, bot_user_id: str) -> NewDelivery | None:
+    is_mention = post.get_text("type") == "app_mention" or f"<@{bot_user_id}" in post.get_text("text")
+    if not is_mention and post.get_text("channel_type") != "im":
+        return None
+    channel = post.get_text("channel")
+    body = _build_question_body(channel, post, post.get_text("user"), text="", via="app", attachments=[])
+    body["bot_id"] = post.get_text("bot_id")
+    return NewDelivery(f"slack:{channel}:{post.get_text('ts')}:app", APP_MESSAGE_KIND, body)
 
 
 def _parse_triage_shortcut(payload: JsonView, redact: Callable[[str], str]) -> NewDelivery:

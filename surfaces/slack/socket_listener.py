@@ -2,8 +2,8 @@
 
 Guarantee: acknowledging an event never waits for work on answers. Python runs one thread of a process at a
 time, and answers can keep it busy for longer than the three seconds that Slack allows. So a separate process
-holds the connection and writes to the same inbox. It gets its settings on standard input, so that no token
-appears in an argument or in the environment.
+holds the connection and writes to the same inbox. It gets its settings on standard input, so that no Slack
+token appears in an argument or in the environment.
 """
 
 from __future__ import annotations
@@ -30,6 +30,15 @@ _PROXY_VARIABLES = tuple(
     for lowercase_name in ("https_proxy", "http_proxy", "no_proxy")
     for name in (lowercase_name, lowercase_name.upper())
 )
+_CONNECTION_VARIABLE_PREFIXES = (
+    *_PROXY_VARIABLES,
+    "PG",
+    "AWS_",
+    "AZURE_",
+    "INTERLOCK_CA_FILE",
+    "REQUESTS_CA_BUNDLE",
+)
+"""The subprocess logs in to the database as the service does. libpq and the clouds' logins read these."""
 _log = logging.getLogger("interlock.chat")
 
 
@@ -81,10 +90,14 @@ class SocketListener:
         self._thread.join()
 
     def _supervise_subprocess(self) -> None:
-        proxies = {name: os.environ[name] for name in _PROXY_VARIABLES if name in os.environ}
+        variables = {
+            name: value
+            for name, value in os.environ.items()
+            if name.startswith(_CONNECTION_VARIABLE_PREFIXES)
+        }
         while not self._shutdown_requested.is_set():
             try:
-                with talk([sys.executable, "-m", _SOCKET_MODE_MODULE], environment=proxies) as process:
+                with talk([sys.executable, "-m", _SOCKET_MODE_MODULE], environment=variables) as process:
                     self._process = process
                     self._communicate_with_subprocess(process)
                     self._process = None

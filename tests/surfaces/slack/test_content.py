@@ -29,3 +29,14 @@ SECTION = {"type": "section", "text": TEXT}
 def test_the_text_inside_a_block_is_read(block):
     (piece,) = extract_message_pieces(JsonView({"bot_id": "B1", "blocks": [block]}), "alert")
     assert "errors: 94" in piece.text
+
+
+def test_a_file_is_fetched_from_its_download_address_because_the_other_may_redirect() -> None:
+    file = {
+        "name": "a.pdf",
+        "mimetype": "application/pdf",
+        "url_private": "/a.pdf",
+        "url_private_download": "/download/a.pdf",
+    }
+    (piece,) = extract_message_pieces(JsonView({"files": [dict(file)]}), "message")
+    assert piece.url == "/download/a.pdf"
