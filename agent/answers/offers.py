@@ -60,6 +60,8 @@ class Offer(StrictModel):
     symptom: str = ""
     subjects: tuple[str, ...] = ()
     measured: MeasuredSymptom | None = Field(default=None, exclude_if=lambda measured: measured is None)
+    is_fix: bool | None = Field(default=None, exclude_if=lambda is_fix: is_fix is None)
+    """Whether the change is meant to end a fault. None if nobody has said so."""
 
 
 _OFFER_LIST_ADAPTER: TypeAdapter[list[Offer]] = defer_type_adapter(list[Offer])

@@ -37,6 +37,7 @@ from interlock.tools.tool import Args, Context
 from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
 
 FIX_TOOL_NAME = "offer_fix"
+IS_FIX_DESCRIPTION = "always say: true if it should end a present fault, false for planned work or an undo"
 _DRAFT_HINT = "make the edit with iac_draft, and call offer_fix without steps"
 _REVERT_HINT = "with iac_draft, revert the commit or make the edit; then call offer_fix without steps"
 _NO_FORGE_HINT = "no pull request can be opened here: say what a person has to change in Git"
@@ -62,6 +63,7 @@ class FixArgs(Args):
     )
     cluster: str = Field("", description="required if there are several")
     runbook: str = Field("", max_length=400, description="the shown path of the page that the fix follows")
+    is_fix: bool | None = Field(None, description=IS_FIX_DESCRIPTION)
 
 
 @cache
@@ -110,6 +112,7 @@ class FixReport(ToolData):
     warnings: tuple[str, ...] = ()
     measured: MeasuredSymptom | None = None
     runbook: str = ""
+    is_fix: bool | None = None
 
     def describe_symptom(self) -> str:
         if self.measured is None:
@@ -142,7 +145,8 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         report = self._check_steps(args.steps, cluster, context) if args.steps else FixReport()
         measured = measure_baseline(args.symptom, cluster, context.call_tool) if args.symptom else None
         runbook = resolve_followed_page(args.runbook, context) if args.runbook else ""
-        report = report.model_copy(update={"reason": args.reason, "measured": measured, "runbook": runbook})
+        purpose = {"reason": args.reason, "measured": measured, "runbook": runbook, "is_fix": args.is_fix}
+        report = report.model_copy(update=purpose)
         for repeated_part in (report.args, args.symptom.model_dump(mode="json") if args.symptom else None):
             if context.redact_value(repeated_part) != repeated_part:
                 is_in_task = report.action == "run-task" and repeated_part is report.args
@@ -255,6 +259,7 @@ def build_checked_offers(evidence_list: EvidenceList, draft_offers: list[Offer])
         purpose = {
             "reason": reason,
             "measured": report.measured,
+            "is_fix": report.is_fix,
             "evidence": (*offers[0].evidence, display_id),
         }
         offers[0] = offers[0].model_copy(update=purpose)

@@ -36,6 +36,7 @@ from interlock.agent.question.speakers import is_service_id
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
+from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
@@ -114,6 +115,8 @@ def request_offered_change(
         participant_ids = tuple(sorted(author_ids | wishing_ids))
     elif client.can_bystanders_approve():  # A later question cannot have shaped the offer.
         participant_ids = ThreadStore(runtime.store, SystemClock()).list_speakers_until(turn)
+    if offer.is_fix is None and read_stored_question(turn).alert:  # A triage's offer should end its alert.
+        offer = offer.model_copy(update={"is_fix": True})
     offered_at = parse_time(turn.at)
     earlier_offers = (entry for entry in record.iter_current_offers() if entry[1] < offered_at)
     symptom = find_offered_symptom(offer, chain([(offer, offered_at)], earlier_offers))
@@ -131,21 +134,36 @@ def request_offered_change(
 
 
 def find_offered_symptom(
-    request: Offer, offers: Iterable[tuple[Offer, datetime]], *, is_fix: bool = False
+    request: Offer, offers: Iterable[tuple[Offer, datetime]], *, accepts_any_object: bool = False
 ) -> SymptomToEnd | None:
-    """Return the symptom of the first offer for the same object. With `is_fix`, any offer of the cluster may follow."""
+    """Return the symptom that a request should end. It is empty for no fix, and None for a fix that names none.
+
+    A fix takes the symptom of the first offer for its object. A request that states no purpose has that of
+    the first offer with its action and object.
+    """
+    is_fix = request.is_fix
     targets = list_request_targets(request.action, request.args)
     other_symptom = None
     for offer, offered_at in offers:
+        if _get_cluster(offer) != _get_cluster(request):
+            continue
         symptom = SymptomToEnd(
             kind=offer.symptom, subjects=offer.subjects, measured=offer.measured, seen_at=offered_at
         )
-        if not symptom.is_checkable or _get_cluster(offer) != _get_cluster(request):
-            continue
-        if offer.args == request.args or targets & list_request_targets(offer.action, offer.args):
-            return symptom
-        other_symptom = other_symptom or symptom
-    return other_symptom if is_fix else None
+        shares_object = offer.args == request.args or targets & list_request_targets(offer.action, offer.args)
+        if is_fix is None and shares_object and _list_actions(request) <= _list_actions(offer):
+            is_fix = symptom.is_checkable or offer.is_fix
+        if is_fix and symptom.is_checkable:
+            if shares_object:
+                return symptom
+            other_symptom = other_symptom or symptom
+    if not is_fix:
+        return SymptomToEnd()
+    return other_symptom if accepts_any_object else None
+
+
+def _list_actions(offer: Offer) -> set[str]:
+    return {unwrap_pull_request_action(*step)[0] for step in list_request_steps(offer.action, offer.args)}
 
 
 def submit_request(

@@ -24,7 +24,7 @@ from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import Offer
 from interlock.agent.incidents.record import load_incident_record
 from interlock.agent.offers.drafts import DRAFT_ACTION
-from interlock.agent.offers.fix_tool import build_checked_offers
+from interlock.agent.offers.fix_tool import IS_FIX_DESCRIPTION, build_checked_offers
 from interlock.agent.offers.requests import Submission, find_offered_symptom, submit_request
 from interlock.agent.turn.earlier_attempts import EarlierAttempts
 from interlock.approvals.framework.context import ActionContext
@@ -101,7 +101,7 @@ class ChangeRequester:
     ) -> Submission:
         """Request a change. `runbook` is the page that names the action, if there is one.
 
-        `is_fix` says whether it should end an offered fix's symptom. By default it should, if it has the same object.
+        `is_fix` says whether it should end a fault. By default it should, if it was offered as a fix.
 
         Raises PolicyDenied if the question has reached its limit of changes or the policy denies the request.
         Raises BadInput for an unknown action or unknown arguments. Raises StoreFailed, and requests nothing,
@@ -117,13 +117,13 @@ class ChangeRequester:
         if action == "pull-request":  # Every reader of the repository would see these texts.
             args = {name: value for name, value in args.items() if name not in ("cause", "evidence")}
         reason = f"[written by {self.author}]{f' [named by {runbook}]' if runbook else ''} {reason}"
-        request = Offer(label="", action=action, args=args, reason=reason)
+        request = Offer(label="", action=action, args=args, reason=reason, is_fix=is_fix)
         with self.earlier_attempts.lock:
             self.adopt_earlier_changes()
             if self.earlier_attempts.changes:
                 return _select_earlier_submission(self.earlier_attempts.changes, request)
             try:
-                submission = self._submit_new_request(request, is_fix=is_fix)
+                submission = self._submit_new_request(request)
             except InterlockError as error:
                 if not isinstance(error, StoreFailed):  # Otherwise, another attempt may have taken the id.
                     self.earlier_attempts.pass_own_request()
@@ -141,7 +141,7 @@ class ChangeRequester:
             self.notices = (refusal,)
             raise PolicyDenied(refusal, rule="token-scope", hint="use a token with that scope")
 
-    def _submit_new_request(self, request: Offer, *, is_fix: bool | None) -> Submission:
+    def _submit_new_request(self, request: Offer) -> Submission:
         if len(self.requested_changes) >= MAX_CHANGES_PER_QUESTION:
             raise PolicyDenied(
                 f"a question asks for {MAX_CHANGES_PER_QUESTION} changes at most",
@@ -152,11 +152,9 @@ class ChangeRequester:
         else:
             speakers = self.threads.list_speakers(self.conversation)
         record = load_incident_record(self.runtime, self.principal, self.conversation)
-        symptom = None
-        if is_fix is not False:
-            new_offers = [(offer, SystemClock().now()) for offer in build_checked_offers(self.evidence, [])]
-            offers = chain(new_offers, record.iter_current_offers())
-            symptom = find_offered_symptom(request, offers, is_fix=bool(is_fix))
+        new_offers = [(offer, SystemClock().now()) for offer in build_checked_offers(self.evidence, [])]
+        offers = chain(new_offers, record.iter_current_offers())
+        symptom = find_offered_symptom(request, offers, accepts_any_object=bool(request.is_fix))
         submission = submit_request(
             self.runtime,
             record,
@@ -261,7 +259,7 @@ class RequestArgs(Args):
         max_length=400,
         description="only a page whose front matter names this action; name any other in `reason`",
     )
-    is_fix: bool | None = Field(None, description="whether it should end the symptom of an offered fix")
+    is_fix: bool | None = Field(None, description=IS_FIX_DESCRIPTION)
 
     @model_validator(mode="before")
     @classmethod
