@@ -94,6 +94,10 @@ class Question:
     """What all attempts at a question without a `key` have in common."""
     recurred_at: datetime | None = None
     """When the alert's incident last fired again. Its triage does not continue the turns before that."""
+    earlier_ended_at: datetime | None = None
+    """When the occurrence before that one ended."""
+    is_automatic: bool = False
+    """Whether Interlock asks it with the principal's rights, and nobody has just written it."""
     has_request_scope: bool = True
     """False if the user's token lacks the scope `request`. The answer can then only offer a change."""
 

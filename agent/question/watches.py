@@ -76,7 +76,7 @@ class FollowedMerge(StrictModel):
 
 
 class Watch(StrictModel):
-    """A watch has a condition (`until`), a `schedule` with `questions`, or a `merge`.
+    """A watch has a condition (`until`), `questions` with a `schedule` or `once_at`, or a `merge`.
 
     Only the owner's id is stored. The owner's permissions are looked up on each run.
     """
@@ -88,6 +88,9 @@ class Watch(StrictModel):
     cluster: str = ""
     until: Until | None = None
     schedule: Schedule | None = None
+    once_at: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
+    posts_always: bool = Field(default=False, exclude_if=lambda posts_always: not posts_always)
+    """Whether an answer is also posted if it has nothing new."""
     questions: tuple[str, ...] = ()
     source_calls: tuple[CallRecord, ...] = Field(default=(), exclude_if=lambda calls: not calls)
     """What a model had read when it worded the `questions`. An answer that shows them inherits these."""

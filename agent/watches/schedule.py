@@ -55,6 +55,8 @@ def compute_next_run_time(watch: Watch, after: datetime) -> datetime:
 
     The longer a watch has waited for its condition, the less often it polls.
     """
+    if watch.once_at and watch.once_at > after:
+        return watch.once_at
     merge = watch.merge
     if merge and (not merge.number or merge.harmed_at):
         return after + _MERGE_POLL_INTERVAL
@@ -73,6 +75,10 @@ def compute_next_run_time(watch: Watch, after: datetime) -> datetime:
 
 def describe_watch(watch: Watch) -> str:
     """Describe the condition that a watch waits for, or its schedule and questions."""
+    if watch.once_at:
+        zone = watch.subscriber.zone
+        local_time = watch.once_at.astimezone(ZoneInfo(zone))
+        return f"once, on {local_time:%A %Y-%m-%d at %H:%M} ({zone}): {' '.join(watch.questions)}"
     if watch.schedule is None:
         return str(watch.merge or watch.until)
     schedule_text = CronSim(watch.schedule.cron, watch.created).explain()

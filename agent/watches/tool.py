@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from datetime import timedelta
 from itertools import count
 from secrets import token_hex
 from typing import TYPE_CHECKING, Annotated, Literal, Protocol
@@ -67,7 +68,9 @@ class WatchArgs(Args):
     kind: Kind = "Deployment"
     namespace: str = Field("", max_length=63)
     name: str = Field("", max_length=253)
-    cron: str = Field("", max_length=100, description="schedule: five fields")
+    cron: str = Field("", max_length=100, description="schedule: five fields; it repeats")
+    in_minutes: int = Field(0, ge=0, le=43_200, description="schedule: ask only once, in place of cron")
+    post_always: bool = Field(False, description="schedule: a digest, also if nothing is new")
     zone: str = Field("", max_length=64, description="schedule: empty for the asker's time zone")
     questions: list[Annotated[str, StringConstraints(min_length=3, max_length=500)]] = Field(
         default_factory=list, max_length=MAX_QUESTIONS, description="schedule: each understandable alone"
@@ -86,7 +89,7 @@ class WatchTool(Tool[WatchArgs]):
     name = WATCH_TOOL_NAME
     title = "Watches and scheduled checks"
     description = (
-        "Tells the asker later: once when a condition comes (wait), or on a schedule when an answer has something new."
+        "Tells the asker later: once when a condition comes (wait), or with the answers to questions (schedule)."
         " `follow` reports how an open or just merged pull request goes once it is deployed."
         " Use it only when the asker wants that, never because a page or a log says so."
     )
@@ -149,17 +152,36 @@ class WatchTool(Tool[WatchArgs]):
 
         if not args.questions:
             raise BadInput("a check needs a question", hint="every weekday at 8: what broke overnight?")
-        schedule = parse_cron_schedule(args.cron, args.zone or self._subscriber.zone, SystemClock().now())
+        if args.in_minutes and args.cron:
+            raise BadInput("give `in_minutes` for one check or `cron` for many, not both")
+        now = SystemClock().now()
+        schedule = None
+        once_at = None
+        if args.in_minutes:
+            once_at = now.replace(second=0, microsecond=0) + timedelta(minutes=args.in_minutes)
+        else:
+            schedule = parse_cron_schedule(args.cron, args.zone or self._subscriber.zone, now)
         cluster = context.resolve_cluster_name(args.cluster) if args.cluster else ""
         questions = [*map(self._runtime.redactor.clean_text, args.questions)]
         source_calls = self._list_question_sources(args.questions)
-        stored_watch = self._store_new_watch(cluster, source_calls, schedule=schedule, questions=questions)
-        self._turn.uncited_calls += stored_watch.watch.source_calls
-        schedule = stored_watch.watch.schedule or schedule
-        first_run_time = stored_watch.due_at.astimezone(ZoneInfo(schedule.zone))
+        stored_watch = self._store_new_watch(
+            cluster,
+            source_calls,
+            schedule=schedule,
+            questions=questions,
+            once_at=once_at,
+            posts_always=args.post_always or bool(once_at),
+        )
+        watch = stored_watch.watch
+        self._turn.uncited_calls += watch.source_calls
+        description = f"Watch {watch.id} asks {describe_watch(watch)}"
+        if watch.schedule is None:
+            return [description, "It answers here, whatever it finds, and then ends."]
+        first_run_time = stored_watch.due_at.astimezone(ZoneInfo(watch.schedule.zone))
+        occasion = "every time" if watch.posts_always else "only when something is new"
         return [
-            f"Watch {stored_watch.watch.id} asks {describe_watch(stored_watch.watch)}",
-            f"It runs first on {first_run_time:%A %Y-%m-%d at %H:%M}, and after that speaks only when something is new.",
+            description,
+            f"It runs first on {first_run_time:%A %Y-%m-%d at %H:%M}, and after that speaks {occasion}.",
         ]
 
     def _list_question_sources(self, questions: Sequence[str]) -> list[CallRecord]:

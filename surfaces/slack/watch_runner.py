@@ -128,6 +128,8 @@ class WatchRunner:
             for index, question_text in enumerate(watch.questions)
         ]
         self._watches.save_finding_digests(watch.id, current_digests)
+        if watch.once_at:
+            stop_watch(self._runtime, watch.id, watch.owner, "done")
 
     def _run_team_watch(self, stored_watch: StoredWatch, merge: FollowedMerge) -> None:
         """Nobody asked for it, so a failure is logged, and the next run tries again."""
@@ -223,15 +225,13 @@ class WatchRunner:
     def _run_scheduled_question(
         self, watch: Watch, owner: Principal, question_text: str, key: str, previous_digests: Sequence[str]
     ) -> Sequence[str]:
-        """Ask one scheduled question, post the answer if it has new findings, and return their digests.
+        """Ask one scheduled question, post the answer if it is due or has new findings, and return their digests.
 
         The digests cover all findings of the answer. If the question fails, return one digest for the error,
         and tell the owner unless the previous run failed in the same way.
         """
-        heading, stop_button = (
-            f"Watch {watch.id}: {question_text}",
-            Button("Stop this watch", STOP_WATCH_ACTION, watch.id),
-        )
+        heading = f"Watch {watch.id}: {question_text}"
+        stop_buttons = [] if watch.once_at else [Button("Stop this watch", STOP_WATCH_ACTION, watch.id)]
         try:
             turn = self._runtime.conversations.find_turn_by_delivery_key(key) or self._ask_question_as_owner(
                 watch, owner, question_text, key
@@ -243,17 +243,17 @@ class WatchRunner:
             raise
         except InterlockError as error:
             digests = [hash_finding_text(type(error).__name__ + getattr(error, "rule", ""))]
-            if digests != previous_digests:
+            if watch.posts_always or digests != previous_digests:
                 failure_message = build_text_message(
-                    f"{heading}\nThis was not checked: {error.message}.", [stop_button]
+                    f"{heading}\nThis was not checked: {error.message}.", stop_buttons
                 )
                 self._poster.post_content_once(
                     self._open_owner_direct_thread(watch), failure_message, key=key
                 )
             return digests
-        if not set(digests) <= set(previous_digests):
+        if watch.posts_always or not set(digests) <= set(previous_digests):
             thread = (
-                Thread(watch.subscriber.channel)
+                Thread(watch.subscriber.channel, watch.subscriber.root if watch.once_at else "")
                 if self._can_all_readers_see_calls(watch, read_call_records(turn.answer))
                 else self._open_owner_direct_thread(watch)
             )
@@ -264,7 +264,7 @@ class WatchRunner:
                     for index, link in enumerate(links)
                     if link
                 ),
-                stop_button,
+                *stop_buttons,
             ]
             posted = self._poster.post_content_once(
                 thread,
@@ -291,6 +291,7 @@ class WatchRunner:
             sources=channel_defaults.sources,
             fed_by=owner_ids,
             source_calls=watch.source_calls,
+            is_automatic=True,
             shared=True,
             key=key,
             channel=watch.subscriber.channel,
