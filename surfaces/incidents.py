@@ -87,7 +87,10 @@ def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> st
     time_text = f"{event.at:%H:%M} UTC"
     if event.kind == "resolved":
         time_text = f"{incident.ended_at or event.at:%H:%M} UTC"
-        duration = format_short_age(incident.ended_at or event.at, incident.began_at)
+        occurrence = replace(
+            incident, events=tuple(other for other in incident.events if other.at <= event.at)
+        )
+        duration = format_short_age(incident.ended_at or event.at, occurrence.present_began_at)
         # The first message names the fix, and is edited when the verdict comes.
         return f"Resolved at {time_text}, {duration} after it began."
     return f"Firing again since {time_text}."
@@ -101,11 +104,11 @@ def format_incident_headline(incident: Incident) -> str:
     if incident.state == "resolved":
         severity = _format_severity_suffix(incident.severity)
         ended_at = incident.ended_at or incident.joined_at
-        return f"Resolved: {_truncate_to_one_line(incident.title, 120)}{severity}, {_format_time_range(incident.began_at, ended_at)}"
+        return f"Resolved: {_truncate_to_one_line(incident.title, 120)}{severity}, {_format_time_range(incident.present_began_at, ended_at)}"
     incident = _retitle_after_firing_alerts(incident)
     title = _truncate_to_one_line(incident.title, 120)
     severity = _format_severity_suffix(incident.severity)
-    start_time = _format_utc_time(incident.began_at, incident.opened_at)
+    start_time = _format_utc_time(incident.present_began_at, incident.opened_at)
     return f"Firing: {title}{severity} since {start_time}{_format_other_alerts_suffix(incident)}"
 
 

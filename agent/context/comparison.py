@@ -64,6 +64,14 @@ class SubjectComparison:
     namespace: str
     name: str = ""
     stated_onset: datetime | None = None
+    earlier_ended_at: datetime | None = None
+
+    @property
+    def onset(self) -> datetime | None:
+        """The start of this fault. What was measured before an earlier occurrence ended belongs to that one."""
+        onset = self.report.onset
+        is_earlier = onset and self.earlier_ended_at and onset <= self.earlier_ended_at
+        return self.stated_onset if is_earlier else onset
 
     @property
     def comparison(self) -> CompletedCall:
@@ -72,7 +80,7 @@ class SubjectComparison:
 
     @property
     def dependencies(self) -> CompletedCall:
-        at = format_time(self.report.onset) if self.report.onset else ""
+        at = format_time(self.onset) if self.onset else ""
         return self.reader.calls.call_tool("dependencies", namespace=self.namespace, name=self.name, at=at)
 
     @property
@@ -89,7 +97,7 @@ class SubjectComparison:
         The onset can be the last line of work that stopped, which is earlier than what stopped it.
         """
         difference = self.report.find_strongest_difference()
-        start_times = (self.report.onset, difference.at if difference else None)
+        start_times = (self.onset, difference.at if difference else None)
         return any(moment <= start_time for start_time in start_times if start_time)
 
     def find_suspect(self) -> Activity | None:

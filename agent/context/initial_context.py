@@ -194,7 +194,11 @@ class _InitialContextReader:
             name = names[0] if len(names) == 1 else ""
             comparisons.append(
                 SubjectComparison(
-                    self.reader, namespace, name, stated_onset and min(stated_onset, self.reader.now)
+                    self.reader,
+                    namespace,
+                    name,
+                    stated_onset and min(stated_onset, self.reader.now),
+                    earlier_ended_at=JsonView(dict(self.alert or {})).get_time("earlier_ended_at"),
                 )
             )
         return comparisons

@@ -49,6 +49,7 @@ def investigate_again(runtime: RecoveryServices, requester: Principal, change: C
         shared=True,
         key=key,
         can_request_changes=False,
+        is_automatic=True,
     )
     with suppress(Forbidden, PolicyDenied):
         for _ in runtime.ask(question):

@@ -144,6 +144,30 @@ class Incident:
         return [event for event in self.events if recurred_at is None or event.at >= recurred_at]
 
     @property
+    def earlier_ended_at(self) -> datetime | None:
+        """When the occurrence before the present one ended, if there is one."""
+        ended_at = None
+        earlier_ended_at = None
+        for event in self.events:
+            if event.kind == "resolved":
+                ended_at = event.at
+            elif event.kind == "again":
+                earlier_ended_at = ended_at
+        return earlier_ended_at
+
+    @property
+    def present_alerts(self) -> list[IncidentAlert]:
+        """The alerts that joined since the earlier occurrence ended."""
+        ended_at = self.earlier_ended_at
+        return [alert for alert in self.alerts if ended_at is None or alert.joined_at > ended_at]
+
+    @property
+    def present_began_at(self) -> datetime:
+        """The start of the present occurrence."""
+        start_times = (alert.starts_at for alert in self.present_alerts)
+        return min(start_times, default=self.recurred_at or self.opened_at)
+
+    @property
     def began_at(self) -> datetime:
         """The start time of the first alert.
 

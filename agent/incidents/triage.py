@@ -233,6 +233,8 @@ class IncidentTriage:
             alert=combine_incident_alerts(incident, self._list_newly_named_alerts(incident)),
             source_calls=tuple(compact_call_records(read_call_records(earlier_answer))),
             recurred_at=incident.recurred_at,
+            earlier_ended_at=incident.earlier_ended_at,
+            is_automatic=True,
             cluster=self._resolve_incident_cluster(incident),
             channel=incident.channel,
             shared=True,

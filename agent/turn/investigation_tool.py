@@ -66,8 +66,11 @@ def describe_alert(turn: ActiveTurn, emit: Callable[[Event], None]) -> list[str]
     """Return the facts about an alert, or about another app's post of one."""
     cluster = next(iter(turn.named_clusters), turn.target.cluster)
     reader = _open_reader(turn, cluster, emit)
+    alert = turn.alert
+    if alert and turn.question.earlier_ended_at:
+        alert = {**alert, "earlier_ended_at": format_time(turn.question.earlier_ended_at)}
     with take_precedence() if turn.question.principal.surface == TRIAGE_SURFACE else nullcontext():
-        return _describe_fault(turn, reader, turn.question_text, symptom="", alert=turn.alert)
+        return _describe_fault(turn, reader, turn.question_text, symptom="", alert=alert)
 
 
 def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callable[[Event], None]) -> str:
@@ -83,6 +86,7 @@ def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callab
     subject = redact(args.subject)
     with release_slots_while_waiting():
         WaitingPeriod().give_way()
+    turn.forget_old_objects()
     with turn.limit_unasked_reads():
         turn.route = locate_subject(turn, subject, args.cluster)
         blocks = turn.format_evidence_blocks(filter(None, [turn.route.lookup]))

@@ -21,6 +21,7 @@ from interlock.core.formats.json_view import JsonView, iter_json_strings
 def call_tool_for_model(turn: ActiveTurn, name: str, args: Mapping[str, JsonValue]) -> Evidence:
     """Call a tool. What its error reveals restricts the answer's readers, as a result does."""
     refuse_action_after_channel(turn, name)
+    turn.forget_old_objects()
     if name in (CHANGE_TOOL_NAME, FIX_TOOL_NAME):
         request = JsonView(dict(args))
         cluster = request.get_text("cluster") or request.get_text("args", "cluster")

@@ -44,9 +44,10 @@ from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn import cluster_coverage
 from interlock.agent.turn.notes import list_proposal_sources
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.state import MAX_FRESH_AGE, ActiveTurn
 from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
+from interlock.core.clock import format_short_age
 from interlock.core.evidence.model import Evidence, FileLocator
 from interlock.core.evidence.provenance import CLUSTER_PREFIX
 from interlock.core.formats.json_view import JsonView, view_json
@@ -135,6 +136,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         notices=[
             *result_notices,
             *table_notices,
+            *_describe_old_evidence(turn, cited_evidence),
             *turn.notices,
             *(turn.change_requester.notices if turn.change_requester else ()),
             *turn.unread_notices,
@@ -149,6 +151,22 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         if turn.briefing and turn.mode != BUILT_IN_MODEL
         else answer
     )
+
+
+def _describe_old_evidence(turn: ActiveTurn, cited_evidence: Sequence[Shown]) -> list[str]:
+    """Return a notice of the age of the cited reads that are no longer fresh. Files and messages do not age."""
+    now = turn.runtime.clock.now()
+    cited_ids = {evidence.id for evidence in cited_evidence if evidence.tool != CHAT_TOOL}
+    read_time_by_id = {
+        display_id: evidence.taken_at
+        for display_id, evidence in turn.evidence.list_with_display_ids()
+        if display_id in cited_ids and now - evidence.taken_at > MAX_FRESH_AGE
+        if not (evidence.kind == "document" and _has_file_locator(evidence))
+    }
+    if not read_time_by_id:
+        return []
+    age = format_short_age(now, min(read_time_by_id.values()))
+    return [f"{', '.join(read_time_by_id)}: read up to {age} before this answer"]
 
 
 def _hide_unwritten_citations(

@@ -133,4 +133,6 @@ def store_and_audit_turn(runtime: TurnServices, turn: Turn, question: Question) 
         "mode": turn.answer["mode"],
         "sha256": sha256(turn.question.encode()).hexdigest(),
     }
+    if question.is_automatic:
+        audit_fields["automatic"] = True
     return runtime.audit.note("question.answered", audit_fields) and is_stored

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Protocol
 
 from pydantic import JsonValue
@@ -58,6 +59,7 @@ from interlock.core.source_outages import limit_source_wait
 from interlock.core.store.conversations import Turn
 from interlock.core.store.typed_values import TypedValueStore
 from interlock.tools.fleet.report import FleetReport
+from interlock.tools.fleet.survey import Fleet
 from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.tool import Tool, ToolCall
 
@@ -68,6 +70,8 @@ if TYPE_CHECKING:
     from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
     from interlock.agent.llm.model_calls import FallbackModel
     from interlock.agent.sharing.cache import SharedCalls
+
+MAX_FRESH_AGE = timedelta(minutes=2)
 
 
 class TurnServices(SourceServices, Protocol):
@@ -109,6 +113,7 @@ class ActiveTurn:
         self.uncited_calls: list[CallRecord] = [*question.source_calls]
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend
+        self._objects_read_at = runtime.clock.now()
         self.evidence = EvidenceList()
         self.route = route
         self.target = self.route.target
@@ -296,6 +301,15 @@ class ActiveTurn:
     def _record_evidence(self, evidence: Evidence) -> None:
         self.origin_tracker.add_evidence_origins(evidence)
         self.evidence.add(evidence)
+
+    def forget_old_objects(self) -> None:
+        """Let the next calls read the clusters anew, if the question's snapshots are older than `MAX_FRESH_AGE`."""
+        now = self.runtime.clock.now()
+        fleet = self.tool_runner.get_backend(Fleet)
+        if fleet and now - self._objects_read_at > MAX_FRESH_AGE:
+            for cluster in self.runtime.clusters.names:
+                fleet.release_snapshot(cluster)
+            self._objects_read_at = now
 
     def format_evidence_blocks(self, results: Iterable[Evidence]) -> list[str]:
         """Add results to the turn, and return their text for the model."""

@@ -169,6 +169,8 @@ def _render_record_group(
             if is_tool_group
             else _LABEL_BY_KIND.get(record.kind, record.kind.replace(".", ": "))
         )
+        if record.kind == "question.answered" and record.body.get("automatic"):
+            label = "had an automatic question run with their rights"
         detail = "" if is_tool_group else _format_record_details(record.body)
         actor = names.format_names(_list_record_actors(record))
         yield render_tag(
