@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from interlock.agent.follow_up.alert_series import measure_alert
 from interlock.agent.follow_up.credit import CreditCheck
+from interlock.agent.follow_up.harm_watch import record_harm_check
 from interlock.agent.follow_up.helm_release import list_rolled_back_workloads
 from interlock.agent.follow_up.incident_link import describe_firing_alert, list_fix_alerts
 from interlock.agent.follow_up.lesson import propose_note_about_fix
@@ -42,7 +43,7 @@ from interlock.agent.follow_up.recovery import (
 from interlock.agent.follow_up.reminder import compute_reminder_time
 from interlock.agent.follow_up.replaced_pods import list_symptom_objects
 from interlock.agent.follow_up.report import REPORTED_STAGES, RecoveryReport, store_recovery_report
-from interlock.agent.follow_up.side_effects import check_touched_workloads
+from interlock.agent.follow_up.side_effects import can_touch_workloads, check_touched_workloads
 from interlock.agent.follow_up.stopped_workloads import find_stop_doubt
 from interlock.agent.follow_up.symptom import (
     SymptomObservation,
@@ -166,7 +167,7 @@ class ChangeFollower:
         return self._clock.now() - change.requested_at <= MAX_FOLLOW_UP_DURATION
 
     def diagnose_target_symptom(self, change: Change) -> SymptomToEnd | None:
-        """Diagnose the target of a change that has no stated purpose, and return its current symptom.
+        """Diagnose the target of a direct request, or of a fix that names no symptom, and return its current symptom.
 
         The symptom is empty if the target is healthy or the change has no target to diagnose. Return None if
         the diagnosis could not be read.
@@ -199,7 +200,7 @@ class ChangeFollower:
             )
         if change.is_open or (is_known_as_made(change) and not progress.judged_since):
             progress = self._add_alert_series(change, progress, symptom)
-        if progress.alert_series and not symptom.is_checkable:
+        if progress.alert_series and symptom.seen_at and not symptom.is_checkable:
             symptom = SymptomToEnd(measured=progress.alert_series)
         awaits_merge = progress.find_stage_time("opened") and not progress.find_stage_time("merged", "synced")
         if symptom.is_checkable and (change.is_open or awaits_merge):
@@ -208,7 +209,7 @@ class ChangeFollower:
         return request_step or self._follow_execution(change, progress, symptom, now)
 
     def _add_alert_series(self, change: Change, progress: Progress, symptom: SymptomToEnd) -> Progress:
-        """Read the rule of the alert that the change answers. An undo has no `seen_at`, and answers none."""
+        """Read the rule of the alert that the change answers. What is no fix has no `seen_at`, and answers none."""
         if progress.has_read_alert_rule or symptom.measured or symptom.seen_at is None:
             return progress
         fix_objects = [*list_symptom_objects(symptom), *filter(None, list_step_targets(change))]
@@ -251,8 +252,21 @@ class ChangeFollower:
                     else None,
                 )
         if not symptom.is_checkable:
-            return StepResult(progress.copy_with_waiting_text(""), None)
+            return self._watch_for_harm(change, progress, now)
         return self._judge_fix(change, progress, symptom, now)
+
+    def _watch_for_harm(self, change: Change, progress: Progress, now: datetime) -> StepResult:
+        tool_runner = self._build_requester_tool_runner(change)
+        settings = self._runtime.settings.get_section(ApprovalsSettings)
+        is_watched = change.conversation and is_known_as_made(change) and not progress.has_bad_verdict
+        if not is_watched or not can_touch_workloads(tool_runner, change, settings):
+            return StepResult(progress.copy_with_waiting_text(""), None)
+        if not progress.changed_at:
+            progress = _record_execution_result(change, progress, now)
+        observation = check_touched_workloads(tool_runner, [change], settings)
+        progress = record_harm_check(progress, observation, self._timeouts, now)
+        pause = _compute_poll_interval(progress, now, _SYMPTOM_POLL_INTERVAL)
+        return StepResult(progress, pause if progress.waiting else None)
 
     def _follow_declared_request(
         self, change: Change, progress: Progress, now: datetime

@@ -67,6 +67,16 @@ def check_touched_workloads(
     return next(iter(failures + unread + older_failures), SymptomObservation("gone"))
 
 
+def can_touch_workloads(tool_runner: ToolRunner, change: Change, settings: ApprovalsSettings) -> bool:
+    """Return whether a change touches a workload, or that cannot be read."""
+    try:
+        return bool(_list_touched_workloads(tool_runner, [change], settings))
+    except StoreFailed:
+        raise
+    except InterlockError:
+        return True
+
+
 def _list_touched_workloads(
     tool_runner: ToolRunner, fix_changes: Sequence[Change], settings: ApprovalsSettings
 ) -> list[ObjectRef]:

@@ -19,7 +19,7 @@ from interlock.agent.context.names import parse_object_ref
 from interlock.agent.incidents.causes import build_alert_scope
 from interlock.agent.incidents.incident import Incident
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.follow_ups import FollowUpStore
+from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView, view_json
@@ -118,6 +118,9 @@ def build_executed_fix(
             other_changes.append(change)
     fix_changes = [*thread_changes, *other_changes]
     is_confirmed = any(map(_has_good_verdict, fix_changes))
+    if is_confirmed:  # A change that was meant to end nothing gets no share of the credit.
+        follow_ups = FollowUpStore(runtime.store, runtime.clock)
+        fix_changes = [change for change in fix_changes if follow_ups.get(change.id)[1] != SymptomToEnd()]
     return _build_fix_from_changes(fix_changes, "change" if is_confirmed else "cluster")
 
 

@@ -167,7 +167,10 @@ def is_pod_superseded(context: DiagnosisContext, pod: Pod) -> bool:
     """Return whether the pod is being removed and pods of another template already replace it.
 
     These must serve at the full replica count. If that count is unknown, one serving pod is enough.
+    In its grace period, a pod that a scale-down has made surplus counts too.
     """
+    if _is_pod_surplus(context, pod):
+        return True
     is_terminating = pod.deletion_time is not None or any(
         _TERMINATING_PATTERN.search(container.message) for container in pod.containers
     )
@@ -183,6 +186,15 @@ def is_pod_superseded(context: DiagnosisContext, pod: Pod) -> bool:
     )
     pod_counts = read_ready_and_desired_counts(context, pod.workload)
     return serving_count >= pod_counts[1] if pod_counts else serving_count > 0
+
+
+def _is_pod_surplus(context: DiagnosisContext, pod: Pod) -> bool:
+    if pod.deletion_time is None or pod.deletion_time + timedelta(minutes=1) < context.now:
+        return False
+    pod_counts = read_ready_and_desired_counts(context, pod.workload)
+    pods = context.list_workload_pods(pod.workload)
+    serving_count = sum(other_pod.ready and other_pod.deletion_time is None for other_pod in pods)
+    return pod_counts is not None and serving_count >= pod_counts[1]
 
 
 def _read_owner_replica_count(context: DiagnosisContext, pod: Pod) -> int | None:
