@@ -34,7 +34,7 @@ def build_named_tables(
         elif len(tables) == MAX_TABLES:
             notices.append(f"{display_id} is not shown: an answer has at most {MAX_TABLES} tables")
         else:
-            table = build_result_table(result, str(evidence.args["query"]), display_id)
+            table = build_result_table(result.remove_advice(), str(evidence.args["query"]), display_id)
             if "Chart" in forms:
                 table = _add_chart(table, result, named_series.get(display_id, ""))
             wants_csv = "CSV" in forms or bool(table.chart and "Table" in forms)
@@ -50,8 +50,9 @@ def iter_result_notices(
         evidence = evidence_list.find_by_display_id(citation.id)
         if evidence is None or evidence.tool != TOOL_NAME:
             continue
-        result = evidence.parse_data(SqlResult)
+        result = evidence.parse_data(SqlResult).remove_advice()
         yield from (f"{citation.id}: {note}" for note in result.notes if note not in shown_cautions)
+        shown_cautions.update(result.notes)
         if result.missing:
             yield f"the numbers of {citation.id} are partial, not totals: some input was not read"
 

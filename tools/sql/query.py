@@ -35,7 +35,7 @@ metrics('PromQL, or a question of metrics_measure', minutes := N (required; 0: n
 plan('workspace or attached file'): address, module, type, action (no-op, read, create, update, replace, delete); a \
 file also has before, after
 file('NAME'): an attached CSV, Excel, JSON (all typed) or log. evidence('E3'): an earlier result
-Own records (limit ts): incidents (title, cause, fix), changes (state, details), threads (person, question, answer), \
+Own records (limit ts): incidents (title, cause, fix), changes (state, details, requester_names), threads (person_name, question, answer), \
 versions (namespace, name, diff, doc), usage (kind, cost_usd, rated_down)
 Use the column cluster to read all clusters. Also: labels->>'team', quantity('2Gi'), quantile_cont(x, 0.95), now() in UTC"""
 

@@ -50,6 +50,19 @@ class SqlResult(ToolData):
     notes: tuple[str, ...] = ()
     absent_values: tuple[str, ...] = ()
     error: str = ""
+    advice: tuple[str, ...] = ()
+    """The ends of notes and scopes that only help the query's author."""
+
+    def split_note(self, note: str) -> tuple[str, str]:
+        """Return the fact and the advice of a note or a scope. Either can be ''."""
+        advice = max(filter(note.endswith, self.advice), key=len, default="")
+        return note.removesuffix(advice).rstrip(), advice
+
+    def remove_advice(self) -> SqlResult:
+        """Return the result for the readers of an answer, who did not write its query."""
+        facts = (self.split_note(note)[0] for note in self.notes)
+        reads = (read.model_copy(update={"scope": self.split_note(read.scope)[0]}) for read in self.reads)
+        return self.model_copy(update={"notes": tuple(filter(None, facts)), "reads": tuple(reads)})
 
     def list_cautions(self) -> list[str]:
         """Return the lines that must stand with the rows, wherever these are shown."""

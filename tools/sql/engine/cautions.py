@@ -8,6 +8,7 @@ from copy import deepcopy
 
 import duckdb
 
+from interlock.tools.sql.advice import add_advice, mark_as_advice
 from interlock.tools.sql.engine.syntax import (
     Node,
     format_select,
@@ -35,7 +36,9 @@ def iter_empty_cell_notes(
             if not value_count:
                 yield f"No row that was read has a value in {name}, so comparing it proves nothing."
             elif value_count < row_count and name in _PARSED_COLUMNS:
-                yield f"No {name} was found in {row_count - value_count} of the {row_count} rows that were read."
+                yield mark_as_advice(
+                    f"No {name} was found in {row_count - value_count} of the {row_count} rows that were read."
+                )
 
 
 def iter_unmet_conditions(
@@ -61,7 +64,10 @@ def iter_unmet_conditions(
         ):
             yield (
                 texts[-1],
-                f"No row that was read meets the condition with {texts[-1]!r} on {names.pop()}. Check its spelling and letter case.",
+                add_advice(
+                    f"No row that was read meets the condition with {texts[-1]!r} on {names.pop()}.",
+                    "Check its spelling and letter case.",
+                ),
             )
 
 

@@ -13,6 +13,7 @@ from typing import Any
 import duckdb
 
 from interlock.core.formats.large_json import encode_compact_json
+from interlock.tools.sql.advice import add_advice
 from interlock.tools.sql.engine.syntax import quote_name
 from interlock.tools.sql.files.packing import PackedTable, unpack_cells
 from interlock.tools.sql.messages import FLAG, JSON, REAL, TEXT, TIME, WHOLE
@@ -73,7 +74,10 @@ def iter_column_notes(
         for place, number in (("first", first_number), ("last", last_number)):
             # The parts of a total may be rounded.
             if count > 2 and number and abs(total - 2 * number) <= abs(number) / 1000:
-                yield f"The {place} row's {name} is the sum of the others. If that row is a total, leave it out."
+                yield add_advice(
+                    f"The {place} row's {name} is the sum of the others.",
+                    "If that row is a total, leave it out.",
+                )
 
 
 class _ColumnProbe:

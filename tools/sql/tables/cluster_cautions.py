@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
+from interlock.tools.sql.advice import add_advice
 from interlock.tools.sql.tables.cluster_columns import Columns, RowT
 
 
@@ -34,8 +35,10 @@ def _has_slices(_: object, slice_count: object) -> bool:
     return bool(slice_count)
 
 
-_LIMIT_NOTE = "Some pods have a value in {} although a container has no limit. Find them with NOT {}."
-_REQUEST_NOTE = "Some pods have no request. Their {} is zero, not NULL. Find them with NOT {}."
+_LIMIT_NOTE = add_advice(
+    "Some pods have a value in {} although a container has no limit.", "Find them with NOT {}."
+)
+_REQUEST_NOTE = add_advice("Some pods have no request.", "Their {} is zero, not NULL. Find them with NOT {}.")
 _RUN_NOTE = "{} is of a container's current run. Some containers have a previous run: see {}."
 _MIG_NOTE = "{} leaves out MIG slices, which some rows have: see {}."
 _CAUTIONS = (

@@ -18,6 +18,7 @@ from interlock.tools.metrics.access import omits_namespaces
 from interlock.tools.metrics.measurers import RecordedMetrics
 from interlock.tools.metrics.questions.catalogue import QUESTIONS
 from interlock.tools.metrics.report import MetricReport
+from interlock.tools.sql.advice import add_advice
 from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import FLAG, JSON, REAL, TEXT, TIME, TIME_COLUMN, TableSchema
 from interlock.tools.sql.result import TOOL_NAME, SqlResult
@@ -27,10 +28,13 @@ from interlock.tools.tool import Context
 
 _RESULT_TYPES = {"number": REAL, "time": TIME, "boolean": FLAG, "text": TEXT}
 _USUAL_SCRAPE_SECONDS = 60
-_SAMPLING_NOTE = (
-    "The values are {} seconds apart. For what lies between, use PromQL's max_over_time or increase."
+_SAMPLING_NOTE = add_advice(
+    "The values are {} seconds apart.", "For what lies between, use PromQL's max_over_time or increase."
 )
-_RESET_NOTE = "A series falls. If it is a counter, it was reset, and a difference of its values is wrong: use PromQL's increase."
+_RESET_NOTE = add_advice(
+    "A series falls. If it is a counter, it was reset, and a difference of its values is wrong.",
+    "Use PromQL's increase.",
+)
 _COUNTER_PATTERN = re.compile(r"_(?:total|count|sum|bucket)(?![\w:])")
 _MATCHERS_PATTERN = re.compile(r"\{[^{}]*\}")
 _MODULE_PATTERN = re.compile(r"(?:module\.[\w-]+(?:\[[^\]]*\])?\.)+")
@@ -93,7 +97,8 @@ def _open_sql_result(title: str, result: SqlResult) -> Table:
         if column.type == "number" and all(isinstance(record[name], int | None) for record in records):
             types[name] = "HUGEINT"
     schema = TableSchema(types, {name: column.constants for name, column in columns.items()})
-    return build_record_table(title, records, schema, notes=[("", note) for note in result.notes])
+    notes = [("", add_advice(*result.split_note(note))) for note in result.notes]
+    return build_record_table(title, records, schema, notes=notes)
 
 
 def _open_series(title: str, evidence: Evidence) -> Table:

@@ -13,6 +13,7 @@ from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.tools.logs.lines import parse_log_line
+from interlock.tools.sql.advice import mark_as_advice
 from interlock.tools.sql.batches import RowWriter
 from interlock.tools.sql.files.decoding import LINE_COLUMN, read_text_tables
 from interlock.tools.sql.files.packing import DecodedFile, PackedTable
@@ -106,7 +107,7 @@ def _open_packed_table(
             writer.add_rows(table.iter_rows(scan.columns))
         else:
             writer.add_rows(_iter_rows_with_log_cells(table, scan.columns))
-        return Coverage(describe_edge_rows(table, scan.columns) if is_file else "", notes)
+        return Coverage(mark_as_advice(describe_edge_rows(table, scan.columns)) if is_file else "", notes)
 
     return Table(title, TableSchema(types, untyped_cells=replace(table, columns=untyped_columns)), read_rows)
 

@@ -23,6 +23,7 @@ from interlock.tools.logs.settings import PODS_SOURCE
 from interlock.tools.logs.sources import LogSources
 from interlock.tools.logs.store import drop_irrelevant_fields
 from interlock.tools.metrics.questions.subject import strip_pod_name_suffix
+from interlock.tools.sql.advice import add_advice
 from interlock.tools.sql.batches import ReadBudget, RowWriter, mask_markers
 from interlock.tools.sql.messages import TEXT, Scan, TableSchema
 from interlock.tools.sql.tables.log_columns import FREE_TEXT_COLUMNS, LOG_TYPES, Fields, iter_log_rows
@@ -114,7 +115,9 @@ def _read_store(
     if field_matches.row_count:
         line_count = format_count(field_matches.row_count, "further line")
         notes.append(
-            f"In {line_count} read, the text is only in the fields. Use full_text instead of message."
+            add_advice(
+                f"In {line_count} read, the text is only in the fields.", "Use full_text instead of message."
+            )
         )
     writer.pack_rows()
     field_matches.pack_rows()
