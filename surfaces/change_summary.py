@@ -243,12 +243,11 @@ def format_request_conditions(change: Change, names: DisplayNames) -> list[str]:
     """Return the small print of a request: its risk, its target, and who approves. The page has the whole rule."""
     if not (card := change.card):
         return []
-    # Anybody can choose a display name, so the person who asked keeps their id.
     requester_id = "".join(change.requesters[:1])
     lines = [
         f"Risk {card.risk}",
         card.target,
-        f"From {requester_id}{' (automation)' if card.automated else ''}",
+        f"From {names.format_name(requester_id)}{' (automation)' if card.automated else ''}",
     ]
     need = JsonView(card.need)
     lines += [f"Needs one of {group}" for group in need.get_string_list("groups")]

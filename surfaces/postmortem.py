@@ -19,6 +19,7 @@ from interlock.surfaces.answers import split_sentences
 from interlock.surfaces.incidents import MAX_LISTED_ALERTS
 
 if TYPE_CHECKING:
+    from interlock.agent.incidents.incident import Incident
     from interlock.approvals.state.changes import Change
 
 _MARKUP_PATTERN = re.compile(r"([\\`*\[\]|~]|(?<![A-Za-z0-9])_|_(?![A-Za-z0-9]))")
@@ -65,7 +66,7 @@ def render_postmortem_markdown(
     lines = [
         f"# {escape_markdown_text(incident.title)}",
         "",
-        *map(escape_markdown_text, _describe_incident_outcome(postmortem)),
+        *map(escape_markdown_text, describe_incident_outcome(incident)),
         "",
         *_format_markdown_section("Impact", format_bullet_list(_describe_incident_impact(postmortem))),
         *_format_markdown_section("Timeline (UTC)", format_bullet_list(_format_timeline_lines(postmortem))),
@@ -93,12 +94,11 @@ def _format_markdown_section(title: str, rows: list[str]) -> list[str]:
     return [f"## {title}", "", *rows, ""]
 
 
-def _describe_incident_outcome(postmortem: Postmortem) -> Iterator[str]:
+def describe_incident_outcome(incident: Incident) -> Iterator[str]:
     """Say how the incident ended. The brief describes a running incident and its next step, so it fits only that."""
-    incident = postmortem.incident
     ended_at = incident.ended_at
     if ended_at:
-        duration = format_short_age(ended_at, incident.began_at)
+        duration = format_short_age(ended_at, incident.present_began_at)
         yield f"The alerts ended at {ended_at:%Y-%m-%d %H:%M} UTC, {duration} after they began."
         yield f"{capitalize_sentence(describe_fix(incident.fix))}." if incident.fix else "No fix is recorded."
     if not incident.brief:
@@ -111,9 +111,13 @@ def _describe_incident_impact(postmortem: Postmortem) -> Iterator[str]:
     incident = postmortem.incident
     end = incident.ended_at
     duration_text = (
-        f"{format_short_age(end, incident.began_at)}, until {end:%Y-%m-%d %H:%M}" if end else "it goes on"
+        f"{format_short_age(end, incident.present_began_at)}, until {end:%Y-%m-%d %H:%M}"
+        if end
+        else "it goes on"
     )
-    yield f"From {incident.began_at:%Y-%m-%d %H:%M} UTC; {duration_text}"
+    yield f"From {incident.present_began_at:%Y-%m-%d %H:%M} UTC; {duration_text}"
+    if incident.recurred_at:
+        yield f"It had fired before, first at {incident.began_at:%Y-%m-%d %H:%M} UTC"
     if postmortem.symptom:
         yield f"At triage: {postmortem.symptom}"
     yield f"Cluster {incident.cluster}, namespaces: {', '.join(incident.namespaces) or 'none named'}"
@@ -129,19 +133,20 @@ def _describe_incident_impact(postmortem: Postmortem) -> Iterator[str]:
 
 def _format_timeline_lines(postmortem: Postmortem) -> Iterator[str]:
     for moment in postmortem.timeline:
-        principal_suffix = f" ({moment.principal})" if moment.principal else ""
-        yield f"{moment.at:%Y-%m-%d %H:%M:%S} {moment.text}{principal_suffix}"
+        principal_suffix = f" ({postmortem.names.replace_ids(moment.principal)})" if moment.principal else ""
+        yield f"{moment.at:%Y-%m-%d %H:%M:%S} {postmortem.names.replace_ids(moment.text)}{principal_suffix}"
 
 
 def _describe_changes_and_fix(postmortem: Postmortem) -> Iterator[str]:
+    names = postmortem.names
     for change in postmortem.changes:
         change_text = f"{change.id} {change.action} of {change.target}: {change.state}, asked for by"
         decisions_text = "".join(
-            f"; {decision.principal}: {decision.verdict}" for decision in change.decisions
+            f"; {names.format_name(decision.principal)}: {decision.verdict}" for decision in change.decisions
         )
-        yield f"{change_text} {', '.join(change.requesters)}{decisions_text}{_describe_change_result(change)}"
+        yield f"{change_text} {', '.join(dict.fromkeys(map(names.format_name, change.requesters)))}{decisions_text}{_describe_change_result(change)}"
     if fix := postmortem.incident.fix:
-        principal_suffix = f" ({fix['principal']})" if fix["principal"] else ""
+        principal_suffix = f" ({names.replace_ids(str(fix['principal']))})" if fix["principal"] else ""
         yield f"{describe_fix(fix)}{principal_suffix}"
 
 

@@ -6,7 +6,7 @@ It queries no cluster and no model, so the postmortem is the same a month later.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING
 
@@ -21,6 +21,7 @@ from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
+from interlock.core.identity.display_names import DisplayNames, load_display_names
 
 if TYPE_CHECKING:
     from interlock.agent.incidents.answers import IncidentServices
@@ -55,6 +56,7 @@ class Postmortem:
     evidence: Sequence[str]
     model_finding: str = ""
     symptom: str = ""
+    names: DisplayNames = field(default_factory=DisplayNames)
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the postmortem in the JSON shape that docs/reference/json.md describes."""
@@ -98,6 +100,7 @@ def assemble_postmortem(
         causes=finding.causes,
         symptom=finding.symptom,
         ruled_out=ruled_out,
+        names=load_display_names(runtime.store, runtime.people),
         timeline=sorted(moments, key=lambda moment: moment.at),
         changes=changes,
         links=_collect_alert_links(incident),

@@ -10,6 +10,7 @@ from interlock.agent.turn.own_records import build_change_record, can_send_to_mo
 from interlock.agent.turn.state import ActiveTurn
 from interlock.approvals.state.states import OPEN_STATES
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.identity.display_names import load_display_names
 from interlock.tools.tool import Args, Context, Result, Tool
 
 _MAX_CHANGES = 20
@@ -42,8 +43,9 @@ class ListChanges(Tool[ChangeListArgs]):
         changes = client.list_visible_changes(self._requester.principal, states=states, limit=_MAX_CHANGES)
         rows: list[JsonValue] = []
         locators = []
+        names = load_display_names(self._turn.runtime.store, self._turn.runtime.people)
         for change in changes:
-            record = build_change_record(change)
+            record = build_change_record(change, names.format_name_with_id)
             if can_send_to_models(self._turn, record.origins):
                 self._turn.origin_tracker.add_origins(record.origins)
                 rows.append({"source": record.quote.label, "text": record.quote.text})

@@ -8,7 +8,7 @@ its call records and origins, whether it cites the record or not.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING
@@ -25,6 +25,7 @@ from interlock.agent.visibility.thread_answers import load_thread_answers
 from interlock.core.clock import parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
+from interlock.core.identity.display_names import load_display_names
 from interlock.core.policy.egress import Origins, can_send_to_provider
 from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import format_count, format_time_of_day, shorten_with_ellipsis
@@ -90,9 +91,12 @@ def _iter_records(turn: ActiveTurn, conversation: str) -> Iterator[_Record | Non
     if runtime.approvals is None:
         return
     client = runtime.approvals.change_client
+    names = load_display_names(runtime.store, runtime.people)
     for change in list_conversation_changes(runtime, asker, conversation):
         if can_all_see_change(runtime, [asker], change):
-            yield build_change_record(client.add_waiting_details(change, shows_names=False))
+            yield build_change_record(
+                client.add_waiting_details(change, shows_names=False), names.format_name
+            )
         else:
             yield None
 
@@ -112,7 +116,7 @@ def _build_answer_record(turn: ActiveTurn, answer_turn: Turn) -> _Record:
     )
 
 
-def build_change_record(change: Change) -> _Record:
+def build_change_record(change: Change, format_person: Callable[[str], str] = str) -> _Record:
     """Describe the request and its progress. A card or an outcome may quote other sources, so both stay out."""
     lines = [f"{change.id} is {change.state}: {describe_request(change)}"]
     if change.state == "PROPOSED":
@@ -120,7 +124,7 @@ def build_change_record(change: Change) -> _Record:
             f"It awaits approval until {format_time_of_day(change.expires_at, change.requested_at)}."
         )
     lines += [
-        f"{format_time_of_day(decision.at, change.requested_at)}  {decision.principal}: {decision.verdict}"
+        f"{format_time_of_day(decision.at, change.requested_at)}  {format_person(decision.principal)}: {decision.verdict}"
         for decision in change.decisions
     ]
     lines += [change.format_cap_warning(), change.note]
@@ -129,7 +133,7 @@ def build_change_record(change: Change) -> _Record:
     if change.follow_up:
         lines += change.follow_up.format_lines(change.requested_at)
     text = "\n".join(shorten_with_ellipsis(line, _MAX_RECORD_LENGTH // 4) for line in lines if line)
-    label = f"change requested by {change.requesters[0]}, {change.requested_at:%Y-%m-%d %H:%M:%S} UTC"
+    label = f"change requested by {format_person(change.requesters[0])}, {change.requested_at:%Y-%m-%d %H:%M:%S} UTC"
     return _Record(
         at=change.requested_at,
         quote=Quote("thread", label, text),

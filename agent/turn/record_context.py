@@ -16,6 +16,7 @@ from interlock.agent.turn.own_records import build_change_record, can_send_to_mo
 from interlock.agent.turn.state import ActiveTurn
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.text.wording import shorten_with_ellipsis
 
@@ -85,7 +86,8 @@ def _format_block(title: str, lines: Sequence[str]) -> str:
 
 def _add_change_evidence(turn: ActiveTurn, changes: Sequence[Change]) -> str:
     """The locators restrict an answer that uses this evidence to the readers of each change."""
-    change_records = [build_change_record(change) for change in changes]
+    names = load_display_names(turn.runtime.store, turn.runtime.people)
+    change_records = [build_change_record(change, names.format_name_with_id) for change in changes]
     for change_record in change_records:
         turn.origin_tracker.add_origins(change_record.origins)
     tool = ChatRead("thread", [change_record.quote for change_record in change_records], _CHANGES_SUBJECT)

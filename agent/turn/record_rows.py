@@ -28,9 +28,11 @@ from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.provenance import CallRecord, report_nested_calls
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
+from interlock.core.identity.display_names import DisplayNames, load_display_names
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX, Turn
+from interlock.tools.sql.advice import add_advice
 from interlock.tools.sql.messages import FLAG, REAL, TEXT, TIME, WHOLE, Scan
 
 if TYPE_CHECKING:
@@ -40,9 +42,10 @@ _TURN = tables.turn.c
 _MAX_USAGE_ROWS = 50_000
 _MAX_OCCURRENCES = 2_000
 _USAGE_COUNTS = ("model_calls", "tool_calls", "input_tokens", "cached_input_tokens", "output_tokens")
-_COST_NOTE = (
+_COST_NOTE = add_advice(
+    "Costs leave out stopped questions, and models without a price.",
     "cost_usd is NULL for a model without agent.prices. Calls that left no stored answer, as of a stopped question, "
-    "are only in the metric interlock_model_cost_usd_total."
+    "are only in the metric interlock_model_cost_usd_total.",
 )
 
 
@@ -112,12 +115,17 @@ class RecordView:
 
     def _build_change_row(self, change: Change) -> RecordRow:
         """The reason stays out, because it has readers and origins of its own."""
-        record = build_change_record(change)
-        decisions = (f"{format_time(vote.at)} {vote.principal}: {vote.verdict}" for vote in change.decisions)
+        format_person = self._names.format_name_with_id
+        record = build_change_record(change, format_person)
+        decisions = (
+            f"{format_time(vote.at)} {format_person(vote.principal)}: {vote.verdict}"
+            for vote in change.decisions
+        )
         cells = {
             **vars(change),
             "request": describe_request(change),
             "requesters": ", ".join(change.requesters),
+            "requester_names": self._names.format_names(change.requesters),
             "decisions": "\n".join(decisions),
             "verdict": change.follow_up.stage if change.follow_up else None,
             "details": record.quote.text,
@@ -143,6 +151,7 @@ class RecordView:
                 "conversation": turn.conversation,
                 "channel": question.channel,
                 "person": turn.principal,
+                "person_name": self._names.format_name(turn.principal),
                 "question": format_turn_question(turn),
                 "brief": strip_citations(JsonView(turn.answer).get_text("brief")),
                 "answer": strip_citations(JsonView(turn.answer).get_text("answer")),
@@ -186,11 +195,16 @@ class RecordView:
                 **{name: usage.get_value(name) for name in ("cost_usd", "seconds", "tokens_estimated")},
                 "kind": "advice" if advice else kind,
                 "person": person,
+                "person_name": self._names.format_name(person),
                 "model": model or view_json(advice).get_text("model"),
                 "rated_up": rating_counts[number, "up"],
                 "rated_down": rating_counts[number, "down"],
             }
             yield RecordRow(parse_time(at), cells)
+
+    @cached_property
+    def _names(self) -> DisplayNames:
+        return load_display_names(self.runtime.store, self.runtime.people)
 
     @cached_property
     def _readers_call(self) -> CallRecord:
@@ -227,13 +241,13 @@ RECORD_KINDS = {
     "changes": RecordKind(
         RecordView.iter_changes,
         _declare_texts(
-            "id cluster namespace state action request requesters decisions verdict details conversation"
+            "id cluster namespace state action request requesters decisions verdict details conversation requester_names"
         ),
         tools=("list_changes",),
     ),
     "threads": RecordKind(
         RecordView.iter_threads,
-        _declare_texts("conversation channel person question brief answer"),
+        _declare_texts("conversation channel person question brief answer person_name"),
         omissions="Not in threads: triages (see incidents), and others' turns in private places elsewhere "
         "or from before the upgrade that added this table.",
     ),
@@ -241,7 +255,8 @@ RECORD_KINDS = {
         RecordView.iter_usage,
         _declare_texts("kind person model")
         | {"cost_usd": REAL, "seconds": REAL, "tokens_estimated": FLAG}
-        | dict.fromkeys((*_USAGE_COUNTS, "rated_up", "rated_down"), WHOLE),
+        | dict.fromkeys((*_USAGE_COUNTS, "rated_up", "rated_down"), WHOLE)
+        | _declare_texts("person_name"),
         max_rows=_MAX_USAGE_ROWS,
     ),
 }

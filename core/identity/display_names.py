@@ -3,11 +3,12 @@
 Threat: many providers let people edit their own name, so somebody may pose as a colleague or as an id.
 
 Mechanism: a name is used only if it has letters of one script and no punctuation of an id, address or markup.
-If two people have names that read alike, both get their id appended. An approval also shows the id itself.
+If two people have names that read alike, both get their id appended. An approval's page also shows the id itself.
 """
 
 from __future__ import annotations
 
+import re
 import unicodedata
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
@@ -21,6 +22,7 @@ from interlock.core.store.tables import signin
 from interlock.core.text.invisible_chars import count_invisible_chars
 
 MAX_NAME_LENGTH = 64
+_ID_PATTERN = re.compile(r"(?<!\S)\w+:[^\s,;]*[^\s,;.:]")
 _ALLOWED_PUNCTUATION = frozenset(" .,'’-")
 _LOOK_ALIKE_SCRIPTS = frozenset({"LATIN", "CYRILLIC", "GREEK", "ARMENIAN", "CHEROKEE"})
 _LATIN_BY_LOOK_ALIKE = str.maketrans("авекмнорстухіјѕαβεικνορτυχ01i", "abekmhopctyxljsabelknoptyxoll")
@@ -57,6 +59,10 @@ class DisplayNames:
 
     def format_names(self, principal_ids: Iterable[str]) -> str:
         return " and ".join(dict.fromkeys(map(self.format_name, principal_ids)))
+
+    def replace_ids(self, text: str) -> str:
+        """Name the people in a text of Interlock's own. An id in brackets already follows its name."""
+        return _ID_PATTERN.sub(lambda match: self.format_name(match[0]), text)
 
 
 def load_display_names(store: Store, people: IdentityMap | None = None) -> DisplayNames:

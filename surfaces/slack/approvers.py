@@ -216,7 +216,7 @@ class SlackApprovers:
         if approval is None:
             return
         names = load_display_names(self._runtime.store, self._runtime.people)
-        text = f"{change.id} by {names.format_name_with_id(approval.principal)}\n{approval.format_status()}"
+        text = f"{change.id} by {names.format_name(approval.principal)}\n{approval.format_status()}"
         buttons = build_change_page_buttons(change, self._client.build_approval_page_url(change))
         content = build_text_message(text, buttons)
         for number, channel in enumerate(self._list_announcement_channels(change)):

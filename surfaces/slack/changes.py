@@ -155,7 +155,7 @@ class SlackChangeNotifier:
         if approval is None or not approval.is_overdue:
             return
         names = load_display_names(self._runtime.store, self._runtime.people)
-        text = f"{change.id} by {names.format_name_with_id(approval.principal)}\n{approval.format_status()}"
+        text = f"{change.id} by {names.format_name(approval.principal)}\n{approval.format_status()}"
         buttons = build_change_page_buttons(change, self._client.build_approval_page_url(change))
         content = build_text_message(text, buttons)
         destinations = {"thread": thread} if thread else {}
@@ -332,7 +332,7 @@ def build_change_message(
         else _format_change_status_lines(change, names)
     )
     if change.stopped_by:
-        lines.insert(0, f"Stopped by {names.format_name_with_id(change.stopped_by)}. Nothing is undone.")
+        lines.insert(0, f"Stopped by {names.format_name(change.stopped_by)}. Nothing is undone.")
     lines += [change.night_approval.format_status()] if change.night_approval else []
     buttons = [*_build_way_out_buttons(change), *build_change_page_buttons(change, link)]
     pull_request = change.outcome.pull_request if change.outcome else None
@@ -405,7 +405,7 @@ def _format_change_status_lines(change: Change, names: DisplayNames) -> list[str
         lines.append(change.note)
     lines += change.format_outcome_lines()
     return lines + [
-        f"{names.format_name_with_id(decision.principal)}: {decision.verdict}{f', {decision.reason}' if decision.reason else ''}"
+        f"{names.format_name(decision.principal)}: {decision.verdict}{f', {decision.reason}' if decision.reason else ''}"
         for decision in change.decisions
     ]
 
@@ -432,7 +432,7 @@ def _format_follow_up_lines(change: Change, follow_up: FollowUp, names: DisplayN
         # The verdict implies that the change was made. The page has every milestone.
         follow_up = follow_up.model_copy(update={"milestones": follow_up.milestones[1:]})
     approvals = (
-        f"{format_time_of_day(decision.at, change.requested_at)}  Approved by {names.format_name_with_id(decision.principal)}{f': {decision.reason}' if decision.reason else '.'}"
+        f"{format_time_of_day(decision.at, change.requested_at)}  Approved by {names.format_name(decision.principal)}{f': {decision.reason}' if decision.reason else '.'}"
         for decision in change.decisions
     )
     return [

@@ -63,14 +63,16 @@ def render_incident_page(context: ChatContext, caller: Caller, turn_view: TurnVi
 
 
 def render_diagnosis_sections(
-    turn_view: TurnView, actions: Html, alert_marks: Sequence[ChartMark] = ()
+    turn_view: TurnView, actions: Html, alert_marks: Sequence[ChartMark] = (), *, is_resolved: bool = False
 ) -> Iterator[Html]:
     """Yield the short summary, the buttons and requested changes, the time axis, and two columns of panels."""
     incident, verdict = IncidentData(turn_view), turn_view.answer.verdict
-    yield render_brief(turn_view)
-    yield render_result_tables(turn_view)
-    yield actions
-    yield render_answer_plots(turn_view, alert_marks)
+    finding = render_brief(turn_view) + render_result_tables(turn_view)
+    plots = render_answer_plots(turn_view, alert_marks)
+    if is_resolved:
+        yield from (actions, fold_triage_finding(finding), plots)
+    else:
+        yield from (finding, actions, plots)
     ruled_out = _render_bullet_list(
         turn_view, [*map(shorten_field_paths, verdict.ruled_out if verdict else [])]
     )
@@ -97,6 +99,11 @@ def render_diagnosis_sections(
     yield render_tag(
         "div", *(render_tag("div", column) for column in columns if column.markup), class_="panels"
     )
+
+
+def fold_triage_finding(finding: Html) -> Html:
+    """Fold the finding of a resolved incident, because its next step is outdated."""
+    return render_tag("details", render_tag("summary", "What the triage said while it fired"), finding)
 
 
 def render_panel(title: str, content: Html) -> Html:

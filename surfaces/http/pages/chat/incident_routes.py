@@ -35,7 +35,11 @@ from interlock.surfaces.answers import split_sentences
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.context import ChatContext
-from interlock.surfaces.http.pages.chat.incident import render_diagnosis_sections, render_panel
+from interlock.surfaces.http.pages.chat.incident import (
+    fold_triage_finding,
+    render_diagnosis_sections,
+    render_panel,
+)
 from interlock.surfaces.http.pages.chat.live_changes import render_live_changes
 from interlock.surfaces.http.pages.filters import ListFilter, render_no_match_note
 from interlock.surfaces.http.pages.html import Html, render_tag
@@ -44,6 +48,7 @@ from interlock.surfaces.http.pages.navigation import INCIDENTS_NAV
 from interlock.surfaces.http.pages.responses import build_html_response
 from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
+from interlock.surfaces.postmortem import describe_incident_outcome
 
 MAX_INCIDENTS, MAX_SEARCHED_INCIDENTS = 100, 500
 _TONE_BY_SEVERITY = {"critical": "bad", "error": "bad", "high": "bad", "page": "bad", "warning": "warn"}
@@ -220,8 +225,12 @@ class IncidentPages:
         self, caller: Caller, incident: Incident, action_buttons: Html
     ) -> Iterator[Html]:
         triage_view = self._load_triage_view(caller.principal, incident)
-        if incident.state == "resolved" and incident.brief:
-            yield render_tag("p", "The alerts have ended. At triage, this was found:")
+        is_resolved = incident.state == "resolved"
+        if is_resolved:
+            outcome = [*describe_incident_outcome(incident)]
+            if incident.brief:
+                outcome.append(_mark_as_triage_finding(incident, split_sentences(incident.brief)[0]))
+            yield render_tag("div", *(render_tag("p", line) for line in outcome), class_="brief")
         if triage_view:
             findings = list_standing_findings(
                 self._context.runtime, incident, self._incidents.settings.principal
@@ -234,10 +243,13 @@ class IncidentPages:
             offers_path = f"{path}/{turn_view.turn.number}" if incident.state == "firing" else ""
             alert_marks = [
                 ChartMark(kind="alert", at=alert.starts_at, label=alert.name)
-                for alert in incident.alerts[:_MAX_MARKED_ALERTS]
+                for alert in incident.present_alerts[:_MAX_MARKED_ALERTS]
             ]
             yield from render_diagnosis_sections(
-                turn_view, render_live_changes(turn_view, path, offers_path) + action_buttons, alert_marks
+                turn_view,
+                render_live_changes(turn_view, path, offers_path) + action_buttons,
+                alert_marks,
+                is_resolved=is_resolved,
             )
             return
         lines = (
@@ -245,7 +257,11 @@ class IncidentPages:
             if incident.brief
             else [incident.problem or "Nobody has looked into it."]
         )
-        yield render_tag("div", *(render_tag("p", line) for line in lines), class_="brief")
+        finding = render_tag("div", *(render_tag("p", line) for line in lines), class_="brief")
+        if not is_resolved:
+            yield finding
+        elif incident.brief:
+            yield fold_triage_finding(finding)
         yield action_buttons
 
 
