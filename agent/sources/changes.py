@@ -73,8 +73,10 @@ class ChangeSource(Source):
 
     def _read_signed_changes(self, cluster: str, since: datetime) -> Iterable[SignedChange]:
         from interlock.agent.backends.executed_changes import iter_executed_changes
+        from interlock.core.identity.display_names import load_display_names
 
-        return iter_executed_changes(self.runtime, cluster, since)
+        names = load_display_names(self.runtime.store, self.runtime.people)
+        return iter_executed_changes(self.runtime, cluster, since, names)
 
 
 SOURCE = ChangeSource

@@ -60,6 +60,9 @@ class DisplayNames:
     def format_names(self, principal_ids: Iterable[str]) -> str:
         return " and ".join(dict.fromkeys(map(self.format_name, principal_ids)))
 
+    def select_names(self, principal_ids: Iterable[str]) -> dict[str, str]:
+        return {person: self._name_by_id[person] for person in principal_ids if person in self._name_by_id}
+
     def replace_ids(self, text: str) -> str:
         """Name the people in a text of Interlock's own. An id in brackets already follows its name."""
         return _ID_PATTERN.sub(lambda match: self.format_name(match[0]), text)

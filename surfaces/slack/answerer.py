@@ -32,6 +32,7 @@ from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
+from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
 from interlock.core.messaging.events import Event
 from interlock.core.messaging.inbox import Delivery
@@ -406,6 +407,7 @@ class Answerer:
             raise
         except InterlockError as error:
             error_text = "\n".join(part for part in (error.message, error.hint) if part)
+            error_text = load_display_names(self._runtime.store, self._runtime.people).replace_ids(error_text)
             self._poster.post_content_once(
                 thread,
                 build_text_message(truncate_to_summary(error_text.split("\n"))),

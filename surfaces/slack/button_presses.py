@@ -24,6 +24,7 @@ from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, StoreFailed, Unreachable
 from interlock.core.formats.json_view import JsonView
+from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery
 from interlock.core.text.wording import format_count
@@ -167,6 +168,7 @@ class ButtonPressHandler:
             text = "\n".join(filter(None, [f"Not requested: {error.message}.", error.hint]))
             if isinstance(error, Unreachable):
                 text = f"I cannot tell whether it is requested: {error.message}.\nPress again: it is requested once at most."
+            text = load_display_names(self._runtime.store, self._runtime.people).replace_ids(text)
             self._poster.post_ephemeral_message(thread, user, build_text_message(text, bold=False))
             return
         if not is_new or change.state == "REQUESTED":

@@ -7,6 +7,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 
+from pydantic import Field
+
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.strict_model import StrictModel
@@ -40,11 +42,14 @@ class SignedChange(StrictModel):
     state: str
     began: datetime
     ended: datetime
+    name_by_id: dict[str, str] = Field(default_factory=dict, exclude_if=lambda names: not names)
 
     @property
     def line(self) -> str:
         """One line of text with the action, its state, the requesters and the approvers."""
-        people_text = f"requested by {' and '.join(self.requesters)}, approved by {' and '.join(self.approvers) or 'nobody'}"
+        requesters = " and ".join(self.name_by_id.get(person, person) for person in self.requesters)
+        approvers = " and ".join(self.name_by_id.get(person, person) for person in self.approvers)
+        people_text = f"requested by {requesters}, approved by {approvers or 'nobody'}"
         return f"signed in Interlock: {self.action} {self.id} {self.state}, {people_text}"
 
 

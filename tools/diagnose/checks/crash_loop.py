@@ -194,6 +194,8 @@ def _build_superseded_pod_finding(context: DiagnosisContext, pod: Pod, container
         (build_get_object_call(pod.ref),),
     )
     current_template_hash = find_current_template_hash(context, pod.workload)
+    if pod.deletion_time and pod.template_hash == current_template_hash:
+        headline = f"{pod.ref} is terminating, and enough other pods are Ready"
     return Finding(
         "crash_loop", "healthy", pod.ref, pod.workload, Statement(headline), "expected", "info",
         since=pod.deletion_time, details=(reason_statement,), facts={**_build_crash_facts(pod, container, None), "current": current_template_hash, "remnant": "yes"},
