@@ -130,7 +130,7 @@ def resolve_model_access(name: str, settings: AgentSettings, environment: Mappin
     standard_key = (
         ""
         if model_settings.url or model_settings.login == "entra"
-        else environment.get(provider.key_variable, "")
+        else environment.get(provider.key_variable, "").strip()
     )
     return ModelAccess(
         name.partition(":")[0],
@@ -190,7 +190,7 @@ def collect_model_secrets(settings: AgentSettings, environment: Mapping[str, str
             for name, value in model_settings.headers.items()
             if _CREDENTIAL_HEADER_PATTERN.search(name)
         ]
-    secrets += [environment.get(variable, "") for variable in variables]
+    secrets += [environment.get(variable, "").strip() for variable in variables]
     # A server may print `Bearer TOKEN` without its scheme.
     parts = {part for secret in secrets for part in (secret, secret.rpartition(" ")[2])}
     return sorted(part for part in parts if len(part) >= _MIN_SECRET_LENGTH)

@@ -34,6 +34,7 @@ from interlock.core.settings.untrusted import HARMLESS_SECTIONS, HarmlessSelecti
 from interlock.core.settings.withheld import WithheldSettings
 from interlock.core.settings.workspace_paths import find_workspace_root, is_inside_workspace
 from interlock.core.settings_files import VersionLocator, compute_readable_digests, locate_settings
+from interlock.core.variables import find_trimmed_variables
 
 if TYPE_CHECKING:
     from pydantic import BaseModel, JsonValue
@@ -174,6 +175,7 @@ def load_settings(
     of a section is not validated yet.
     """
     environment = os.environ if environment is None else environment
+    environment = {**environment, **find_trimmed_variables(environment)}
     file_sections: dict[str, JsonValue] = {}
     sources: list[str] = []
     notes: tuple[str, ...] = ()

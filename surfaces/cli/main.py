@@ -21,6 +21,7 @@ import click
 from interlock import __version__
 from interlock.core.errors import InterlockError, NotFound, NotServed, find_similar_names
 from interlock.core.extensions.extras import build_missing_extra_error
+from interlock.core.variables import find_trimmed_variables
 from interlock.surfaces.cli.command_groups import summarize_command, write_command_groups
 from interlock.surfaces.cli.options import is_interactive_terminal
 from interlock.surfaces.cli.startup.tuning import tune_process
@@ -143,6 +144,7 @@ def run_cli(arguments: list[str] | None = None) -> int:
             # A Latin-1 terminal cannot show an arrow. Print it as \\u2192, so that the answer is not lost.
             stream.reconfigure(errors="backslashreplace")
     try:
+        os.environ.update(find_trimmed_variables(os.environ))
         _set_key_and_ca_variables()
         command_result = cli.main(arguments, prog_name="interlock", standalone_mode=False)
     except InterlockError as error:
