@@ -27,8 +27,8 @@ SignInMismatch = Literal["never_signed_in", "expired", "unverified"]
 _ADDRESSES_PER_QUERY = 500
 SIGNIN_TTL = timedelta(days=30)
 _NAME_CLAIMS = ("email", "preferred_username", "upn")
-_TRUE_VALUES = (True, "true")
-"""Cognito sends a flag as text."""
+_TRUE_VALUES = (True, "true", "True", "1")
+"""Cognito and Entra ID can send a flag as text."""
 _INSERT_NAME = text(
     "INSERT INTO signin_name (principal, name) VALUES (:principal, :name) ON CONFLICT DO NOTHING"
 )

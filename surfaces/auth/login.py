@@ -141,13 +141,8 @@ class Login:
         )
         await run_in_threadpool(self._on_id_token, claims)
         response = RedirectResponse(str(pending_login["back"]), 303)
-        self._set_cookie(
-            response,
-            SESSION_COOKIE,
-            self._sessions.create_login_cookie(claims),
-            self._sessions.lifetime,
-            path="/",
-        )
+        cookie = await run_in_threadpool(self._sessions.create_login_cookie, claims)
+        self._set_cookie(response, SESSION_COOKIE, cookie, self._sessions.lifetime, path="/")
         response.delete_cookie(LOGIN_COOKIE, path="/login")
         return response
 

@@ -12,9 +12,11 @@ from __future__ import annotations
 
 import hashlib
 import hmac
+import json
 import secrets
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from functools import lru_cache, partial
 from pathlib import Path
 
 from interlock.core.clock import Clock
@@ -23,11 +25,15 @@ from interlock.core.identity.oidc import Claims
 from interlock.core.identity.supplied_tokens import SuppliedToken
 from interlock.core.key_files import GENERATE_KEY_HINT, read_key_file
 from interlock.core.principal import Principal
+from interlock.core.store import Store
+from interlock.surfaces.auth.stored_groups import load_groups, store_groups
 
 SESSION_COOKIE = "interlock_session"
 _AUDIENCE = "interlock-session"
 _TOKEN_COOKIE_PREFIX = "token~"  # noqa: S105 - begins the cookie of a browser that signed in with a token
 _KEY_BYTES = 32
+_MAX_COOKIE_GROUP_BYTES = 1024
+"""A browser keeps 4,096 bytes of a cookie, and nginx as many of all headers. A short list needs no database."""
 
 
 @dataclass(frozen=True)
@@ -52,7 +58,9 @@ SOLO_SESSION = Session("solo", (), auth_time=0, acr="")
 class Sessions:
     """Creates and verifies session cookies."""
 
-    def __init__(self, key: bytes, clock: Clock, lifetime: timedelta) -> None:
+    def __init__(self, key: bytes, clock: Clock, lifetime: timedelta, store: Store) -> None:
+        self._store = store
+        self._load_groups = lru_cache(maxsize=256)(partial(load_groups, store))
         self._key = key
         self._clock = clock
         self.lifetime = lifetime
@@ -63,17 +71,23 @@ class Sessions:
         from joserfc.jwk import OctKey
 
         now = int(self._clock.now().timestamp())
+        expires_at = now + int(self.lifetime.total_seconds())
         payload = {
             "aud": _AUDIENCE,
             "sub": claims.subject,
-            "groups": list(claims.groups),
             "auth_time": claims.auth_time
             or 0,  # without auth_time, the session can read but never counts as a fresh login
             "acr": claims.acr,
             "iat": now,
-            "exp": now + int(self.lifetime.total_seconds()),
+            "exp": expires_at,
             "jti": secrets.token_hex(8),
         }
+        if len(json.dumps(claims.groups)) <= _MAX_COOKIE_GROUP_BYTES:
+            payload["groups"] = list(claims.groups)
+        else:
+            payload["stored_groups"] = store_groups(
+                self._store, claims.groups, now=now, expires_at=expires_at
+            )
         return jwt.encode({"alg": "HS256"}, payload, OctKey.import_key(self._key))
 
     def create_token_cookie(self, token: SuppliedToken) -> str:
@@ -123,9 +137,8 @@ class Sessions:
                 sub={"essential": True},
             ).validate(decoded_token.claims)
             payload = decoded_token.claims
-            return Session(
-                str(payload["sub"]), tuple(payload["groups"]), int(payload["auth_time"]), str(payload["acr"])
-            )
+            groups = payload["groups"] if "groups" in payload else self._load_groups(payload["stored_groups"])
+            return Session(str(payload["sub"]), tuple(groups), int(payload["auth_time"]), str(payload["acr"]))
         except (JoseError, ValueError, KeyError, TypeError):
             raise Unauthenticated("your session is over", hint="sign in again") from None
 

@@ -110,7 +110,7 @@ def build_auth_setup(
         load_supplied_tokens(identity.tokens),
         build_sign_in_recorder(identity, store, clock),
     )
-    sessions = Sessions(key, clock, timedelta(hours=settings.session_hours))
+    sessions = Sessions(key, clock, timedelta(hours=settings.session_hours), store)
     people, signins = IdentityMap(identity.people), SignInAuditor(write_audit, clock)
     authenticator = Authenticator(
         people,

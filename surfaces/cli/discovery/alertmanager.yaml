@@ -1,4 +1,6 @@
 # Sends a copy of every alert to Interlock. Merge this into your Alertmanager configuration.
+# Merge it while no paging alert fires. A moved route gets a new deduplication key, so a firing alert pages again,
+# and you must resolve its first page by hand.
 # Alertmanager needs the token as a file. With the Prometheus operator, list this Secret in the Alertmanager's spec.secrets:
 #   kubectl -n interlock get secret interlock-keys -o go-template='{{index .data "alertmanager-token" | base64decode}}' |
 #     kubectl -n monitoring create secret generic interlock --from-file=token=/dev/stdin

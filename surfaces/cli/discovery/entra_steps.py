@@ -17,7 +17,10 @@ export {id_variable}=$(az ad app create --display-name {name} --sign-in-audience
   --optional-claims {claims})
 az ad app update --id "${id_variable}" --set groupMembershipClaims=SecurityGroup
 az ad sp create --id "${id_variable}" -o none
-export {secret_variable}=$(az ad app credential reset --id "${id_variable}" --append --query password -o tsv)"""
+export {secret_variable}=$(az ad app credential reset --id "${id_variable}" --append --query password -o tsv)
+If your users may not consent to applications, an administrator of the tenant consents for all:
+az ad app permission grant --id "${id_variable}" --api {graph_api} --scope openid profile email -o none"""
+_GRAPH_API_ID = "00000003-0000-0000-c000-000000000000"
 
 
 def render_registration(host: str, *, id_variable: str, secret_variable: str) -> str:
@@ -26,6 +29,7 @@ def render_registration(host: str, *, id_variable: str, secret_variable: str) ->
     return _REGISTRATION.format(
         id_variable=id_variable,
         secret_variable=secret_variable,
+        graph_api=_GRAPH_API_ID,
         name=quote(f"Interlock at {host}"),
         redirect=quote(f"https://{host}/login/callback"),
         claims=quote(json.dumps(claims)),

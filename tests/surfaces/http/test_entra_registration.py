@@ -21,6 +21,7 @@ def register_application(provider):
     words = shlex.split(commands.partition("\n")[2].replace(")", " )"))
     optional_claims = json.loads(words[words.index("--optional-claims") + 1])
     provider.optional_claims = [claim["name"] for claim in optional_claims["idToken"]]
+    assert "permission grant" in commands
     provider.sends_groups = "groupMembershipClaims=SecurityGroup" in words
 
 
@@ -43,8 +44,8 @@ def test_only_a_registered_and_verified_address_is_known_in_slack(serve):
             assert "auth_time" in registered_claims
             for count in range(len(registered_claims) + 1):
                 for provider.optional_claims in combinations(registered_claims, count):
-                    for is_verified in (False, True):
-                        provider.claims |= {**PERSON, "xms_edov": is_verified}
+                    for flag, is_verified in ((False, False), ("0", False), ("1", True), (True, True)):
+                        provider.claims |= {**PERSON, "xms_edov": flag}
                         sign_in(service)
                         is_known = is_verified and "xms_edov" in provider.optional_claims
                         assert bool(signins.find_by_email(PERSON["email"])) == is_known
