@@ -130,7 +130,7 @@ class AdviceSession:
             reason = reason or "the model could not judge this change"
         self.has_model_failed = answer.failed
         if answer.failed:
-            reason = fallbacks.notices[-1]
+            reason = fallbacks.last_failure
         return Advice(
             state="unfinished" if reason else "finished",
             concerns=checked_concerns.concerns,

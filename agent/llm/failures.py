@@ -13,6 +13,8 @@ from enum import Enum
 from langchain_core.exceptions import ContextOverflowError
 from langchain_core.messages import AIMessage
 
+from interlock.core.formats.json_view import view_json
+
 
 class Failure(Enum):
     """The reason why a model did not answer, with a hint for the operator."""
@@ -20,7 +22,11 @@ class Failure(Enum):
     LOGIN = ("its login was refused", "check its key or login, and that it may use this model")
     NOT_FOUND = ("the provider knows no such model or address", "check the model's name and its `url`")
     RATE_LIMIT = ("its rate limit or quota is used up", "raise the quota, or name a fallback")
-    NO_CREDIT = ("its rate limit or quota is used up", "add credit to its account, or name a fallback")
+    NO_CREDIT = ("its credit or spending limit is used up", "check the account's billing, or name a fallback")
+    NO_WORKSPACE = (
+        "its key needs a workspace",
+        "use a key of one workspace, or set `anthropic-workspace-id` in the model's `headers`",
+    )
     BUSY = ("the provider is overloaded or failing", "try again later, or name a fallback")
     OVERLOADED = ("the provider is overloaded or failing", "ask again in a few minutes, or name a fallback")
     TIMEOUT = (
@@ -39,10 +45,7 @@ class Failure(Enum):
     )
     MALFORMED = ("it wrote a malformed tool call", "ask again, or name a fallback")
     EMPTY = ("it declined or sent no text", "ask in other words, or name a fallback")
-    REJECTED = (
-        "the provider rejected the request",
-        "read the provider's reason in the details, and check that the model can call tools",
-    )
+    REJECTED = ("the provider rejected the request", "correct what the provider names, or name a fallback")
     SIGNATURE = (
         "the provider refused its own earlier reasoning",
         "check that no gateway changes the requests",
@@ -82,8 +85,10 @@ _CONTENT_FILTER_PATTERN = re.compile(
 )
 # Gemini reports an invalid key with HTTP 400.
 _INVALID_KEY_PATTERN = re.compile(r"API_KEY_INVALID|API key not valid")
-# OpenAI reports an empty account with HTTP 429, but waiting does not help.
-_NO_CREDIT_PATTERN = re.compile(r"insufficient_quota")
+# An empty account also comes as HTTP 429, where waiting does not help. Anthropic's HTTP 400 has no code for it.
+_NO_CREDIT_PATTERN = re.compile(
+    r"insufficient_quota|billing_error|spend_limit_reached|credit balance|API usage limits"
+)
 # OpenAI also uses HTTP 429 for one request that exceeds the tokens of a whole minute.
 _OVERSIZED_REQUEST_PATTERN = re.compile(r"Request too large for")
 _MALFORMED_CALL_PATTERN = re.compile(r"invalid sequence as part of ToolUse")
@@ -99,6 +104,7 @@ _RETRY_DELAY_PATTERN = re.compile(
 _RESPONSE_HEADERS_KEY = "interlock_response_headers"
 _FAILURE_BY_HTTP_STATUS = {
     401: Failure.LOGIN,
+    402: Failure.NO_CREDIT,
     403: Failure.LOGIN,
     404: Failure.NOT_FOUND,
     408: Failure.BUSY,
@@ -141,6 +147,8 @@ def classify_provider_error(error: BaseException) -> Failure:
     text = _join_error_texts(causes)
     if _NO_CREDIT_PATTERN.search(text):
         return Failure.NO_CREDIT
+    if "anthropic-workspace-id" in text:
+        return Failure.NO_WORKSPACE
     if _OVERSIZED_REQUEST_PATTERN.search(text):
         return Failure.OVERFLOW
     if _MALFORMED_CALL_PATTERN.search(text):
@@ -199,6 +207,18 @@ def extract_http_status(error: BaseException) -> int:
             if isinstance(status, int) and 200 <= status < 600:
                 return status
     return 0
+
+
+def extract_refusal_reason(error: BaseException) -> str:
+    """Return the provider's unredacted words for a refused request, or ''. HTTP 401 can quote a part of the key."""
+    status = extract_http_status(error)
+    if not 400 <= status < 500 or status == 401:
+        return ""
+    for cause in _iter_exception_chain(error):
+        body = view_json(getattr(cause, "body", None) or getattr(cause, "details", None))
+        if reason := body.get_text("error", "message") or body.get_text("message"):
+            return reason
+    return str(error)
 
 
 def attach_response_headers(error: BaseException, headers: Mapping[str, str]) -> None:

@@ -64,6 +64,8 @@ class ModelFallbacks:
     at: int = 0
     limits: list[str] = field(default_factory=list)
     notices: list[str] = field(default_factory=list)
+    last_failure: str = field(default="", init=False)
+    """The newest notice without the provider's words. Those can quote evidence, so only an answer shows them."""
 
     @property
     def name(self) -> str:
@@ -146,20 +148,23 @@ class ModelCalls:
                 if not has_next:
                     raise NoModelAnswered from error
                 fallbacks.at += 1
-                emit(StatusEvent(text=f"{fallbacks.notices[-1]}; asking {fallbacks.name}"))
+                emit(StatusEvent(text=f"{fallbacks.last_failure}; asking {fallbacks.name}"))
             finally:
                 self.fallback_seconds = 0.0
 
     def _report_model_failure(self, error: Exception) -> None:
-        from interlock.agent.llm.failures import classify_provider_error
+        from interlock.agent.llm.failures import classify_provider_error, extract_refusal_reason
 
         reason, detail = self.describe_call_failure(error)
         notice = f"the model {self.fallbacks.name} was not asked: {reason}"
         if not isinstance(error, InterlockError):
             hint = classify_provider_error(error).hint
             notice = f"the model {self.fallbacks.name} did not answer: {reason}; {hint}"
-        self.fallbacks.notices.append(notice)
+        self.fallbacks.last_failure = notice
         self.fallbacks.limits.append(f"{notice} ({detail})" if detail else notice)
+        if refusal := " ".join(self.context.redact(extract_refusal_reason(error)).split()):
+            notice += f". The provider said: “{refusal[:MAX_ERROR_DETAIL_LENGTH]}”"
+        self.fallbacks.notices.append(notice)
 
     def describe_call_failure(self, error: Exception) -> tuple[str, str]:
         """Return Interlock's reason for a failed call, and a detail: the provider's error text or a hint.

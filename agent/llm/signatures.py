@@ -10,11 +10,11 @@ another provider's fields.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from langchain_core.language_models import LanguageModelInput
-from langchain_core.messages import BaseMessage
+from langchain_core.messages import BaseMessage, ToolCallChunk
 from langchain_core.outputs import ChatGenerationChunk, ChatResult
 from langchain_openai import ChatOpenAI
 from pydantic import BaseModel, PrivateAttr
@@ -27,6 +27,29 @@ _BLOCK_TEXT_FIELDS = frozenset({"text", "thinking", "summary"})
 Json = dict[str, Any]
 
 
+class _CallNumbers:
+    """Numbers the tool calls of one stream. A gateway may omit their indexes, or give all calls the same one."""
+
+    def __init__(self) -> None:
+        self._calls: list[tuple[int | None, str]] = []
+        self._open_number_by_index: dict[int | None, int] = {}
+
+    def assign_number(self, piece: ToolCallChunk) -> int:
+        """A new id begins a call. A piece without an id continues the last call of its index."""
+        index = piece["index"]
+        call = (index, piece["id"] or "")
+        number = self._open_number_by_index.get(index)
+        if piece["id"] and call in self._calls:
+            number = self._calls.index(call)
+        elif number is None or (piece["id"] and self._calls[number][1]) or (index is None and piece["name"]):
+            number = len(self._calls)
+            self._calls.append(call)
+        elif piece["id"]:
+            self._calls[number] = call
+        self._open_number_by_index[index] = self._open_number_by_index[None] = number
+        return number
+
+
 class GatewayChat(ChatOpenAI):
     """A chat model that sends each tool call back with the signature fields that it arrived with."""
 
@@ -34,6 +57,14 @@ class GatewayChat(ChatOpenAI):
     """Databricks takes a tool result's cache marker on its text block. LiteLLM takes it on the message."""
     _signatures: dict[str, Json] = PrivateAttr(default_factory=dict)
     _last_call_id: str = PrivateAttr(default="")
+
+    def _stream(self, *args: Any, **kwargs: Any) -> Iterator[ChatGenerationChunk]:  # noqa: ANN401 - LangChain's signature
+        numbers = _CallNumbers()
+        for generation in super()._stream(*args, **kwargs):
+            if not self.use_responses_api:
+                for piece in getattr(generation.message, "tool_call_chunks", ()):
+                    piece["index"] = numbers.assign_number(piece)
+            yield generation
 
     def _convert_chunk_to_generation_chunk(
         self, chunk: Json, default_chunk_class: type, base_generation_info: Json | None

@@ -1,0 +1,47 @@
+"""A provider's refusal shows its redacted reason and the right remedy."""
+
+import pytest
+
+from interlock.core.messaging.events import StatusEvent
+from tests.fakes.http_service import Reply, served
+from tests.fakes.model_protocols import Answer
+from tests.fakes.model_providers import KEY, standing_in
+from tests.support.model_settings import build_agent_section
+
+pytestmark = pytest.mark.system
+
+
+@pytest.mark.parametrize(
+    ("provider", "status", "error", "remedy"),
+    [
+        ("anthropic", 400, {"message": "anthropic-workspace-id is required"}, "`headers`"),
+        ("anthropic", 400, {"message": "Your credit balance is too low."}, "billing"),
+        ("anthropic", 400, {"message": "You have reached your specified API usage limits."}, "billing"),
+        (
+            "anthropic",
+            429,
+            {"message": "Paused.", "details": {"error_code": "enforced_spend_limit_reached"}},
+            "billing",
+        ),
+        ("openai", 402, {"message": "Pay first."}, "billing"),
+        ("openai", 403, {"message": "This region is closed."}, "check its key"),
+    ],
+)
+def test_a_lasting_refusal_is_quoted_and_not_retried(opened, provider, status, error, remedy):
+    requests = []
+
+    def refuse_request(request):
+        requests.append(request)
+        return Reply.of({"error": error | {"message": f"{error['message']} {KEY}"}}, status)
+
+    with served(refuse_request) as url, standing_in(lambda _: Answer("Hello.")) as fallback:
+        section = build_agent_section(provider, url)
+        fallback_section = build_agent_section("azure", fallback.url)
+        section["models"] |= fallback_section["models"]
+        *events, last_event = opened(**section, fallbacks=[fallback_section["model"]]).ask("hello?")
+    notice = last_event.answer["notices"][0]
+    assert len(requests) == 1
+    assert remedy in notice
+    assert f"The provider said: “{error['message']}" in notice
+    assert KEY not in notice
+    assert not any(error["message"] in event.text for event in events if isinstance(event, StatusEvent))
