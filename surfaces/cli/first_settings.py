@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import sys
 from collections.abc import Iterator, Mapping
@@ -51,6 +52,9 @@ class InitChoices:
     sources: DiscoveredSources
     upstream_prefixes: tuple[str, ...] = ()
     reads_pictures: bool = False
+    prices: dict[str, JsonValue] = field(default_factory=dict)
+    silences_url: str = ""
+    """The Alertmanager in which a team's approved silences are made."""
     own_sections: Mapping[str, JsonValue] = field(default_factory=dict)
     """What people wrote or confirmed. They replace the generated sections of the same names."""
 
@@ -111,6 +115,8 @@ def _render_model_section(choices: InitChoices) -> Iterator[str]:
     yield f"{comment_prefix}agent:"
     yield f"{comment_prefix}  model: {_quote_yaml_string(choices.model or EXAMPLE_MODEL_NAME)}"
     yield f"{comment_prefix}  advice: true  # a second opinion beside each proposal (`interlock manual guides/advice`)"
+    if choices.prices:
+        yield f"  prices: {json.dumps(choices.prices)}"
     picture_prefix = "" if choices.reads_pictures else "# "
     yield f"{comment_prefix}  {picture_prefix}read_pictures: true  # screenshots cannot be redacted"
     yield "# Once Slack is connected, the model hears replies without a mention (`interlock manual guides/conversations`)."

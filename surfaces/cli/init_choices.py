@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
 import click
+from pydantic import JsonValue
 
 from interlock.agent.llm.access import EXAMPLE_MODEL_NAME, PROVIDERS
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
@@ -56,6 +58,7 @@ def collect_init_choices(
     )
     if model and not is_interactive:
         click.echo("     hint: agent.read_pictures lets the model read screenshots, which cannot be redacted")
+    prices = _ask_model_price(model, is_interactive=is_interactive) if model else {}
     sources = search.find_sources(_build_cluster_settings(selected_clusters, plugins))
     folders: tuple[Path, ...] = ()
     if not search.for_chart:
@@ -78,7 +81,25 @@ def collect_init_choices(
         folders=folders,
         sources=sources,
         reads_pictures=reads_pictures,
+        prices=prices,
     )
+
+
+def _ask_model_price(model: str, *, is_interactive: bool) -> dict[str, JsonValue]:
+    question = "US dollars for a million input and output tokens, such as `3 15` (Enter: skip)"
+    if is_interactive and (price := click.prompt(question, "", show_default=False, value_proc=_parse_price)):
+        return {model: price}
+    click.echo("     hint: with agent.prices, Interlock reports its cost in dollars")
+    return {}
+
+
+def _parse_price(text: str) -> dict[str, float]:
+    if not text.strip():
+        return {}
+    match = re.fullmatch(r"(\d{1,5}(?:\.\d{1,4})?) +(\d{1,5}(?:\.\d{1,4})?)", text.strip())
+    if not match:
+        raise click.BadParameter("write two numbers, such as 2.5 10")
+    return {"input": float(match[1]), "output": float(match[2])}
 
 
 def _build_cluster_settings(clusters: Sequence[FoundCluster], plugins: list[str]) -> ClustersSettings:

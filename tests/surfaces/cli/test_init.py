@@ -95,7 +95,7 @@ def test_on_a_terminal_the_answers_decide(
 @pytest.mark.parametrize("choice", ["y", ""])
 @pytest.mark.system
 def test_it_offers_to_read_screenshots_and_turns_replies_on(interlock, tmp_path, monkeypatch, choice):
-    monkeypatch.setattr("sys.stdin", Terminal(f"{choice}\nn\n"))
+    monkeypatch.setattr("sys.stdin", Terminal(f"{choice}\nnan 1\n2.5 10\nn\n"))
     with served(lambda _: Reply.of({}, status=404)) as model_url:
         monkeypatch.setenv("INTERLOCK_AGENT__BASE_URL", model_url)
         output = interlock("init", "--model", "openai:t").out
@@ -103,6 +103,7 @@ def test_it_offers_to_read_screenshots_and_turns_replies_on(interlock, tmp_path,
     assert "read screenshots? They cannot be redacted" in output
     assert settings["agent"].get("read_pictures", False) is bool(choice)
     assert settings["slack"] == {"hear_replies": True}
+    assert settings["agent"]["prices"] == {"openai:t": {"input": 2.5, "output": 10}}
 
 
 @pytest.mark.usefixtures("machine")
