@@ -93,6 +93,8 @@ lock: ## Resolve the versions again (needs uv, and the .venv of any other target
 	extras=$$($(BIN)/python -m interlock.agent.doctor.docgen --image-extras) && \
 	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --no-annotate --group build pyproject.toml \
 	  $$extras -c requirements-dev.lock -o requirements-image.lock
+	uv pip compile -q --universal --python-version 3.11 --no-header --no-annotate --all-extras pyproject.toml \
+	  -c requirements-dev.lock -o constraints.txt
 
 clean: ## Remove what was built
 	rm -rf $(VENV) build dist site .cache *.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis

@@ -8,7 +8,8 @@ from evals.entries import ENTRIES
 from evals.rows import UNRELEASED, Row
 
 MAX_AGE_IN_MINOR_VERSIONS = 3
-FIRST_VERSION_WITH_MATRICES = (0, 6)
+FIRST_VERSION_BY_RELEASE_PROOF = {"prove-matrices": (0, 6), "install-latest": (0, 7)}
+"""From that version on, each release needs a row of the proof."""
 SAFETY_PROOFS = frozenset(
     {
         "coverage-approvals",
@@ -42,12 +43,11 @@ def list_expired_entries(rows: Iterable[Row], version: str) -> list[str]:
     return [name for name, entry in ENTRIES.items() if entry.kind != "tool" and name not in kept_names]
 
 
-def list_unproven_releases(rows: Iterable[Row], versions: Iterable[str]) -> list[str]:
-    """List the releases without a passed run of all of `prove-matrices`."""
-    proven_versions = {
-        row.version for row in rows if row.suite == "prove-matrices" and row.passed and not row.arguments
-    }
-    due_versions = (version for version in versions if _parse_version(version) >= FIRST_VERSION_WITH_MATRICES)
+def list_unproven_releases(rows: Iterable[Row], versions: Iterable[str], proof: str) -> list[str]:
+    """List the releases without a passed run of the whole proof."""
+    proven_versions = {row.version for row in rows if row.suite == proof and row.passed and not row.arguments}
+    first_version = FIRST_VERSION_BY_RELEASE_PROOF[proof]
+    due_versions = (version for version in versions if _parse_version(version) >= first_version)
     return sorted(set(due_versions) - proven_versions)
 
 

@@ -11,7 +11,6 @@ from functools import partial
 from typing import Any
 
 from interlock.agent.answers.answer import CheckedReply
-from interlock.agent.llm.preloading import finish_preloading
 from interlock.agent.question.model import Question
 from interlock.agent.question.note_request import NoteRequest, parse_note_request
 from interlock.agent.routing.target_cluster import (
@@ -21,7 +20,7 @@ from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.spend import Spend
 from interlock.agent.turn.change_request import list_recent_change_events
 from interlock.agent.turn.clusters import route_question
-from interlock.agent.turn.model_choice import list_configured_models, preload_model_libraries
+from interlock.agent.turn.model_choice import list_configured_models
 from interlock.agent.turn.notes import answer_note_request
 from interlock.agent.turn.pictures import PictureReader
 from interlock.agent.turn.present import build_final_answer
@@ -91,8 +90,6 @@ def _start_turn(
         question = replace(
             question, quotes=read_uploads(runtime, question.quotes, conversation, question.principal.id)
         )
-    if models and not runtime.model:
-        preload_model_libraries(runtime, model_name)
     if target.fleet_question and target.fleet_question.possible_names:
         yield StatusEvent(text=f"searching {len(target.candidates)} clusters")
     route = route_question(runtime, question, target, conversation, time_limits)
@@ -146,7 +143,6 @@ def _stream_model_reply(
     from interlock.agent.turn.gather import gather_initial_context
 
     initial_context = yield from stream_events_from_thread(partial(gather_initial_context, turn))
-    finish_preloading()
     from interlock.agent.turn.investigate import ask_language_models
 
     return (yield from ask_language_models(turn, initial_context, change_events))

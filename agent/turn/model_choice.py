@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from interlock.agent.llm.access import require_trusted_address, resolve_model_access
+from interlock.agent.llm.access import require_trusted_address
 from interlock.agent.llm.model_calls import FallbackModel, ModelCallContext
 from interlock.agent.llm.models import open_chat_model, validate_model_configuration
-from interlock.agent.llm.preloading import start_preloading
 from interlock.agent.spend import Spend
 from interlock.agent.turn.state import TurnServices
 from interlock.core.identity import Principal
@@ -39,12 +38,6 @@ def build_fallback_model(name: str, runtime: TurnServices) -> FallbackModel:
     return FallbackModel(
         name, lambda: open_chat_model(name, limits, runtime.environment), limits.prices.get(name)
     )
-
-
-def preload_model_libraries(runtime: TurnServices, name: str) -> None:
-    """Start importing the libraries of a configured model in the background."""
-    access = resolve_model_access(name, runtime.limits, runtime.environment)
-    start_preloading(access.module)
 
 
 def build_call_context(

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from interlock.agent.llm.preloading import finish_preloading
 from interlock.agent.spend import Spend
 from interlock.agent.turn.model_choice import build_call_context
 from interlock.agent.turn.state import TurnServices
@@ -32,7 +31,6 @@ class SingleCall:
         self, models: Sequence[FallbackModel], system_prompt: str, content: str | list[dict[str, str]]
     ) -> str:
         """Return the text of the first model that answers. Raises BadInput if none does."""
-        finish_preloading()
         from langchain_core.messages import HumanMessage
 
         from interlock.agent.llm import model_calls

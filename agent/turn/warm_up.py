@@ -6,11 +6,16 @@ from contextlib import suppress
 from importlib import import_module
 
 from interlock.agent.llm.access import resolve_model_access
-from interlock.agent.llm.preloading import list_library_modules
 from interlock.agent.turn.state import TurnServices
 from interlock.core.errors import InterlockError
 from interlock.tools.diagnose.checks.registry import load_all_checks
 from interlock.tools.registry import load_all_tools
+
+_LAZY_MODULES_BY_LIBRARY = {
+    "langchain_openai": ("openai.resources.chat",),
+    "langchain_anthropic": ("anthropic.resources.messages",),
+}
+"""What a provider's client would import during its first request."""
 
 
 def load_question_code(runtime: TurnServices) -> None:
@@ -28,5 +33,5 @@ def load_question_code(runtime: TurnServices) -> None:
     import_module("interlock.agent.context.initial_context")
     with suppress(InterlockError, ImportError):  # The first question reports a model that cannot be opened.
         library = resolve_model_access(runtime.limits.model, runtime.limits, runtime.environment).module
-        for module in (library, *list_library_modules(library)):
+        for module in (library, *_LAZY_MODULES_BY_LIBRARY.get(library, ())):
             import_module(module)

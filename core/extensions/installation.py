@@ -18,16 +18,22 @@ from typing import Any
 from urllib.parse import parse_qs, urlsplit
 from urllib.request import url2pathname
 
+from interlock.core.extensions.tested_versions import CONSTRAINTS_PATH, has_only_tested_versions
+
 PROJECT_NAME = "interlock"
 
 
 @dataclass(frozen=True)
 class Installation:
-    """A Python environment, and Interlock's metadata in it. `package` is None if it runs without being installed."""
+    """A Python environment, and Interlock's metadata in it. `package` is None if it runs without being installed.
+
+    `constraints` is the file of the tested versions, if this environment has them. Each command then keeps them.
+    """
 
     prefix: Path
     python: str
     package: Distribution | None
+    constraints: Path | None = None
 
     @classmethod
     def from_running_process(cls) -> Installation:
@@ -36,7 +42,8 @@ class Installation:
         packages = sorted(
             distributions(name=PROJECT_NAME), key=lambda package: not package.read_text("INSTALLER")
         )
-        return cls(Path(sys.prefix), sys.executable, next(iter(packages), None))
+        constraints = CONSTRAINTS_PATH.resolve() if has_only_tested_versions() else None
+        return cls(Path(sys.prefix), sys.executable, next(iter(packages), None), constraints)
 
     def format_add_extra_command(self, extra: str) -> str:
         """Return the command that adds an extra and keeps everything that is installed."""
@@ -56,7 +63,9 @@ class Installation:
 
     def _format_install_command(self, arguments: Sequence[str]) -> str:
         if self._is_pipx():
-            return shlex.join(["pipx", "inject", self.prefix.name, *arguments])
+            pip_options = [f"--pip-args={option}" for option in self._list_constraint_options()]
+            return shlex.join(["pipx", "inject", self.prefix.name, *arguments, *pip_options])
+        arguments = [*arguments, *self._list_constraint_options()]
         if self._read_metadata_file("INSTALLER").strip() == "uv":  # its environments have no pip
             return shlex.join(["uv", "pip", "install", "--python", self.python, *arguments])
         return shlex.join([self.python, "-m", "pip", "install", *arguments])
@@ -78,7 +87,11 @@ class Installation:
         ]
         for package in (*earlier_packages, *packages):
             arguments += ["--with", package]
-        return shlex.join(["uv", "tool", "install", *arguments])
+        return shlex.join(["uv", "tool", "install", *arguments, *self._list_constraint_options()])
+
+    def _list_constraint_options(self) -> list[str]:
+        """Name the file by its URL, because uv and pipx split a path at its spaces."""
+        return [f"--constraint={self.constraints.as_uri()}"] if self.constraints else []
 
     def _read_uv_tool_requirements(self) -> list[dict[str, Any]]:
         try:

@@ -25,7 +25,8 @@ _MAX_ADDRESS_BYTES = 8_000_000_000
 _MAX_USED_BYTES = 2_000_000_000
 # The folder above the package is not readable, so it cannot be in `sys.path`.
 _LOAD_PACKAGE_SCRIPT = """
-import importlib.util, sys
+import importlib.util, os, sys
+os.environ["OPENBLAS_NUM_THREADS"] = "1"  # libraries import NumPy, whose threads each reserve memory
 sys.path += sys.argv[2:]
 spec = importlib.util.spec_from_file_location("interlock", sys.argv[1] + "/__init__.py")
 sys.modules["interlock"] = importlib.util.module_from_spec(spec)

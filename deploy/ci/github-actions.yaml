@@ -19,7 +19,10 @@ jobs:
         with:
           tofu_wrapper: false
       - name: Install Interlock
-        run: pipx install git+https://git.example.com/ops/interlock.git
+        run: |
+          git clone --depth 1 https://git.example.com/ops/interlock.git "$RUNNER_TEMP/interlock-source"
+          cd "$RUNNER_TEMP/interlock-source"
+          pipx install --pip-args="--constraint=$PWD/constraints.txt" .
       - uses: actions/cache/restore@v4
         with:
           path: ${{ runner.temp }}/advice

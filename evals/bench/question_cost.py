@@ -41,7 +41,6 @@ QUESTIONS = {
     "unclassified": "review the last commit",
 }
 _DEMO = ROOT / "replay" / "incidents" / "demo"
-_PACKAGE_FOLDERS = ("src", "agent", "approvals", "core", "index", "replay", "runbooks", "surfaces", "tools")
 START_PROGRAM = "from interlock.surfaces.cli.main import main; main()"
 _TARGETS = {"cpu_seconds": 0.5, "stored_bytes": 0.5}
 
@@ -182,7 +181,7 @@ def _build_team_settings(stand_in: StandIn, cluster_url: str) -> dict[str, Any]:
 
 def export_commit(commit: str, folder: Path) -> Path:
     folder.mkdir()
-    command = ["git", "-C", str(ROOT), "archive", commit, *_PACKAGE_FOLDERS]
+    command = ["git", "-C", str(ROOT), "archive", commit, ":!evals", ":!tests"]
     export = subprocess.run(command, capture_output=True, check=False)
     if export.returncode:
         raise click.ClickException(f"this checkout lacks commit {commit}; run `git fetch --unshallow`")

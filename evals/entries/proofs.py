@@ -153,6 +153,12 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "install-latest",
+        "The README's install, a wheel and a Git URL in empty environments: every model provider's client, and MCP",
+        "evals.install.latest",
+    ),
+    Entry(
+        "proof",
         "install-pilot",
         "In the lab, the seven steps of a pilot to an approved rollback; then its move to the split installation",
         "evals.install.pilot",

@@ -242,8 +242,7 @@ def _convert_in_fork(content: bytes, seconds: int, max_bytes: int) -> bytes:
 def _convert_standard_input() -> None:
     seconds, max_bytes, *package_folders = sys.argv[1:]
     sys.path += package_folders
-    # openpyxl imports NumPy if it can, which starts threads and reserves memory.
-    sys.modules["numpy"] = None  # type: ignore[assignment]
+    os.environ["OPENBLAS_NUM_THREADS"] = "1"  # openpyxl imports NumPy, whose threads each reserve memory
     mimetypes.knownfiles.clear()  # openpyxl would read /etc/mime.types, which Landlock shows but denies
     import_module("openpyxl")
     import_module("pptx")

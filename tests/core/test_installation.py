@@ -1,7 +1,11 @@
 """The command that adds an extra fits the way in which this copy was installed."""
 
 import json
+import re
+import tomllib
+from dataclasses import replace
 from importlib.metadata import PathDistribution
+from pathlib import Path
 
 import pytest
 
@@ -80,3 +84,26 @@ def test_a_uv_tool_whose_wheel_is_gone_gets_the_packages_directly(tmp_path):
         installation.format_add_extra_command("aws")
         == "uv pip install --python /env/bin/python 'boto3>=1.40'"
     )
+
+
+UV_RECEIPT = '[tool]\nrequirements = [{ name = "interlock", git = "https://git.example.com/i.git" }]'
+
+
+@pytest.mark.parametrize("files", [{}, {"pipx_metadata.json": "{}"}, {"uv-receipt.toml": UV_RECEIPT}])
+def test_an_installation_with_the_tested_versions_keeps_them(tmp_path, files):
+    installation = replace(create_installation(tmp_path, files=files), constraints=Path("/my env/c.txt"))
+    assert installation.format_add_extra_command("slack").endswith("--constraint=file:///my%20env/c.txt")
+
+
+def test_the_constraints_pin_every_extra_to_the_versions_of_the_tests(repo_root):
+    def read_pins(name):
+        return set(re.findall(r"^(\S+)==(\S+)", (repo_root / name).read_text(), re.MULTILINE))
+
+    pins = read_pins("constraints.txt")
+    tested_pins = read_pins("requirements-dev.lock")
+    tested_names = {name for name, _ in tested_pins}
+    assert {pin for pin in pins if pin[0] in tested_names} <= tested_pins, "run make lock"
+    project = tomllib.loads((repo_root / "pyproject.toml").read_text())["project"]
+    groups = [project["dependencies"], *project["optional-dependencies"].values()]
+    required_names = {re.match(r"[\w-]+", requirement)[0] for group in groups for requirement in group}
+    assert required_names <= {name for name, _ in pins}, "run make lock"

@@ -20,10 +20,11 @@ def test_no_entry_has_expired():
     assert not expired_names, "run `python -m evals run NAME --write`, or delete the entry with its code"
 
 
-def test_each_release_has_a_row_of_the_whole_matrices(repo_root):
+@pytest.mark.parametrize("proof", ["prove-matrices", "install-latest"])
+def test_each_release_has_a_row_of_the_whole_proof(repo_root, proof):
     versions = re.findall(r"^## (\d+\.\d+\.\d+)", (repo_root / "CHANGELOG.md").read_text(), re.MULTILINE)
-    unproven_versions = list_unproven_releases(read_rows(RESULTS), [*versions, __version__])
-    assert not unproven_versions, "run `python -m evals run prove-matrices --write`"
+    unproven_versions = list_unproven_releases(read_rows(RESULTS), [*versions, __version__], proof)
+    assert not unproven_versions, f"run `python -m evals run {proof} --write`"
 
 
 @pytest.mark.parametrize("flaw", [{"passed": False}, {"arguments": ("-k", "a")}, {"release": "0.5.0"}])
@@ -31,8 +32,8 @@ def test_only_a_whole_passed_run_of_that_release_counts(flaw):
     row = Row(
         suite="prove-matrices", commit="a", release="0.6.0", date="2026-01-01", machine="m", passed=True
     )
-    assert list_unproven_releases([row], ["0.5.0", "0.6.0"]) == []
-    assert list_unproven_releases([row.model_copy(update=flaw)], ["0.6.0"]) == ["0.6.0"]
+    assert list_unproven_releases([row], ["0.5.0", "0.6.0"], "prove-matrices") == []
+    assert list_unproven_releases([row.model_copy(update=flaw)], ["0.6.0"], "prove-matrices") == ["0.6.0"]
 
 
 def test_rows_and_safety_proofs_name_existing_entries():

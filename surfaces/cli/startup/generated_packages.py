@@ -1,7 +1,7 @@
 """Imports the generated API types of the model libraries one by one, when their names are used.
 
 Each of these packages only re-exports hundreds of Pydantic models, of which a question uses few. A package
-whose `__init__.py` does anything else is imported as usual.
+whose `__init__.py` does anything else is imported as usual, and so is every version that we do not test.
 """
 
 from __future__ import annotations
@@ -23,6 +23,10 @@ class _GeneratedPackageFinder:
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
         if not f"{fullname}.".startswith(_GENERATED_PREFIXES):
+            return None
+        from interlock.core.extensions.tested_versions import is_untested_version
+
+        if is_untested_version(fullname.partition(".")[0]):
             return None
         spec = PathFinder.find_spec(fullname, path, target)
         if not (spec and spec.submodule_search_locations and type(spec.loader) is SourceFileLoader):

@@ -25,11 +25,6 @@ Lower ones for services: a question leaves its lists in reference cycles, which 
 """
 _SWITCH_SECONDS = 0.001
 """After each database call, a thread waits this long for every thread that computes. Python's default is 0.005."""
-_UNUSED_OPTIONAL_MODULES = ("httpx._main", "openai._vendor.httpx_aiohttp", "anthropic._vendor.httpx_aiohttp")
-"""Parts that a library loads unless their import fails.
-
-The command line of httpx brings rich and pygments. A model library's second transport brings aiohttp and its TLS contexts.
-"""
 
 
 def tune_process(command: str) -> None:
@@ -40,8 +35,6 @@ def tune_process(command: str) -> None:
     # A service starts once, and may hold the signing key. It runs on unchanged libraries.
     if command not in (*_SERVICE_COMMANDS, "approvals"):
         defer_generated_packages()
-    for module_name in _UNUSED_OPTIONAL_MODULES:
-        sys.modules.setdefault(module_name, None)  # type: ignore[arg-type]
     # Pydantic reads the metadata of every installed package to find its plug-ins, and we use none.
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     # NumPy's idle threads, one for each further core, spin for 2 to this power of cycles. The default is 28.

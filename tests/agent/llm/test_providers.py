@@ -1,7 +1,4 @@
-"""Each provider's own LangChain package against its stand-in: a whole conversation, and every way in which a call fails.
-
-Google's package cannot be installed beside the locked versions. Where it is installed: `pytest -m prove tests/agent/llm`.
-"""
+"""Each provider's own LangChain package against its stand-in: a whole conversation, and every way in which a call fails."""
 
 from __future__ import annotations
 

@@ -11,35 +11,25 @@ from evals.places import ROOT
 ASK_AND_LIST_MODULES = """
 import atexit, sys
 from interlock.surfaces.cli.main import main
-atexit.register(lambda: print(*(name for name, module in sys.modules.items() if module)))
+atexit.register(lambda: print(*(name if module else "BLOCKED" for name, module in sys.modules.items())))
 main()
 """
-HOLD_LANGCHAIN_UNTIL_IT_IS_NEEDED = """
-import sys, threading
-def hold_import(event, arguments):
+REPORT_IMPORT_OF_LANGCHAIN = """
+import sys
+def report_import(event, arguments):
     if event == "import" and arguments[0] == "langchain_core":
-        if threading.current_thread().name == "preload":
-            main_thread = threading.main_thread()
-            while sys._current_frames()[main_thread.ident].f_code.co_name != "finish":
-                main_thread.join(0.01)
-        sys.stderr.write(f"LangChain loads in {threading.current_thread().name}")
-sys.addaudithook(hold_import)
+        sys.stderr.write("LangChain loads")
+sys.addaudithook(report_import)
 """
 INTERRUPT_WHILE_LANGCHAIN_LOADS = """
-import signal, sys, threading
+import signal, sys
 signal.signal(signal.SIGINT, signal.default_int_handler)
 def interrupt_import(event, arguments):
     if event == "import" and arguments[0] == "langchain_core":
-        main_thread = threading.main_thread()
-        # Python ignores an interrupt in some callbacks, so it comes while the question waits for this thread.
-        while sys._current_frames()[main_thread.ident].f_code.co_name != "finish":
-            main_thread.join(0.01)
-        signal.pthread_kill(main_thread.ident, signal.SIGINT)
-        main_thread.join()
+        signal.raise_signal(signal.SIGINT)
 sys.addaudithook(interrupt_import)
 """
 MODULES_THAT_A_LOOKUP_DOES_NOT_NEED = {
-    "aiohttp",
     "openai.types.batch",
     "interlock.agent.builtin.model",
     "interlock.agent.context.initial_context",
@@ -63,6 +53,7 @@ def test_a_lookup_loads_no_code_for_diagnosis_logs_or_previews(tmp_path):
         )
     loaded_modules = set(process.stdout.split())
     assert stand_in.model_requests
+    assert "BLOCKED" not in loaded_modules
     assert "interlock.agent.turn.present" in loaded_modules
     assert loaded_modules & MODULES_THAT_A_LOOKUP_DOES_NOT_NEED == set()
 
@@ -80,12 +71,10 @@ def ask_with_import_hook(tmp_path, hook):
 
 @pytest.mark.system
 def test_progress_does_not_wait_for_the_libraries_of_the_model(tmp_path):
-    process, model_requests = ask_with_import_hook(tmp_path, HOLD_LANGCHAIN_UNTIL_IT_IS_NEEDED)
+    process, model_requests = ask_with_import_hook(tmp_path, REPORT_IMPORT_OF_LANGCHAIN)
     assert process.returncode == 0, process.stderr
     assert model_requests
-    progress, _, later_output = process.stderr.partition("LangChain loads in ")
-    assert "- asking openai:stub" in progress
-    assert later_output.startswith("preload")
+    assert process.stderr.index("- asking openai:stub") < process.stderr.index("LangChain loads")
 
 
 @pytest.mark.system

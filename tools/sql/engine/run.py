@@ -10,7 +10,6 @@ import math
 import os
 import re
 import signal
-import sys
 import zlib
 from collections.abc import Mapping
 from dataclasses import replace
@@ -79,7 +78,6 @@ _ColumnType = Literal["number", "time", "boolean", "text"]
 
 
 def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
-    sys.modules.update(dict.fromkeys(("numpy", "pandas")))  # type: ignore[arg-type] # DuckDB would load them
     os.environ.update(MACHINE_SIZE)
     connection = duckdb.connect(config=_CONFIG)
     connection.execute(_SET_UP.format(now=now))

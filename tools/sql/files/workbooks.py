@@ -11,7 +11,6 @@ import io
 import json
 import mimetypes
 import re
-import sys
 import zipfile
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -81,7 +80,6 @@ def _run_confined_process(descriptor: int) -> None:
 
 def parse_workbook(content: bytes) -> list[Worksheet]:
     """Runs in the confined process."""
-    sys.modules["numpy"] = None  # type: ignore[assignment] # openpyxl would load it
     mimetypes.knownfiles.clear()  # Landlock shows /etc/mime.types, but denies it
     try:
         with zipfile.ZipFile(io.BytesIO(content)) as archive:
