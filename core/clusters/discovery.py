@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Transport
 from interlock.core.errors import Forbidden, InterlockError, NotServed, UnknownName, Unreachable
-from interlock.core.evidence.gaps import report_failed_read
+from interlock.core.evidence.gaps import report_failed_read, report_skipped_read
 from interlock.core.formats.json_view import JsonView
 
 AGGREGATED_DISCOVERY_ACCEPT = (
@@ -45,6 +45,7 @@ _BUILT_IN_NAMES_BY_GROUP: dict[str, str] = {
     "discovery.k8s.io": "endpointslices endpointslice",
 }
 _CUSTOM_GROUP_PATTERN = re.compile(r"[a-z0-9-]+(?:\.[a-z0-9-]+)+")
+_BUILT_IN_GROUP_PATTERN = re.compile(r"[a-z]*|(?:[a-z]+|rbac\.authorization)\.k8s\.io")
 _GROUP_BY_NAME = {name: group for group, names in _BUILT_IN_NAMES_BY_GROUP.items() for name in names.split()}
 
 
@@ -147,6 +148,8 @@ class Discovery:
         )
         if resource_type is None and "." not in name:
             resource_type = _find_resource_type_by_name(self._load_all_resource_types(cache), name)
+            if other_kinds := self.describe_other_kinds(name):
+                report_skipped_read("cluster", other_kinds)
         if resource_type:
             return resource_type
         if expected_group is not None:
@@ -162,6 +165,16 @@ class Discovery:
         }
         is_absent = not (cache.problems_by_group or cache.stale_groups)
         raise self._mark_cached_error(UnknownName("kind", name, known_names), proves_absence=is_absent)
+
+    def describe_other_kinds(self, name: str) -> str:
+        """Name the other types that a custom kind without its group can mean. As in kubectl, the first is read."""
+        if "." in name or name.lower() in _GROUP_BY_NAME:
+            return ""
+        matches = [known_type for known_type in self.list_resource_types() if known_type.matches_name(name)]
+        if len(matches) < 2 or _BUILT_IN_GROUP_PATTERN.fullmatch(matches[0].group):
+            return ""
+        other_names = ", ".join(known_type.full_name for known_type in matches[1:])
+        return f"{other_names} ({name!r} was read as {matches[0].full_name}; ask by the full name)"
 
     def _mark_cached_error(self, error: InterlockError, *, proves_absence: bool) -> InterlockError:
         """In a variable of the raising function, the error would keep all callers' data in a reference cycle."""

@@ -223,6 +223,12 @@ def report_gap(source: str, reason: GapReason, text: str) -> str:
     return gap.limit
 
 
+def report_skipped_read(source: str, text: str) -> None:
+    """Record data that a reader left out without the tool's knowledge. The runner adds it to the limits."""
+    if gap_log := _CURRENT_GAP_LOG.get():
+        gap_log.add_failure((source, text), Gap(source, "cut", text), text)
+
+
 def waive_gaps(gaps: Collection[Gap]) -> None:
     """Declare that these gaps of the running call do not bear on its question, so they prevent no good news."""
     if gap_log := _CURRENT_GAP_LOG.get():

@@ -15,6 +15,7 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.record_redaction import redact_text_groups
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, find_similar_names
+from interlock.core.evidence.gaps import format_unread
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.core.text.wording import format_name_list
@@ -34,6 +35,17 @@ def find_object(cluster: ClusterReads, kind: str, name: str, namespace: str) -> 
     responded.
     """
     resource_type = cluster.discovery.resolve_resource_type(kind)
+    try:
+        return _fetch_object(cluster, resource_type, name, namespace)
+    except NotFound as error:
+        if other_kinds := cluster.discovery.describe_other_kinds(kind):
+            error.hint = "; ".join(filter(None, [error.hint, format_unread(other_kinds)]))
+        raise
+
+
+def _fetch_object(
+    cluster: ClusterReads, resource_type: ResourceType, name: str, namespace: str
+) -> KubeObject:
     if resource_type.namespaced and not namespace:
         return _find_object_in_any_namespace(cluster, resource_type, name)
     try:
