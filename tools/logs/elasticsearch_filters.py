@@ -27,6 +27,9 @@ _WORD_PATTERN = re.compile(r"(?:[A-Za-z0-9_]|(?<=[A-Za-z])[.':](?=[A-Za-z])|(?<=
 _ANALYSED_TYPES = frozenset({"text", "match_only_text"})
 _STRING_TYPES = _ANALYSED_TYPES | {"keyword", "constant_keyword", "wildcard"}
 _INTEGER_TYPES = frozenset({"long", "integer", "short", "unsigned_long"})
+_NAME_START = ".*[^a-zA-Z0-9_]"
+_NAME_END = "[^a-zA-Z0-9_].*"
+_UNICODE_NAME_PATTERN = re.compile(r"\w+(?:\.\w+)*")
 _UNICODE_WORD_PATTERN = re.compile(r"\w+")
 
 
@@ -126,7 +129,30 @@ def build_contains_text_filter(field: str, text: str, field_types: IndexFieldTyp
 
 def build_word_regex_filter(field: str, literal: str) -> JsonValue:
     """Build a filter for indexed terms that have the literal between word boundaries."""
-    regex = f"(.*[^a-zA-Z0-9_])?{re.escape(literal)}([^a-zA-Z0-9_].*)?"
+    return _build_regex_filter(field, f"({_NAME_START})?{re.escape(literal)}({_NAME_END})?")
+
+
+def list_dotted_phrase_filters(field: str, literal: str) -> list[JsonValue]:
+    """Find a phrase whose first word ends a dotted name, or whose last word begins one. Such a name is one term."""
+    pattern = _WORD_PATTERN if literal.isascii() else _UNICODE_NAME_PATTERN
+    words = pattern.findall(literal)
+    if len(words) < 2:
+        return []
+    first_word = _build_regex_filter(field, _NAME_START + re.escape(words[0].lower()))
+    last_word = _build_regex_filter(field, re.escape(words[-1].lower()) + _NAME_END)
+    filters: list[JsonValue] = []
+    for conditions, plain_words in (
+        ([first_word], words[1:]),
+        ([last_word], words[:-1]),
+        ([first_word, last_word], words[1:-1]),
+    ):
+        if plain_words:
+            conditions.append({"match_phrase": {field: " ".join(plain_words)}})
+        filters.append({"bool": {"filter": conditions}})
+    return filters
+
+
+def _build_regex_filter(field: str, regex: str) -> JsonValue:
     return {"regexp": {field: {"value": regex, "case_insensitive": True}}}
 
 

@@ -147,6 +147,16 @@ def test_an_old_line_is_found_by_its_whole_words(store_rows, serve, product):
     assert LIMIT_NOTICE not in evidence.text
 
 
+def test_a_phrase_is_found_inside_dotted_names_by_whole_words_only(store_rows, serve, product):
+    row = "ERROR java.network.UnknownHostException: cannot resolve payments.checkout.internal"
+    search = connect_search(product, store_rows(serve, [row, *FILLER]))
+    for start in ("network.UnknownHostException: ", "UnknownHostException: ", ""):
+        for end in ("", " payments", " payments.checkout"):
+            assert row in search(text=f"{start}cannot resolve{end}").text, (start, end)
+    for text in ("HostException: cannot resolve", "cannot resolve payment"):
+        assert row not in search(text=text).text, text
+
+
 def test_the_setting_loses_no_line_and_adds_only_what_a_full_scan_shows(store_rows, serve, product):
     messages = build_messages(WORLDS[0][0], "4111111111111111")
     source = store_rows(serve, messages * 4)

@@ -35,6 +35,7 @@ from interlock.tools.logs.elasticsearch_filters import (
     build_min_level_filter,
     build_missing_field_filter,
     build_word_regex_filter,
+    list_dotted_phrase_filters,
 )
 from interlock.tools.logs.fields import REASON_FIELDS, flatten_record_to_strings, is_application_field
 from interlock.tools.logs.levels import LEVEL_FIELDS
@@ -350,6 +351,8 @@ class ElasticStore:
             filters.append({"match_phrase": {name: literal}})
             if may_use_regex or not mapping.is_analysed(name):
                 filters.append(build_word_regex_filter(name, literal))
+            if may_use_regex and mapping.is_analysed(name):
+                filters += list_dotted_phrase_filters(name, literal)
         if query.searches_fields and re.fullmatch(r"[0-9]{1,18}", literal):
             number_fields = [name for name, types in mapping.types.items() if set(types) == {"long"}]
             number_fields = list(filter(is_application_field, number_fields))
