@@ -92,7 +92,9 @@ def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> st
         )
         duration = format_short_age(incident.ended_at or event.at, occurrence.present_began_at)
         # The first message names the fix, and is edited when the verdict comes.
-        return f"Resolved at {time_text}, {duration} after it began."
+        return (
+            f"Resolved at {time_text}, {duration} after it began{_format_unconfirmed_end_suffix(occurrence)}."
+        )
     return f"Firing again since {time_text}."
 
 
@@ -104,12 +106,18 @@ def format_incident_headline(incident: Incident) -> str:
     if incident.state == "resolved":
         severity = _format_severity_suffix(incident.severity)
         ended_at = incident.ended_at or incident.joined_at
-        return f"Resolved: {_truncate_to_one_line(incident.title, 120)}{severity}, {_format_time_range(incident.present_began_at, ended_at)}"
+        return f"Resolved: {_truncate_to_one_line(incident.title, 120)}{severity}, {_format_time_range(incident.present_began_at, ended_at)}{_format_unconfirmed_end_suffix(incident)}"
     incident = _retitle_after_firing_alerts(incident)
     title = _truncate_to_one_line(incident.title, 120)
     severity = _format_severity_suffix(incident.severity)
     start_time = _format_utc_time(incident.present_began_at, incident.opened_at)
     return f"Firing: {title}{severity} since {start_time}{_format_other_alerts_suffix(incident)}"
+
+
+def _format_unconfirmed_end_suffix(incident: Incident) -> str:
+    return next(
+        (f"; {event.text}" for event in incident.present_events if event.kind == "unconfirmed_end"), ""
+    )
 
 
 def _retitle_after_firing_alerts(incident: Incident) -> Incident:
@@ -130,9 +138,9 @@ def _format_other_alerts_suffix(incident: Incident) -> str:
         return ""
     firing_alerts = [alert for alert in incident.alerts if alert.status == "firing"]
     titled_names = {
-        alert.name for alert in firing_alerts if format_incident_title(alert.to_alert()) == incident.title
+        alert.title for alert in firing_alerts if format_incident_title(alert.to_alert()) == incident.title
     }
-    other_names = dict.fromkeys(alert.name for alert in firing_alerts if alert.name not in titled_names)
+    other_names = dict.fromkeys(alert.title for alert in firing_alerts if alert.title not in titled_names)
     names_text = _truncate_to_one_line(", ".join(other_names), _MAX_OTHER_NAMES_LENGTH)
     return f"; {incident.firing} alerts, also {names_text}" if names_text else f"; {incident.firing} alerts"
 
@@ -158,7 +166,7 @@ def render_incident_details(incident: Incident) -> list[str]:
         *summary_lines,
         *_describe_current_or_past_fix(incident),
         "",
-        f"Alerts ({incident.firing} of {len(incident.alerts)} firing)",
+        f"Alerts ({incident.firing} of {incident.alert_count} firing)",
         *_format_alert_lines(incident),
         "",
         "Timeline (UTC)",

@@ -121,9 +121,9 @@ def _describe_incident_impact(postmortem: Postmortem) -> Iterator[str]:
     if postmortem.symptom:
         yield f"At triage: {postmortem.symptom}"
     yield f"Cluster {incident.cluster}, namespaces: {', '.join(incident.namespaces) or 'none named'}"
-    alert_names = [*dict.fromkeys(alert.name for alert in incident.alerts)]
+    alert_names = [*dict.fromkeys(alert.title for alert in incident.alerts)]
     severity = f", severity {incident.severity}" if incident.severity else ""
-    yield f"Alerts: {len(incident.alerts)}{severity}: {join_first_names(alert_names, MAX_LISTED_ALERTS)}"
+    yield f"Alerts: {incident.alert_count}{severity}: {join_first_names(alert_names, MAX_LISTED_ALERTS)}"
     yield from dict.fromkeys(
         summary
         for alert in incident.alerts[:MAX_LISTED_ALERTS]

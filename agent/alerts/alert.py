@@ -33,6 +33,17 @@ _FIRING_STATES = frozenset(
 _RESOLVED_STATES = frozenset({"resolved", "inactive", "ok", "normal"})
 _NAME_LABEL, _SUMMARY_ANNOTATION, _DESCRIPTION_ANNOTATION = "alertname", "summary", "description"
 _DEFAULT_ALERT_NAME = "UnnamedAlert"
+RULE_LABEL = "rulename"
+"""Grafana gives one alert name to all rules that get no data or an error, and puts the rule's name here."""
+
+
+@dataclass(frozen=True)
+class SenderGroup:
+    """What a webhook says of its whole group. `unknown` means that only the listed alerts are known to have ended."""
+
+    key: str
+    status: AlertStatus | Literal["unknown"]
+    unlisted_count: int
 
 
 @dataclass(frozen=True)
@@ -59,6 +70,11 @@ class Alert:
     """
     payload: Mapping[str, JsonValue] = field(default_factory=dict)
     """What else the sender says. Only a language model reads it."""
+    sender_group: SenderGroup | None = None
+
+    @property
+    def title(self) -> str:
+        return format_alert_title(self.name, self.labels)
 
     def copy_as_resolved(self, ends_at: datetime) -> Alert:
         members = tuple(member.copy_as_resolved(ends_at) for member in self.members)
@@ -76,6 +92,12 @@ class Alert:
     def note(self) -> str:
         """A notice that says how many alerts of the group were omitted, or '' if none were."""
         return format_unread(f"{self.left_out} more alerts of this group") if self.left_out else ""
+
+
+def format_alert_title(name: str, labels: Mapping[str, str]) -> str:
+    """Return the name that tells one rule's alerts from another's. Settings and policies match the plain name."""
+    rule_name = labels.get(RULE_LABEL)
+    return f"{name} for {rule_name}" if rule_name and rule_name != name else name
 
 
 def parse_alert(text: str | bytes) -> Alert:

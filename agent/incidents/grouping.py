@@ -17,7 +17,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from interlock.agent.alerts.alert import Alert
+from interlock.agent.alerts.alert import RULE_LABEL, Alert
 from interlock.agent.incidents.settings import AlertsSettings
 
 JOIN_WINDOW = timedelta(minutes=30)
@@ -28,7 +28,8 @@ STORM_WINDOW = timedelta(minutes=1)
 """Alerts of one cluster join one incident if they share a label in `STORM_LABELS` and arrive less than this
 time apart.
 """
-STORM_LABELS = ("alertname", "node")
+_NAME_LABELS = ("alertname", RULE_LABEL)
+STORM_LABELS = (*_NAME_LABELS, "node")
 StormLabel = tuple[str, str]
 
 
@@ -53,7 +54,7 @@ def build_alert_group_key(alert: Alert, settings: AlertsSettings) -> str:
     An alert that has none of these labels is grouped by its name.
     """
     label_values = [alert.label(label) for label in settings.group_by]
-    return json.dumps(label_values if any(label_values) or not label_values else [*label_values, alert.name])
+    return json.dumps(label_values if any(label_values) or not label_values else [*label_values, alert.title])
 
 
 def extract_storm_labels(alert: Alert) -> frozenset[StormLabel]:
@@ -83,7 +84,7 @@ def find_incident_for_alert(
         key=lambda incident: incident.joined_at,
         reverse=True,
     )
-    alert_names = {label for label in storm_labels if label[0] == "alertname"}
+    alert_names = {label for label in storm_labels if label[0] in _NAME_LABELS}
     same_group = [
         incident
         for incident in cluster_incidents

@@ -9,15 +9,20 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.agent.alerts.alert import Alert, AlertStatus
+from interlock.agent.alerts.alert import Alert, AlertStatus, format_alert_title
 from interlock.agent.incidents.settings import Care
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 
 STORED_PAYLOAD_KEY = "__payload__"
 """The key of an alert's payload, as JSON text, in the column of its annotations."""
+STORED_GROUP_KEY = "__group__"
+"""The key of the id of an alert's group at its sender, in the same column."""
+UNLISTED = "unlisted"
+"""The `place` of the row that stands for the alerts beyond a cut list, and the annotation that counts them."""
+UNCONFIRMED_END_NOTE = "the sender cut its list, so unlisted alerts may still fire"
 EventKind = Literal[
     "opened", "joined", "triaged", "revised", "not_triaged", "recalled", "resolved", "again", "fixed", "note",
-    "new_names", "earlier_fix",
+    "new_names", "earlier_fix", "unconfirmed_end",
 ]  # fmt: skip
 
 
@@ -48,6 +53,12 @@ class IncidentAlert:
     annotations: Mapping[str, str]
     cause: AlertCause | None = None
     payload: Mapping[str, JsonValue] = field(default_factory=dict)
+    count: int = 1
+    """How many alerts this one stands for; see `cut_groups`."""
+
+    @property
+    def title(self) -> str:
+        return format_alert_title(self.name, self.labels)
 
     @property
     def namespace(self) -> str:
@@ -126,6 +137,10 @@ class Incident:
     firing: int
     alerts: tuple[IncidentAlert, ...] = field(default=())
     events: tuple[IncidentEvent, ...] = field(default=())
+
+    @property
+    def alert_count(self) -> int:
+        return max(sum(alert.count for alert in self.alerts), self.firing)
 
     @property
     def thread_conversation(self) -> str:

@@ -20,6 +20,7 @@ from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, Row, delete, func, insert, or_, select, update
 
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.incidents.cut_groups import CutGroups, GroupListing, compute_group_id
 from interlock.agent.incidents.firing_alerts import update_firing_alerts
 from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.grouping import (
@@ -31,7 +32,7 @@ from interlock.agent.incidents.grouping import (
     extract_storm_labels,
     find_incident_for_alert,
 )
-from interlock.agent.incidents.incident import STORED_PAYLOAD_KEY
+from interlock.agent.incidents.incident import STORED_GROUP_KEY, STORED_PAYLOAD_KEY
 from interlock.agent.incidents.jobs import (
     INCIDENT_JOB_KIND,
     POST_JOB_KIND,
@@ -169,6 +170,7 @@ class _Batch:
         self._open_incidents: dict[str, OpenIncident] = {}
         self._updates_by_incident: defaultdict[str, _IncidentUpdate] = defaultdict(_IncidentUpdate)
         self._new_alert_rows: list[dict[str, JsonValue]] = []
+        self._group_listings: list[GroupListing] = []
         self._seen_fingerprints: set[str] = set()
         self._delivery_counts = Counter[str]()
         self._delivery_incidents: list[str] = []
@@ -213,8 +215,15 @@ class _Batch:
         """Process one delivery, the most severe alerts first."""
         counts = self._delivery_counts = Counter[str]()
         self._delivery_incidents = []
+        listings: dict[str, GroupListing] = {}
         for alert in sorted(alerts, key=lambda alert: rank_severity(alert.labels.get(SEVERITY_LABEL, ""))):
-            self._process_alert(alert, resolve_cluster(alert))
+            cluster = resolve_cluster(alert)
+            annotations = dict(alert.annotations)
+            if group := alert.sender_group:
+                group_id = annotations[STORED_GROUP_KEY] = compute_group_id(group, cluster)
+                listings.setdefault(group_id, GroupListing(group_id, group, [])).alerts.append(alert)
+            self._process_alert(replace(alert, annotations=annotations), cluster)
+        self._group_listings += listings.values()
         incident_ids = tuple(dict.fromkeys(self._delivery_incidents))
         return IntakeSummary(
             incident_ids, counts["begun"], counts["resolved"], counts["repeated"], counts["dropped"]
@@ -255,6 +264,11 @@ class _Batch:
         """Insert the new alerts, update their incidents, and schedule a job for each changed incident."""
         if self._new_alert_rows:
             self._connection.execute(insert(incident_alert), self._new_alert_rows)
+        cut_groups = CutGroups(
+            self._incidents, self._connection, self._known_alerts, format_stored_time(self._now)
+        )
+        for incident_id in cut_groups.update_groups(self._group_listings):
+            self._updates_by_incident.setdefault(incident_id, _IncidentUpdate())
         for incident_id, incident_update in self._updates_by_incident.items():
             old_row = self._connection.execute(select(incident).where(incident.c.id == incident_id)).one()
             for kind, due_at in self._update_incident_and_plan_jobs(old_row, incident_update).items():
@@ -430,7 +444,7 @@ class _Batch:
         )
         joined_alerts = incident_update.begun[1:] if is_new else incident_update.begun
         if joined_alerts:
-            event_text = f"{len(joined_alerts)} more alert{'s' if len(joined_alerts) > 1 else ''}: {format_alert_names(alert.name for alert in joined_alerts)}"
+            event_text = f"{len(joined_alerts)} more alert{'s' if len(joined_alerts) > 1 else ''}: {format_alert_names(alert.title for alert in joined_alerts)}"
             self._incidents.add_timeline_event(self._connection, row.id, "joined", event_text)
 
 
@@ -457,4 +471,4 @@ def format_alert_names(names: Iterable[str]) -> str:
 
 def format_incident_title(alert: Alert) -> str:
     namespace = alert.label(NAMESPACE_LABEL)
-    return f"{alert.name} in {namespace}" if namespace else alert.name
+    return f"{alert.title} in {namespace}" if namespace else alert.title

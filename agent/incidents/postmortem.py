@@ -139,7 +139,7 @@ def _iter_diagnosis_timeline_entries(verdict: JsonView, incident: Incident) -> I
 
 def _iter_alert_timeline_entries(incident: Incident) -> Iterator[PostmortemMoment]:
     for started_at in sorted({alert.starts_at for alert in incident.alerts}):
-        names = dict.fromkeys(alert.name for alert in incident.alerts if alert.starts_at == started_at)
+        names = dict.fromkeys(alert.title for alert in incident.alerts if alert.starts_at == started_at)
         yield PostmortemMoment(started_at, f"Alert {', '.join(names)} began")
 
 

@@ -29,8 +29,7 @@ def add_incident_context(
     if cluster and incident.conversation != question.conversation:
         question = replace(question, cluster=cluster, is_cluster_default=False)
     alerts = sort_distinct_alerts_first(incident.alerts)[:MAX_TRIAGED_ALERTS]
-    alert_count = max(len(incident.alerts), incident.firing)
-    source = f"{len(alerts)} of {alert_count} alerts of incident {incident.id}"
+    source = f"{len(alerts)} of {incident.alert_count} alerts of incident {incident.id}"
     quote = Quote("app", source, "\n\n".join(map(_format_alert, alerts)))
     calls = [build_namespace_call(cluster or incident.cluster, name) for name in incident.namespaces]
     return replace(question, quotes=(quote, *question.quotes), source_calls=(*question.source_calls, *calls))

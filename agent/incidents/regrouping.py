@@ -75,7 +75,7 @@ class AlertMover:
         return [find_matching_triage_rule(alert.to_alert(), cluster, self.settings.rules) for alert in alerts]
 
     def _add_joined_event(self, incident_id: str, alerts: Sequence[IncidentAlert]) -> None:
-        text = f"{format_count(len(alerts), 'more alert')} of the same cause: {format_alert_names(alert.name for alert in alerts)}"
+        text = f"{format_count(len(alerts), 'more alert')} of the same cause: {format_alert_names(alert.title for alert in alerts)}"
         self.incidents.add_timeline_event(self.connection, incident_id, "joined", text)
 
     def _add_alert_fields(

@@ -12,12 +12,14 @@ from datetime import datetime
 from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, Row, bindparam, func, insert, select, update
+from sqlalchemy import Connection, Row, bindparam, case, func, insert, select, update
 
 from interlock.agent.alerts.alert import AlertStatus
 from interlock.agent.incidents.grouping import JOIN_WINDOW
 from interlock.agent.incidents.incident import (
+    STORED_GROUP_KEY,
     STORED_PAYLOAD_KEY,
+    UNLISTED,
     AlertCause,
     EventKind,
     Incident,
@@ -40,8 +42,11 @@ MERGED_STATE = "merged"
 """The state of a row that only leads to the incident which got its alerts."""
 _IS_NOT_MERGED = incident.c.state != MERGED_STATE
 _INTAKE_LOCK_KEY = 0x696E7467  # key of the PostgreSQL advisory lock that serializes writers
+_ALERTS_PER_ROW = case(
+    (incident_alert.c.place == UNLISTED, incident_alert.c.annotations[UNLISTED].as_integer()), else_=1
+)
 _FIRING_COUNT_SUBQUERY = (
-    select(func.count())
+    select(func.coalesce(func.sum(_ALERTS_PER_ROW), 0))
     .select_from(incident_alert)
     .where(incident_alert.c.incident == incident.c.id, incident_alert.c.status == "firing")
     .scalar_subquery()
@@ -283,6 +288,7 @@ def _parse_event_row(row: Row[Any]) -> IncidentEvent:
 def _parse_alert_row(row: Row[Any]) -> IncidentAlert:
     annotations = dict(_coerce_to_string_map(row.annotations))
     payload = parse_json_or_none(annotations.pop(STORED_PAYLOAD_KEY, "{}"))
+    annotations.pop(STORED_GROUP_KEY, None)
     return IncidentAlert(
         fingerprint=row.fingerprint,
         name=row.labels.get("alertname", ""),
@@ -295,6 +301,7 @@ def _parse_alert_row(row: Row[Any]) -> IncidentAlert:
         annotations=annotations,
         payload=view_json(payload).raw,
         cause=_parse_alert_cause(row.cause),
+        count=int(annotations[UNLISTED]) if row.place == UNLISTED else 1,
     )
 
 

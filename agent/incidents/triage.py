@@ -197,7 +197,7 @@ class IncidentTriage:
         end_times = [event.at for event in incident.events if event.kind == "resolved"]
         alerts = [alert for alert in incident.alerts if not end_times or alert.joined_at > end_times[-1]]
         triaged_alerts = [alert for alert in alerts if alert.joined_at <= triaged_at]
-        triaged_names = {alert.name for alert in triaged_alerts}
+        triaged_names = {alert.title for alert in triaged_alerts}
         is_storm = len(alerts) > MAX_TRIAGED_ALERTS or len({alert.namespace for alert in alerts}) > 1
         storm_roots = collect_roots(triaged_alerts) if is_storm else set()
         alert_by_name: dict[str, IncidentAlert] = {}
@@ -205,11 +205,11 @@ class IncidentTriage:
             is_covered = (
                 alert.joined_at - triaged_at < _STORM_DURATION and collect_roots([alert]) & storm_roots
             )
-            if is_covered or alert.status != "firing" or alert.name in triaged_names:
+            if is_covered or alert.status != "firing" or alert.title in triaged_names:
                 continue
             rule = find_matching_triage_rule(alert.to_alert(), incident.cluster, self.settings.rules)
             if rule.care == "triage":
-                alert_by_name.setdefault(alert.name, alert)
+                alert_by_name.setdefault(alert.title, alert)
         return list(alert_by_name.values())
 
     def _find_similar_incident(self, incident: Incident) -> Incident | None:
@@ -282,7 +282,7 @@ class IncidentTriage:
             similar_incident = self._find_similar_incident(
                 replace(incident, brief=brief, namespaces=namespaces)
             )
-        new_names = [alert.name for alert in self._list_newly_named_alerts(incident)]
+        new_names = [alert.title for alert in self._list_newly_named_alerts(incident)]
         with self.incidents.lock_alerts() as connection:
             if not holds_lease(connection):
                 raise LeaseLost(f"another process triages {incident.id}")
@@ -332,7 +332,7 @@ def combine_incident_alerts(incident: Incident, leading_alerts: Sequence[Inciden
     selected_alerts = [*leading_alerts, *other_alerts][:MAX_TRIAGED_ALERTS]
     return build_alert_group(
         [alert.to_alert() for alert in selected_alerts],
-        omitted_count=len(firing_alerts) - len(selected_alerts),
+        omitted_count=max(sum(alert.count for alert in firing_alerts) - len(selected_alerts), 0),
     )
 
 
@@ -353,9 +353,9 @@ def _drop_repeated_effects(alerts: Sequence[IncidentAlert]) -> list[IncidentAler
 
 def sort_distinct_alerts_first(alerts: Sequence[IncidentAlert]) -> list[IncidentAlert]:
     """Sort alerts so that the first alert of each name and namespace comes before all others."""
-    first_by_key = {(alert.name, alert.labels.get(NAMESPACE_LABEL)): alert for alert in reversed(alerts)}
+    first_by_key = {(alert.title, alert.labels.get(NAMESPACE_LABEL)): alert for alert in reversed(alerts)}
     return sorted(
-        alerts, key=lambda alert: first_by_key[alert.name, alert.labels.get(NAMESPACE_LABEL)] is not alert
+        alerts, key=lambda alert: first_by_key[alert.title, alert.labels.get(NAMESPACE_LABEL)] is not alert
     )
 
 

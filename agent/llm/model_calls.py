@@ -57,7 +57,7 @@ class ModelFallbacks:
     """The models of one question in fallback order, the index of the current model, and the failures so far.
 
     `limits` are limitations of the answer, and include the providers' own error text. `notices` report the
-    same failures briefly, without any provider text.
+    same failures briefly, and quote only the reason for a refusal.
     """
 
     models: Sequence[FallbackModel]

@@ -7,16 +7,18 @@ webhooks) and from senders with a mapping in the settings are first converted to
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.agent.alerts.alert import Alert, extract_alerts
+from interlock.agent.alerts.alert import Alert, SenderGroup, extract_alerts
 from interlock.agent.alerts.pagerduty import convert_pagerduty_event_to_alerts, is_pagerduty_event
 from interlock.agent.incidents.settings import AlertMapping
 from interlock.core.errors import BadInput
-from interlock.core.formats.json_view import JsonView, parse_json_or_none
+from interlock.core.formats.json_view import JsonView, parse_json_or_none, view_json
 
 MAX_ALERTS_PER_BODY = 1_000
+_MAX_UNLISTED_COUNT = 10**9
 
 
 def parse_webhook_alerts(
@@ -46,11 +48,27 @@ def parse_webhook_alerts(
             extract_alerts(alert_document)
             for alert_document in convert_pagerduty_event_to_alerts(event, labels)
         )
-    return (
-        []
-        if isinstance(body, dict) and body.get("alerts") == []
-        else _flatten_alert_groups([extract_alerts(body)])
-    )
+    if isinstance(body, dict) and body.get("alerts") == []:
+        return []
+    alerts = _flatten_alert_groups([extract_alerts(body)])
+    group = _parse_sender_group(view_json(body), alerts)
+    return [replace(alert, sender_group=group) for alert in alerts]
+
+
+def _parse_sender_group(webhook: JsonView, alerts: list[Alert]) -> SenderGroup | None:
+    """Alertmanager computes `status` after it has cut the list. Only `notification_reason` covers the whole group."""
+    if not webhook.get_text("groupKey"):
+        return None
+    key = " ".join(webhook.get_text(name) for name in ("orgId", "receiver", "groupKey"))
+    truncated_count = max(webhook.get_int("truncatedAlerts") or 0, 0)
+    excess_count = max(len(webhook.get_children("alerts")) - MAX_ALERTS_PER_BODY, 0)
+    unlisted_count = min(truncated_count + excess_count, _MAX_UNLISTED_COUNT)
+    reason = webhook.get_text("notification_reason")
+    if "firing" in {webhook.get_text("status"), *(alert.status for alert in alerts)}:
+        return SenderGroup(key, "firing", unlisted_count)
+    if not truncated_count or reason == "all alerts resolved":
+        return SenderGroup(key, "resolved", unlisted_count)
+    return SenderGroup(key, "unknown" if reason in ("", "unknown") else "firing", unlisted_count)
 
 
 def _flatten_alert_groups(groups: Iterable[Iterable[Alert]]) -> list[Alert]:

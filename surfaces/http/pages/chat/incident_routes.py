@@ -179,7 +179,7 @@ class IncidentPages:
         ask_url = f"/incidents/{quote(incident.id)}/ask"
         state = "Firing" if incident.state == "firing" else "Resolved"
         css_class = "active" if incident.state == "firing" else "recovered"
-        alerts = render_tag("span", format_count(len(incident.alerts), "alert"))
+        alerts = render_tag("span", format_count(incident.alert_count, "alert"))
         yield render_tag(
             "p",
             render_tag("b", state, class_=css_class),
