@@ -344,8 +344,9 @@ class ChangeClient(ChangeViewer):
         )
 
     def request_again(self, principal: Principal, change_id: str, *, alias_ids: Sequence[str] = ()) -> Change:
-        """Request a stale change anew. It keeps its requesters, and gets a new preview and new votes.
+        """Request a stale change anew. It gets a new preview and new votes.
 
+        It keeps its requesters, except under `request_by_press`.
         Raises BadInput if it is not stale. Also raises the errors of `request_change`.
         """
         change = self.get(principal, change_id)
@@ -356,6 +357,8 @@ class ChangeClient(ChangeViewer):
         row, _ = self._change_store.get(change.id)
         request = parse_stored_request(row.request)
         self.require_spare_approver(principal, change, keeps_requesters=True)
+        if self.requires_press():
+            request = replace(request, requesters=(), aliases=(), co_authors=())
 
         def quote_reason(reason: str) -> str:
             return f"repeats {change.id}, whose preview is outdated. Its reason: {reason}"
@@ -479,7 +482,15 @@ class ChangeClient(ChangeViewer):
     def counts_requesters_per_change(self) -> bool:
         """Return False also if the policy cannot be loaded."""
         try:
-            return self._get_policy().changes.requesters_per_change
+            changes = self._get_policy().changes
+        except InterlockError:
+            return False
+        return changes.requesters_per_change and not changes.request_by_press
+
+    def requires_press(self) -> bool:
+        """Return whether `request_by_press` is on. Return False if the policy cannot be loaded."""
+        try:
+            return self._get_policy().changes.request_by_press
         except InterlockError:
             return False
 

@@ -188,6 +188,9 @@ class ChangeViewer(ChangeReader):
         if change.card is None or change.card.solo or (change.automated and not keeps_requesters):
             return
         effective_policy = self._get_policy()
+        is_by_press = effective_policy.changes.request_by_press
+        if is_by_press and not change.is_open:
+            return  # The preview decides.
         person_id = effective_policy.resolve_canonical_id(principal.id)
         night_rule = effective_policy.changes.night_rule
         groups = {*principal.groups, *effective_policy.get_groups(person_id)}
@@ -207,8 +210,9 @@ class ChangeViewer(ChangeReader):
         hint = f"let a requester of {change.id} ask or press again, and approve that; or have another approver sign in"
         if change.is_open:
             hint = f"{change.id} asks for the same and is open: you can approve or deny it on its page"
+        duration = "" if is_by_press else " for a day"
         raise PolicyDenied(
-            "whoever asks cannot approve for a day, and too few known approvers would be left without you",
+            f"whoever asks cannot approve{duration}, and too few known approvers would be left without you",
             rule="last-approver",
             hint=hint,
         )

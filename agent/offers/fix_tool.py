@@ -32,6 +32,7 @@ from interlock.core.policy import AuthzRequest
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import capitalize_sentence
 from interlock.tools.edits.fields import EditRefused
+from interlock.tools.fleet.survey import Fleet
 from interlock.tools.relations import ClusterRelations
 from interlock.tools.tool import Args, Context
 from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
@@ -142,7 +143,7 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
     def read_data(self, args: FixArgs, context: Context) -> TypedResult[FixReport]:
         cluster = context.resolve_cluster_name(args.cluster)
         self._require_allowed_step_count(len(args.steps))
-        report = self._check_steps(args.steps, cluster, context) if args.steps else FixReport()
+        report = self.check_steps(args.steps, cluster, context) if args.steps else FixReport()
         measured = measure_baseline(args.symptom, cluster, context.call_tool) if args.symptom else None
         runbook = resolve_followed_page(args.runbook, context) if args.runbook else ""
         purpose = {"reason": args.reason, "measured": measured, "runbook": runbook, "is_fix": args.is_fix}
@@ -178,7 +179,10 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
                 hint="offer the first step, and say which must be asked for next",
             )
 
-    def _check_steps(self, steps: list[FixStep], cluster: str, context: Context) -> FixReport:
+    def check_steps(self, steps: list[FixStep], cluster: str, context: Context) -> FixReport:
+        """Try the steps on their targets as they are now, however long the question has run."""
+        if fleet := context.get_backend(Fleet):
+            fleet.release_snapshot(cluster)
         steps = [self._bind_helm_rollback(step, context) for step in steps]
         action, args = self._build_request(steps, cluster, context)
         relations = ClusterRelations(context.get_cluster_reader)

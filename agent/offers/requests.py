@@ -6,7 +6,8 @@ Mechanism: a press identifies only a stored turn and an index into its offers, a
 to the change client.
 
 Guarantee: the person whose press makes the request, and everyone whose words shaped the offer, are
-requesters. A colleague's later press joins the request, unless it needs their approval.
+requesters. Under `request_by_press`, words count for nothing. A colleague's later press joins the request, unless
+it needs their approval.
 """
 
 from __future__ import annotations
@@ -46,11 +47,13 @@ from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, NotFound, NotServed, PolicyDenied
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.store.erasure import find_linked_principal_ids
 
 if TYPE_CHECKING:
     from interlock.approvals.client import ChangeClient
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal
+    from interlock.core.store.conversations import Turn
 
 
 class RequestServices(VisibilityServices, HasStore, HasConversations, HasApprovals, Protocol):
@@ -87,19 +90,8 @@ def request_offered_change(
     the answer or request the change. Raises BadInput if the answer is too old. Raises NotServed if changes
     are off.
     """
-    client, turn = _require_change_client(runtime), runtime.conversations.find_turn_by_number(turn_number)
-    offers = parse_answer_offers(turn.answer) if turn else []
-    if turn is None or not 0 <= offer_index < len(offers):
-        raise NotFound("this answer is no longer stored", hint="ask again")
-    if turn.principal not in (principal.id, *alias_ids) and not can_see_answer(
-        runtime, principal, turn.answer
-    ):
-        raise PolicyDenied("this rests on things that you may not see", rule="evidence")
-    if SystemClock().now() - parse_time(turn.at) > OFFER_MAX_AGE:
-        raise BadInput(
-            "this answer is more than 12 hours old", hint="ask again, and press what is offered then"
-        )
-    offer = offers[offer_index]
+    client = _require_change_client(runtime)
+    turn, offer = load_offer(runtime, principal, turn_number, offer_index, alias_ids)
     pending_change = _find_identical_pending_change(runtime, principal, offer.action, offer.args)
     if (
         pending_change
@@ -110,7 +102,12 @@ def request_offered_change(
     record = load_incident_record(runtime, principal, turn.conversation)
     participant_ids = _list_conversation_participants(runtime, turn.conversation)
     wishing_ids = list_wishing_ids(record.turns, offer)
-    if client.counts_requesters_per_change():
+    if client.requires_press():
+        participant_ids = ()
+        wishing_ids = frozenset()
+        with runtime.store.read() as connection:  # After a press on a page, their Slack messages hold it too.
+            alias_ids = (*alias_ids, *sorted(find_linked_principal_ids(connection, [principal.id])))
+    elif client.counts_requesters_per_change():
         author_ids = list_offer_authors(runtime, turn, offer_index)
         participant_ids = tuple(sorted(author_ids | wishing_ids))
     elif client.can_bystanders_approve():  # A later question cannot have shaped the offer.
@@ -131,6 +128,29 @@ def request_offered_change(
         alias_ids=alias_ids,
     )
     return submission.change, submission.is_new
+
+
+def load_offer(
+    runtime: RequestServices,
+    principal: Principal,
+    turn_number: int,
+    offer_index: int,
+    alias_ids: Sequence[str],
+) -> tuple[Turn, Offer]:
+    """Return a stored offer and its turn. Raises NotFound, PolicyDenied or BadInput, as its press would."""
+    turn = runtime.conversations.find_turn_by_number(turn_number)
+    offers = parse_answer_offers(turn.answer) if turn else []
+    if turn is None or not 0 <= offer_index < len(offers):
+        raise NotFound("this answer is no longer stored", hint="ask again")
+    if turn.principal not in (principal.id, *alias_ids) and not can_see_answer(
+        runtime, principal, turn.answer
+    ):
+        raise PolicyDenied("this rests on things that you may not see", rule="evidence")
+    if SystemClock().now() - parse_time(turn.at) > OFFER_MAX_AGE:
+        raise BadInput(
+            "this answer is more than 12 hours old", hint="ask again, and press what is offered then"
+        )
+    return turn, offers[offer_index]
 
 
 def find_offered_symptom(
@@ -273,7 +293,9 @@ def request_undo(
     if follow_up.is_symptom_gone or follow_up.is_last_check_clean or follow_up.stage in ("gone", "held"):
         reason += ". Warning: the symptom was gone after that change, so the fault may return."
     participant_ids = _list_conversation_participants(runtime, change.conversation)
-    if client.counts_requesters_per_change():  # Code computes an undo, from nobody's words.
+    if client.requires_press():
+        participant_ids = ()
+    elif client.counts_requesters_per_change():  # Code computes an undo, from nobody's words.
         participant_ids = tuple(filter(is_service_id, participant_ids))
     undo_change = client.request_undo(
         principal,

@@ -34,7 +34,6 @@ from interlock.core.clusters.time_limits import ReadTimeLimits
 from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, StatusEvent
 from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import format_count
-from interlock.tools.fleet.survey import Fleet
 from interlock.tools.tool import Tool
 
 
@@ -55,9 +54,7 @@ def answer_question(
     poll_for_stop()
     answer = store_answer(turn, answer)
     # LangGraph leaves the turn in reference cycles, which only a rare full collection frees.
-    if fleet := turn.tool_runner.get_backend(Fleet):
-        for cluster in runtime.clusters.names:
-            fleet.release_snapshot(cluster)
+    turn.release_snapshots()
     yield AnswerEvent(answer=answer.model_dump(mode="json"))
 
 

@@ -80,6 +80,7 @@ def ask_language_models(
         system_prompt=build_system_prompt(
             can_request_changes=bool(turn.change_requester),
             allows_steps=runtime.settings.get_section(ApprovalsSettings).steps,
+            requires_press=turn.requires_press,
             can_draft=DRAFT_TOOL not in offering.omitted_tools,
         )
         + CHART_PROMPT

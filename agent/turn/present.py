@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
+from datetime import timedelta
 
 from interlock.agent.answers.answer import (
     Answer,
@@ -43,6 +45,7 @@ from interlock.agent.offers.runbook_update import find_outdated_runbook
 from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn import cluster_coverage
+from interlock.agent.turn.named_offers import list_named_offers
 from interlock.agent.turn.notes import list_proposal_sources
 from interlock.agent.turn.state import MAX_FRESH_AGE, ActiveTurn
 from interlock.agent.visibility.call_records import list_uncited_calls
@@ -55,6 +58,7 @@ from interlock.core.source_outages import limit_source_wait
 
 NO_MODEL_MESSAGE = "no language model is configured: fixed checks ran and sources are quoted"
 DIAGNOSIS_TOOL = "diagnose"
+_MIN_SHOWN_AGE_MINUTES = 5
 
 
 def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
@@ -136,6 +140,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         notices=[
             *result_notices,
             *table_notices,
+            *(_describe_old_evidence(turn, reply) if offers else ()),
             *_describe_old_evidence(turn, cited_evidence),
             *turn.notices,
             *(turn.change_requester.notices if turn.change_requester else ()),
@@ -200,7 +205,30 @@ def _present_draft(turn: ActiveTurn) -> tuple[AnswerDraft | None, list[Offer]]:
     return offer_draft(turn.runtime.settings.get_section(ApprovalsSettings), draft, answer_draft)
 
 
+def _describe_old_evidence(turn: ActiveTurn, reply: CheckedReply) -> list[str]:
+    now = turn.tool_runner.clock.now()
+    ages = []
+    for evidence in _list_claim_evidence(turn, reply):
+        minutes = (now - evidence.taken_at) // timedelta(minutes=1)
+        if minutes >= _MIN_SHOWN_AGE_MINUTES:
+            ages.append(f"{turn.evidence.get_display_id(evidence.id)} is {minutes} minutes old")
+    return [f"Older than this offer: {', '.join(ages)}."] if ages else []
+
+
 def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Offer]) -> list[Offer]:
+    """Put the changes that a person named first. An equal checked fix replaces one, because it has a symptom."""
+    offers = list_named_offers(turn.evidence) if turn.requires_press else []
+    if offers and (turn.mode == BUILT_IN_MODEL or not turn.can_offer):
+        turn.notices.append("This answer has no button. Ask for the change in a new message.")
+        return []
+    if not offers:
+        return _select_fix_offers(turn, reply, draft_offers)
+    if "stopped" not in turn.step_marks:
+        offers += build_checked_offers(turn.evidence, draft_offers)
+    return list({json.dumps([offer.action, offer.args], sort_keys=True): offer for offer in offers}.values())
+
+
+def _select_fix_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Offer]) -> list[Offer]:
     if "stopped" in turn.step_marks or not turn.can_offer:
         return []
     if turn.step_marks:
@@ -310,6 +338,8 @@ def build_change_offers(turn: ActiveTurn, reply: CheckedReply) -> list[Offer]:
         return []
 
     cluster = turn.target.cluster or turn.runtime.clusters.default
+    if turn.mode != BUILT_IN_MODEL:
+        turn.release_snapshots()
     owners = GitOwnershipChecker(turn.runtime, turn.change_requester.change_client)
     offers: list[Offer] = []
     refusals: list[str] = []

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import islice
 from typing import cast
 
@@ -105,16 +105,17 @@ class RecordTable:
             cut_time = format_time(rows.pop().at)
             report_gap("records", "cut", f"{self._name} of {cut_time} and earlier (limit ts in WHERE)")
         report_nested_calls({repr(call): call for row in rows for call in row.calls}.values())
+        record_use = None
         if self._turn and _SPOKEN_COLUMNS.intersection(scan.columns):
             if self._asker.surface == TRIAGE_SURFACE:
                 rows = [*map(_remove_spoken_cells, rows)]
             else:
-                view.notes += _count_authors(self._turn, rows)
+                record_use = partial(_count_authors, self._turn, rows)
         writer.add_rows(self._redact_cells(rows, scan.columns))
         if self._turn:
             for origins in {row.origins for row in rows}:
                 self._turn.origin_tracker.add_origins(origins)
-        return self._describe_coverage(view.notes, is_empty=not rows)
+        return replace(self._describe_coverage(view.notes, is_empty=not rows), record_use=record_use)
 
     def _describe_coverage(self, notes: list[str], *, is_empty: bool) -> Coverage:
         """The readers' rights are the table's scope, and no gap."""
@@ -191,6 +192,8 @@ def _count_authors(turn: ActiveTurn, rows: Sequence[RecordRow]) -> list[str]:
     requester_ids = (author_id for row in rows for author_id in row.author_ids)
     author_ids = turn.find_uncounted_authors(spoken_turns, requester_ids)
     record_quoted_authors(turn, author_ids)
+    if turn.requires_press:  # The authors stay on record, for erasure and in case the switch is turned off.
+        return []
     notes = []
     if any(row.is_by_colleague for row in rows):
         turn.forbid_changes()

@@ -21,6 +21,7 @@ from interlock.agent.offers.action_list import describe_enabled_actions
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME, build_fix_tool
 from interlock.agent.offers.owners import GitOwnershipChecker
 from interlock.agent.offers.request_list import ListRequests
+from interlock.agent.offers.steps import requires_press
 from interlock.agent.question.model import Question, format_question_prompt
 from interlock.agent.question.quotes import (
     convert_quotes_to_evidence,
@@ -44,6 +45,7 @@ from interlock.agent.turn.change_request import (
 )
 from interlock.agent.turn.cluster_coverage import has_read_other_clusters
 from interlock.agent.turn.drafts import TurnDrafts
+from interlock.agent.turn.named_offers import build_change_offer_tool
 from interlock.agent.visibility.call_records import add_call_records, read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.watches.tool import WatchTool
@@ -120,6 +122,7 @@ class ActiveTurn:
         self.change_requester = create_change_requester(
             runtime, question, conversation, self.mode, self.evidence, list_read_calls=self.list_read_calls
         )
+        self.requires_press = requires_press(runtime)
         clusters = runtime.clusters
         self.extra_tools = {**self._build_change_tools(), **build_model_tools(self)}
         if question.subscriber:
@@ -183,6 +186,7 @@ class ActiveTurn:
             self._record_evidence(self.route.lookup)
 
     def _clear_progress(self) -> None:
+        self.snapshots_released_at = self.runtime.clock.now()
         self.limit_messages: list[str] = []
         self.notices: list[str] = []
         self.survey_ids: set[str] = set()
@@ -222,10 +226,16 @@ class ActiveTurn:
         settings = self.runtime.settings.get_section(ApprovalsSettings)
         catalogue = describe_enabled_actions(settings)
         ownership = GitOwnershipChecker(self.runtime, requester.change_client)
+        fix_tool = build_fix_tool(ownership, self.question.principal)
+        change_tool: Tool[Any]
+        if self.requires_press:
+            change_tool = build_change_offer_tool(requester, catalogue, fix_tool)
+        else:
+            change_tool = build_change_request_tool(requester, catalogue, settings)
         return {
-            CHANGE_TOOL_NAME: build_change_request_tool(requester, catalogue, settings),
+            CHANGE_TOOL_NAME: change_tool,
             WithdrawChange.name: WithdrawChange(requester),
-            FIX_TOOL_NAME: build_fix_tool(ownership, self.question.principal),
+            FIX_TOOL_NAME: fix_tool,
             ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
         }
 
@@ -280,6 +290,13 @@ class ActiveTurn:
             cluster = ""
         contexts = ClusterContexts.from_directory(self.runtime.clusters.directory, cluster)
         return replace(contexts, mentioned_clusters=self.mentioned_clusters)
+
+    def release_snapshots(self) -> None:
+        """Let the next tools read the clusters anew."""
+        self.snapshots_released_at = self.tool_runner.clock.now()
+        if fleet := self.tool_runner.get_backend(Fleet):
+            for cluster in self.runtime.clusters.names:
+                fleet.release_snapshot(cluster)
 
     def forbid_changes(self) -> None:
         """Let the rest of the turn neither request, withdraw nor offer a change."""

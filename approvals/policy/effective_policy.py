@@ -61,8 +61,8 @@ class EffectivePolicy:
     `find_linked_ids` returns the ids that may belong to the same person. `lacks_address` says whether an id
     cannot be linked at all.
 
-    `list_known_people` returns the people who might decide, with the groups of their last sign-in. It is for
-    display only.
+    `list_known_people` returns the people who might decide, with the groups of their last sign-in. It never
+    grants anything.
 
     `find_current_rule` gives the rule that a stored source has now. `update_login_groups` takes a person's id,
     the groups of an earlier login and its time, and returns the groups of the newest known login.

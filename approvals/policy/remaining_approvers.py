@@ -1,6 +1,6 @@
 """Finds the known people who can still approve a proposal.
 
-The groups come from sign-ins that the chat service can write, so the result is only shown. The workflow checks
+The groups come from sign-ins that the chat service can write, so the result grants nothing. The workflow checks
 each decision itself.
 """
 
@@ -45,7 +45,9 @@ def find_remaining_approvers(
             break
     problem = "" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups)
     shortage = ""
-    if problem and proposal.earlier_authors:
+    if problem and effective_policy.changes.request_by_press:
+        shortage = f"Too few approvers have signed in yet: {problem}. Have another approver sign in."
+    elif problem and proposal.earlier_authors:
         shortage = (
             f"Too few approvers are left: {problem}. Whoever requested an equal change in the last day cannot approve."
             " Have another approver sign in: asking again does not lift that bar."

@@ -36,9 +36,9 @@ INCIDENTAL_ARGS = {"parameters", "seen_at", "seen_target", "bound_to"}
 
 
 def list_earlier_authors(
-    change_store: ChangeStore, request: ChangeRequest, proposal: Proposal
+    change_store: ChangeStore, request: ChangeRequest, proposal: Proposal, *, only_denied: bool
 ) -> tuple[str, ...]:
-    """Return the authors of requests with an equal step or an equal difference, however those ended."""
+    """Return the authors of requests with an equal step or an equal difference."""
     if proposal.solo:
         return ()
     steps = _list_comparable_steps(request, proposal.made_at)
@@ -48,6 +48,8 @@ def list_earlier_authors(
         change.c.namespace.in_(namespaces),
         change.c.requested_at >= format_stored_time(proposal.made_at - RECORD_PERIOD),
     )
+    if only_denied:  # A request that the preview refused is DENIED too, but has no digest.
+        query = query.where(change.c.state == "DENIED", change.c.digest != "")
     with change_store.store.read() as connection:
         rows = connection.execute(query).all()
     known_ids = set(proposal.requesters)

@@ -19,6 +19,7 @@ from interlock.approvals.policy.effective_policy import EffectivePolicy, build_a
 from interlock.approvals.policy.night_gate import is_only_requester
 from interlock.approvals.registry import find_action
 from interlock.approvals.review.earlier_requests import INCIDENTAL_ARGS
+from interlock.approvals.review.last_approver import require_enough_approvers
 from interlock.approvals.review.night_approval import remove_night_offer
 from interlock.approvals.state.decisions import SEAL_FIELD, Signer
 from interlock.approvals.state.proposal import ChangeRequest, Proposal, parse_stored_request
@@ -43,7 +44,8 @@ class JoiningRequest:
     ) -> bool:
         """Join the oldest equal proposal of the target's record. Return whether there was one.
 
-        Raises TransitionNotAllowed if the request is no longer open.
+        Raises TransitionNotAllowed if the request is no longer open, and TooFewApprovers if the proposal
+        needs this requester's approval.
         """
         for entry in reversed(record):
             if entry.state not in _JOINABLE_STATES or not self._has_same_effect(entry.proposal):
@@ -89,6 +91,8 @@ class JoiningRequest:
         is_approved_alone = any(decision.night_alert for decision in decisions)
         if is_approved_alone and is_shared:
             raise PolicyDenied("the night rule allows only one requester", rule="night-rule")
+        if is_shared:
+            require_enough_approvers(self.request, proposal, self.effective_policy)
         shortfall = decide_who_must_sign(row, proposal, decisions, self.effective_policy)
         own_transaction = transaction.include_change(self.proposal.id)
         if own_transaction.has_event(WITHDRAW_EVENT):

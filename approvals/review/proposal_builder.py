@@ -161,7 +161,9 @@ class ProposalBuilder:
         proposal = replace(
             proposal,
             expires_at=now + lifetime,
-            earlier_authors=list_earlier_authors(self._change_store, request, proposal),
+            earlier_authors=list_earlier_authors(
+                self._change_store, request, proposal, only_denied=effective_policy.changes.request_by_press
+            ),
         )
         proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
         if freeze := frozen(effective_policy.changes, attributes, now):

@@ -48,6 +48,7 @@ from interlock.approvals.review.closing import (
     revoke_replaced_proposals,
 )
 from interlock.approvals.review.joining import JoiningRequest
+from interlock.approvals.review.last_approver import TooFewApprovers, require_enough_approvers
 from interlock.approvals.review.night_approval import (
     add_night_offer,
     record_night_approval,
@@ -77,6 +78,7 @@ from interlock.core.errors import (
     PolicyDenied,
 )
 from interlock.core.identity import Principal
+from interlock.core.identity.display_names import load_display_names
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.policy.halt import HALT_RULE
 from interlock.core.policy.night_rule import FiringAlert
@@ -137,10 +139,17 @@ class ApprovalWorkflow:
             self._record_refusal(id, error)
             return self._reader.get_redacted_change(id)
         joining_request = JoiningRequest(request, draft.proposal, effective_policy)
-        if joining_request.join_equal_proposal(draft.record, self._change_store, self._signer):
-            revoke_replaced_proposals(self._change_store, draft.proposal)
+        try:
+            if joining_request.join_equal_proposal(draft.record, self._change_store, self._signer):
+                revoke_replaced_proposals(self._change_store, draft.proposal)
+                return self._reader.get_redacted_change(id)
+            card = add_night_offer(draft.card, draft.proposal, effective_policy, self._night_gate)
+            if not card.need.get("night_rule"):
+                require_enough_approvers(request, draft.proposal, effective_policy)
+        except TooFewApprovers as error:
+            error.hint = error.format_hint(load_display_names(self._change_store.store))
+            self._record_refusal(id, error)
             return self._reader.get_redacted_change(id)
-        card = add_night_offer(draft.card, draft.proposal, effective_policy, self._night_gate)
         stored_card = card.to_json()
         if draft.restriction:
             stored_card[RESTRICTION_FIELD] = draft.restriction.model_dump(mode="json", exclude_defaults=True)

@@ -116,6 +116,12 @@ class Change:
         return list_shown_namespaces(self.namespace, self.args)
 
     @property
+    def can_request_undo(self) -> bool:
+        """Whether it has an undo, and no later fix has overwritten it."""
+        is_replaced = self.follow_up is not None and bool(self.follow_up.replaced_by)
+        return self.outcome is not None and self.outcome.can_be_undone and not is_replaced
+
+    @property
     def should_offer_undo(self) -> bool:
         """Whether to suggest undoing the change.
 

@@ -305,6 +305,12 @@ class ChangeSwitches(StrictModel):
         description="A person who asked something else in a Slack thread can still approve a change, if Interlock "
         "builds the same change again without their words. That takes up to three more model calls.",
     )
+    request_by_press: bool = Field(
+        default=False,
+        exclude_if=operator.not_,
+        description="The model only offers changes. Whoever presses an offer's button is its requester, and "
+        "nobody is barred for talking. It replaces `bystanders_may_approve` and `requesters_per_change`.",
+    )
     urgent_fixes: bool = Field(
         default=False,
         exclude_if=operator.not_,
@@ -330,8 +336,7 @@ class ChangeSwitches(StrictModel):
 STARTING_SWITCHES = {
     "one_approver_for_routine": True,
     "rate_by_effect": True,
-    "bystanders_may_approve": True,
-    "requesters_per_change": True,
+    "request_by_press": True,
     "urgent_fixes": True,
 }
 """What `interlock init` writes for a new team."""

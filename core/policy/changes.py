@@ -153,6 +153,7 @@ def compute_terms_digest(
             "rate_by_effect": changes.rate_by_effect and not actions.isdisjoint(_ACTIONS_RATED_BY_EFFECT),
             "bystanders_may_approve": changes.bystanders_may_approve,
             "requesters_per_change": changes.requesters_per_change,
+            **changes.model_dump(include={"request_by_press"}),  # absent while off, as in older digests
         }
     )
 

@@ -52,6 +52,8 @@ def iter_change_rule_loosenings(old: PolicyManifest, new: PolicyManifest) -> Ite
     for name in new_changes.list_enabled_switches():
         if name not in old_changes.list_enabled_switches():
             yield f"the switch {name} is turned on"
+    if old_changes.request_by_press and not new_changes.request_by_press:  # A model can then request.
+        yield "the switch request_by_press is turned off"
     if (
         old_changes.urgent_fixes
         and old_changes.default_pod_cap is not None

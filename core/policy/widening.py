@@ -63,6 +63,7 @@ def _invert_change_description(description: str) -> str:
         " leaves ": " joins ",
         " is switched off": " is switched on",
         " is turned on": " is turned off",
+        " is turned off": " is turned on",
         " is raised": " is lowered",
         " is loosened": " is tightened",
         " may be changed in ": " may no longer be changed in ",

@@ -27,6 +27,7 @@ Slack refuses messages whose blocks have more than about 13,000 characters.
 """
 TRUNCATION_NOTICE = "The rest does not fit into a message. Ask for the part that you need."
 MAX_BUTTONS = 3
+_STEPS_BLOCK_ID = "steps"
 _MAX_PARTS, _MAX_PART_LINES = 6, 20
 _MAX_BUTTON_VALUE_LENGTH, _MAX_BUTTON_LABEL_LENGTH = 2_000, 75
 
@@ -46,6 +47,8 @@ class Button:
     url: str = ""
     primary: bool = False
     is_secondary: bool = False
+    steps: str = ""
+    """What a press requests. It stands above the buttons."""
 
 
 def build_text_message(
@@ -61,6 +64,8 @@ def build_text_message(
             [first_element, *([_build_text_element(newline + other_lines)] if other_lines else [])],
         )
     ]
+    if steps := "\n\n".join(f"{button.label}\n{button.steps}" for button in buttons if button.steps):
+        blocks.append({**build_preformatted_block(steps), "block_id": _STEPS_BLOCK_ID})
     if buttons:
         blocks.append(_build_actions_block(buttons))
     return {
@@ -89,6 +94,7 @@ def insert_before_buttons(
     blocks = content["blocks"]
     assert isinstance(blocks, list) and isinstance(blocks[-1], dict)
     position = len(blocks) - 1 if blocks[-1]["type"] == "actions" else len(blocks)
+    position -= sum(isinstance(block, dict) and block.get("block_id") == _STEPS_BLOCK_ID for block in blocks)
     return {**content, "blocks": [*blocks[:position], *new_blocks, *blocks[position:]]}
 
 

@@ -16,7 +16,7 @@ from pydantic import JsonValue
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.offers.requests import request_offered_change, request_stale_change_again, request_undo
+from interlock.agent.offers.requests import request_stale_change_again, request_undo
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.visibility.thread_answers import load_thread_answers
@@ -43,6 +43,7 @@ from interlock.surfaces.slack.notes import (
     build_note_message,
     handle_note_press,
 )
+from interlock.surfaces.slack.offers import request_shown_offer
 from interlock.surfaces.slack.people import SlackPeople, SlackPerson
 from interlock.surfaces.slack.poster import POSTMORTEM_ACTION, SlackPoster
 from interlock.surfaces.slack.progress import STOP_ACTION
@@ -130,7 +131,7 @@ class ButtonPressHandler:
                 thread,
                 user,
                 person,
-                partial(request_offered_change, self._runtime, person.principal, *turn_and_offer_numbers),
+                partial(request_shown_offer, self._runtime, person.principal, *turn_and_offer_numbers),
             )
         elif action.startswith(RATE_ACTION_PREFIX):
             reply_thread, reply = store_rating_and_build_reply(

@@ -342,6 +342,8 @@ def build_change_message(
         )
     if change.should_offer_undo:
         buttons.insert(0, Button("Request the undo", UNDO_ACTION, change.id, primary=True))
+    elif change.can_request_undo:
+        buttons.append(Button("Request the undo", UNDO_ACTION, change.id, is_secondary=True))
     if not link and change.state == "PROPOSED":
         lines.append(f"People decide with: interlock show {change.id}")
     waiting_lines = format_waiting_lines(change)

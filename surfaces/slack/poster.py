@@ -37,8 +37,9 @@ from interlock.surfaces.slack.blocks import (
 )
 from interlock.surfaces.slack.charts import build_chart_blocks, list_message_variants
 from interlock.surfaces.slack.deliveries import RUNBOOK_ACTION
-from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
+from interlock.surfaces.slack.details import build_detail_and_rating_buttons
 from interlock.surfaces.slack.drafts import build_model_answer_message
+from interlock.surfaces.slack.offers import build_offer_buttons
 from interlock.surfaces.slack.plain_message import BLOCK_ERRORS, build_plain_message
 from interlock.surfaces.slack.settings import SlackSettings
 from interlock.surfaces.slack.tables import FILES_KEY, add_result_tables
@@ -290,7 +291,7 @@ class SlackPoster:
         if thread_message.offers_turn_id and (
             turn := self._runtime.conversations.find_turn_by_number(thread_message.offers_turn_id)
         ):
-            buttons = [*build_offer_buttons(turn, thread_message.made_offer_indexes), *buttons]
+            buttons = [*build_offer_buttons(self._runtime, turn, thread_message.made_offer_indexes), *buttons]
         if thread_message.link:
             buttons = [Button(thread_message.link_text or "Open", "open", url=thread_message.link), *buttons]
         if thread_message.incident:

@@ -42,7 +42,8 @@ from interlock.surfaces.slack.answerer import build_answer_message
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import Button, add_heading, build_text_message
 from interlock.surfaces.slack.channels import SlackChannels
-from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
+from interlock.surfaces.slack.details import build_detail_and_rating_buttons
+from interlock.surfaces.slack.offers import build_offer_buttons
 from interlock.surfaces.slack.people import SlackPeople
 from interlock.surfaces.slack.poster import SlackPoster
 from interlock.surfaces.slack.settings import SlackSettings
@@ -160,7 +161,7 @@ class WatchRunner:
         if not can_see_answer(self._runtime, owner, report.answer):
             raise PolicyDenied("you may not see what the report rests on", rule="watch-owner")
         incident_text = self._merges.open_incident(watch, report)
-        buttons = [*build_offer_buttons(report), *build_detail_and_rating_buttons(report)]
+        buttons = [*build_offer_buttons(self._runtime, report), *build_detail_and_rating_buttons(report)]
         content = build_text_message(f"{report.answer['brief']}\n{incident_text}", buttons)
         is_visible = self._can_all_readers_see_calls(watch, read_call_records(report.answer))
         if watch.is_team_watch:

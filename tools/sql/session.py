@@ -60,6 +60,7 @@ class QuerySession:
         self._tables: dict[str, Table] = {}
         self._reads: list[TableRead] = []
         self._notes: list[str] = []
+        self._use_recorders: list[Callable[[], list[str]]] = []
         self._written_values: dict[str, str] = {}
         self._readers = _OTHER_READERS
         self._held_places = ExitStack()
@@ -68,6 +69,7 @@ class QuerySession:
         context = self._context
         question_text = (context.get_backend(QueryInputs) or QueryInputs()).question_text
         self._written_values = dict(context.redaction.hidden_values.redactor.iter_personal_values(query))
+        answer = None
         try:
             answer = run_engine(
                 self.open_table,
@@ -79,6 +81,11 @@ class QuerySession:
         finally:
             self._held_places.close()
             context.redaction.redactor.take_copy_hider()  # a result that hid a copy would confirm a guess
+            if answer is None or answer.row_count:  # An error can quote rows too.
+                for record_use in self._use_recorders:
+                    self._notes += record_use()
+        if self._use_recorders and not answer.row_count:
+            answer = replace(answer, notes=[])  # They name values that the rows have.
         has_no_input = not self._reads
         return SqlResult(
             columns=tuple(
@@ -130,6 +137,8 @@ class QuerySession:
             writers[name] = writer
             self._reads.append(TableRead(table=table.title, rows=writer.row_count, scope=coverage.scope))
             self._notes += coverage.notes
+            if coverage.record_use:
+                self._use_recorders.append(coverage.record_use)
         if hide_copies := self._context.redaction.redactor.take_copy_hider():
             for name, writer in writers.items():
                 if self._tables[name].is_source:

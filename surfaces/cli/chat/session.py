@@ -37,7 +37,7 @@ from interlock.surfaces.cli.chat.model_choice import (
 from interlock.surfaces.cli.evidence_view import parse_evidence_request, print_evidence
 from interlock.surfaces.cli.interrupts import stop_work_on_interrupt
 from interlock.surfaces.cli.notes import prompt_for_note
-from interlock.surfaces.cli.offers import request_and_print_offer
+from interlock.surfaces.cli.offers import list_step_lines, request_and_print_offer
 from interlock.surfaces.cli.piped_input import MAX_INPUT_BYTES
 from interlock.surfaces.cli.terminal_text import print_wrapped, style_line, wrap_line
 from interlock.surfaces.cli.view import show_progress_until_answer
@@ -262,6 +262,8 @@ class ChatSession:
                 click.echo(
                     "\n".join(wrap_line(f"{key}  Request: {offer.label}", indent=" " * 8, colour="green"))
                 )
+                for line in list_step_lines(self._runtime, answer, offer):
+                    click.echo(line)
             print_wrapped("Nothing changes until the request is approved.", dim=True)
 
     def _request_fix(self, number: str) -> None:

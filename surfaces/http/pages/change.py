@@ -190,14 +190,14 @@ def render_follow_up_list(change: Change) -> Html:
 
 
 def render_next_request_form(change: Change) -> Html:
-    """Render the button that requests the undo of a change that did not help, or a stale change again.
+    """Render the button that requests the undo of a finished change, or a stale change again.
 
     Render nothing for other changes. The chat service handles the button's route.
     """
     if change.can_be_requested_again:
         button = render_tag("button", "Request again", type="submit")
         return render_tag("form", button, method="post", action=f"/changes/{quote(change.id)}/again")
-    if not change.should_offer_undo:
+    if not change.can_request_undo:
         return EMPTY_HTML
     button = render_tag("button", "Request the undo", type="submit")
     return render_tag("form", button, method="post", action=f"/changes/{quote(change.id)}/undo")

@@ -13,6 +13,7 @@ from urllib.parse import quote
 
 from interlock.agent.answers.answer import Answer, Shown, parse_stored_answer
 from interlock.agent.follow_up.report import TURN_KEY_PREFIX
+from interlock.agent.offers.steps import format_offer_steps
 from interlock.agent.question.model import read_stored_question
 from interlock.approvals.state.changes import Change
 from interlock.core.formats.json_view import JsonView
@@ -49,6 +50,7 @@ class TurnView:
     links: LinkSettings = field(default_factory=LinkSettings)
     names: DisplayNames = field(default_factory=DisplayNames)
     changes: Sequence[Change] = ()
+    shows_offer_steps: bool = False
     live_url: str = ""
     """The address that serves the turn's changes again, or '' if the page does not update them."""
 
@@ -153,13 +155,18 @@ def render_offer_buttons(turn_view: TurnView, path: str) -> Html:
     `path` is the URL path under which this reader sees the turn. Render nothing if there is no offer or the
     turn has no number.
     """
-    buttons = [
-        render_tag("button", f"Request: {offer.label}", type="submit", name="offer", value=str(index))
-        for index, offer in enumerate(turn_view.answer.offers)
-    ]
+    buttons = [render_offer_button(turn_view, index) for index in range(len(turn_view.answer.offers))]
     if not buttons or not turn_view.turn.number:
         return EMPTY_HTML
     return render_tag("form", *buttons, method="post", action=f"{path}/request", class_="offers")
+
+
+def render_offer_button(turn_view: TurnView, index: int) -> Html:
+    offer = turn_view.answer.offers[index]
+    button = render_tag("button", f"Request: {offer.label}", type="submit", name="offer", value=str(index))
+    if not turn_view.shows_offer_steps:
+        return button
+    return render_tag("pre", format_offer_steps(offer, turn_view.answer.draft)) + button
 
 
 def _render_brief_sentence(renderer: AnswerTextRenderer, text: str) -> Html:

@@ -20,6 +20,7 @@ from pydantic import JsonValue
 from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.answers.answer import Shown
+from interlock.agent.offers.steps import requires_press
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
@@ -139,7 +140,12 @@ class ChatContext:
         """Prepare a turn for display. The caller must have checked that its reader may see it."""
         load_data = partial(self._load_evidence_data, evidence_owner)
         return TurnView(
-            turn, self.now(turn), self.questions.link_hosts, load_data=load_data, links=self.links
+            turn,
+            self.now(turn),
+            self.questions.link_hosts,
+            load_data=load_data,
+            links=self.links,
+            shows_offer_steps=bool(turn.answer.get("offers")) and requires_press(self.runtime),
         )
 
     def attach_changes(self, turns: Sequence[TurnView], reader: Principal) -> list[TurnView]:

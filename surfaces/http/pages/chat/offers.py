@@ -17,10 +17,14 @@ from fastapi.responses import RedirectResponse, Response
 
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.offers.steps import format_offer_path
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.surfaces.auth.authn import Caller
+from interlock.surfaces.http.pages.chat.answer import TurnView, render_offer_button
 from interlock.surfaces.http.pages.chat.context import ChatContext
-from interlock.surfaces.http.pages.responses import read_form
+from interlock.surfaces.http.pages.html import render_tag
+from interlock.surfaces.http.pages.layout import render_page
+from interlock.surfaces.http.pages.responses import build_html_response, read_form
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
@@ -42,7 +46,48 @@ class OfferRoutes:
         )
         router.add_api_route("/changes/{id}/undo", self.request_change_undo, methods=["POST"])
         router.add_api_route("/changes/{id}/again", self.request_change_again, methods=["POST"])
+        offer_path = "/conversations/{name}/{number}/offers/{index}"
+        router.add_api_route(offer_path, self.show_offer, methods=["GET"])
+        router.add_api_route(offer_path, self.confirm_offer, methods=["POST"])
         return router
+
+    async def show_offer(self, request: Request, name: str, number: int, index: int) -> Response:
+        """Show an offer that is too long for its Slack message."""
+
+        def render_offer_page(caller: Caller) -> Response:
+            turn_view = self._load_offering_turn(caller, name, number, index)
+            path = format_offer_path(turn_view.turn, index)
+            page = render_page(
+                "Request this change?",
+                render_tag("p", "You become its requester. Nothing changes until it is approved."),
+                render_tag(
+                    "form", render_offer_button(turn_view, index), method="post", action=path, class_="offers"
+                ),
+                site=self._context.build_site_for_caller(caller),
+                viewer_id=caller.principal.id,
+            )
+            return build_html_response(page)
+
+        return await self._context.serve_authenticated_page(request, render_offer_page)
+
+    async def confirm_offer(self, request: Request, name: str, number: int, index: int) -> Response:
+        def request_change(caller: Caller) -> Change:
+            self._load_offering_turn(caller, name, number, index)
+            return self._request_selected_offer(caller, number, str(index))
+
+        return await self._request_change_and_redirect(request, request_change)
+
+    def _load_offering_turn(self, caller: Caller, name: str, number: int, index: int) -> TurnView:
+        """The turn must be the caller's own, or one of a chat thread that they may see."""
+        from interlock.agent.offers.requests import load_offer
+
+        runtime = self._context.runtime
+        runtime.conversations.list_recent_turns(name, caller.principal, max_turns=1, shared=True)
+        turn, _ = load_offer(runtime, caller.principal, number, index, (caller.identity.alias,))
+        turn_view = self._context.build_turn_view(turn, caller.principal)
+        if turn.conversation != name or not turn_view.shows_offer_steps:
+            raise NotFound("this answer is no longer stored", hint="ask again")
+        return turn_view
 
     async def request_conversation_offer(self, request: Request, name: str, number: int) -> Response:
         """Request an offer from a conversation that the reader may open."""

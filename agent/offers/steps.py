@@ -1,0 +1,55 @@
+"""Shows every step, target and value of an offer, from the stored request that its press submits."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from urllib.parse import quote
+
+from pydantic import JsonValue
+
+from interlock.agent.answers.drafts import AnswerDraft
+from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
+from interlock.agent.interfaces import HasApprovals
+from interlock.approvals.sequences.request_steps import list_request_steps
+from interlock.core.store.conversations import Turn
+from interlock.core.text.invisible_chars import escape_invisible_chars
+
+_MAX_MESSAGE_CHARACTERS = 600
+"""Three offers of this length fit beside the longest answer in a Slack message."""
+
+
+def requires_press(runtime: HasApprovals) -> bool:
+    return runtime.approvals is not None and runtime.approvals.change_client.requires_press()
+
+
+def format_offer_steps(offer: Offer, draft: AnswerDraft | None = None) -> str:
+    """Nothing is cut, and no value can start a line of its own. `draft` is that of the offer's answer."""
+    lines = []
+    for number, (action, args) in enumerate(list_request_steps(offer.action, offer.args), 1):
+        values = {"cluster": offer.args.get("cluster"), **args}
+        target = " ".join(str(values.pop(name)) for name in ("kind", "name") if name in values)
+        place = "/".join(str(values.pop(name)) for name in ("cluster", "namespace") if values.get(name))
+        lines.append(" ".join(filter(None, [f"{number}. {action}", target, f"in {place}"])))
+        patch_lines = []
+        if action == PULL_REQUEST_DRAFT and draft and draft.patch:  # The request has only byte offsets.
+            del values["draft"]
+            patch_lines = [f"   | {line}" for line in draft.patch.rstrip("\n").split("\n")]
+        lines += [*_iter_value_lines(values, "   "), *patch_lines]
+    return "\n".join(escape_invisible_chars(line, multiline=False) for line in lines)
+
+
+def needs_own_page(offer: Offer) -> bool:
+    return offer.action == PULL_REQUEST_DRAFT or len(format_offer_steps(offer)) > _MAX_MESSAGE_CHARACTERS
+
+
+def format_offer_path(turn: Turn, offer_index: int) -> str:
+    return f"/conversations/{quote(turn.conversation)}/{turn.number}/offers/{offer_index}"
+
+
+def _iter_value_lines(values: Mapping[str, JsonValue], prefix: str) -> Iterator[str]:
+    for name, value in values.items():
+        if isinstance(value, dict) and value:
+            yield from _iter_value_lines(value, f"{prefix}{name}.")
+        else:
+            yield f"{prefix}{name}: {json.dumps(value, ensure_ascii=False)}"

@@ -1,0 +1,64 @@
+"""Refuses a request that bars an approver whom it needs, under `request_by_press`.
+
+Interlock knows only the people who are listed or have signed in. If they are too few whoever asks, or it knows
+only the requester, the request waits for somebody to sign in.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from itertools import islice
+
+from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
+from interlock.approvals.policy.remaining_approvers import (
+    MAX_NAMED_APPROVERS,
+    find_remaining_approvers,
+)
+from interlock.approvals.state.proposal import ChangeRequest, Proposal
+from interlock.core.errors import InterlockError
+from interlock.core.identity.display_names import DisplayNames
+
+
+class TooFewApprovers(InterlockError):
+    """Nobody could complete the quorum. Each of `other_requester_ids` could make the request instead."""
+
+    def __init__(self, other_requester_ids: list[str]) -> None:
+        super().__init__("too few approvers would be left, because a requester cannot approve")
+        self.other_requester_ids = other_requester_ids
+
+    def format_hint(self, names: DisplayNames) -> str:
+        hint = "have another approver sign in, and request it again"
+        if not self.other_requester_ids:
+            return hint
+        people = " or ".join(map(names.format_name, self.other_requester_ids))
+        return f"{people} can request it instead; or {hint}"
+
+
+def require_enough_approvers(request: ChangeRequest, proposal: Proposal, policy: EffectivePolicy) -> None:
+    """Raise TooFewApprovers, or Unreachable if the policy cannot decide."""
+    if proposal.solo or not policy.changes.request_by_press:
+        return
+    can_read = partial(policy.can_read_sources, stored_rules=request.sources)
+
+    def has_shortage(*requester_ids: str) -> bool:
+        trial_proposal = replace(proposal, requesters=requester_ids)
+        return bool(find_remaining_approvers(trial_proposal, (), policy, can_read).shortage)
+
+    if not has_shortage(*proposal.requesters, *proposal.joiners):
+        return
+    unbarred_proposal = replace(proposal, requesters=(), earlier_authors=())
+    all_approvers = find_remaining_approvers(unbarred_proposal, (), policy, can_read)
+    if all_approvers.shortage:
+        return
+    scope = build_action_scope(proposal)
+    people = () if has_shortage() else filter(can_read, policy.list_known_people())
+    candidate_ids = (
+        person.id
+        for person in people
+        if policy.is_allowed(person.id, "request", scope, groups=person.groups)
+        and not has_shortage(person.id)
+    )
+    other_requester_ids = list(islice(candidate_ids, MAX_NAMED_APPROVERS))
+    if other_requester_ids or len(all_approvers.known_ids) > 1:
+        raise TooFewApprovers(other_requester_ids)
