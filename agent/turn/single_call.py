@@ -46,5 +46,5 @@ class SingleCall:
                 lambda: ask_current_model(calls, system_prompt, [message]), lambda _: None
             )
         except model_calls.NoModelAnswered:
-            raise BadInput(calls.fallbacks.notices[-1]) from None
+            raise BadInput(calls.fallbacks.last_failure) from None
         return model_calls.extract_answer_text(reply)
