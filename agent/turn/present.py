@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from datetime import timedelta
 
 from interlock.agent.answers.answer import (
     Answer,
@@ -58,7 +57,6 @@ from interlock.core.source_outages import limit_source_wait
 
 NO_MODEL_MESSAGE = "no language model is configured: fixed checks ran and sources are quoted"
 DIAGNOSIS_TOOL = "diagnose"
-_MIN_SHOWN_AGE_MINUTES = 5
 
 
 def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
@@ -140,7 +138,6 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         notices=[
             *result_notices,
             *table_notices,
-            *(_describe_old_evidence(turn, reply) if offers else ()),
             *_describe_old_evidence(turn, cited_evidence),
             *turn.notices,
             *(turn.change_requester.notices if turn.change_requester else ()),
@@ -203,16 +200,6 @@ def _present_draft(turn: ActiveTurn) -> tuple[AnswerDraft | None, list[Offer]]:
     if turn.change_requester is None:
         return answer_draft, []
     return offer_draft(turn.runtime.settings.get_section(ApprovalsSettings), draft, answer_draft)
-
-
-def _describe_old_evidence(turn: ActiveTurn, reply: CheckedReply) -> list[str]:
-    now = turn.tool_runner.clock.now()
-    ages = []
-    for evidence in _list_claim_evidence(turn, reply):
-        minutes = (now - evidence.taken_at) // timedelta(minutes=1)
-        if minutes >= _MIN_SHOWN_AGE_MINUTES:
-            ages.append(f"{turn.evidence.get_display_id(evidence.id)} is {minutes} minutes old")
-    return [f"Older than this offer: {', '.join(ages)}."] if ages else []
 
 
 def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Offer]) -> list[Offer]:
