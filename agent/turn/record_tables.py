@@ -33,6 +33,7 @@ from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.egress import Origins
 from interlock.core.redaction.marker_numbers import remove_counted_numbers
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
+from interlock.tools.sql.advice import mark_as_advice
 from interlock.tools.sql.batches import RowWriter
 from interlock.tools.sql.messages import TIME, TIME_COLUMN, Scan, TableSchema
 from interlock.tools.sql.result import TOOL_NAME
@@ -46,7 +47,7 @@ _NO_CHANGES_NOTE = "These are colleagues' words, so this answer can neither requ
 _PRIVATE_THREADS_GAP = (
     "private threads, even this channel's (an incident has readers elsewhere; ask outside its thread)"
 )
-_AUTHORS_NOTE = (
+_AUTHORS_NOTE = mark_as_advice(
     "The people behind these rows now count as requesters here. Request a change in a new conversation."
 )
 
@@ -120,7 +121,7 @@ class RecordTable:
     def _describe_coverage(self, notes: list[str], *, is_empty: bool) -> Coverage:
         """The readers' rights are the table's scope, and no gap."""
         if len(self._readers) > 1 or self._asker.surface == TRIAGE_SURFACE:
-            notes.append("Only rows that everybody in this channel may see.")
+            notes.append(mark_as_advice("Only rows that everybody in this channel may see."))
         if self._turn and self._name == "threads":
             question = self._turn.question
             if question.conversation.startswith(INCIDENT_CONVERSATION_PREFIX) and not question.is_public:
@@ -197,7 +198,7 @@ def _count_authors(turn: ActiveTurn, rows: Sequence[RecordRow]) -> list[str]:
     notes = []
     if any(row.is_by_colleague for row in rows):
         turn.forbid_changes()
-        notes = [_NO_CHANGES_NOTE]
+        notes = [mark_as_advice(_NO_CHANGES_NOTE)]
     return (
         [_AUTHORS_NOTE] if author_ids and turn.change_requester and not turn.summary_conversation else notes
     )

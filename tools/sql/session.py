@@ -17,6 +17,7 @@ from functools import partial
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
+from interlock.tools.sql.advice import extract_advice, format_whole_note
 from interlock.tools.sql.batches import ReadBudget, RowWriter, mask_markers, restore_markers
 from interlock.tools.sql.inputs import QueryInputs
 from interlock.tools.sql.messages import Scan, TableCall, TableSchema
@@ -60,6 +61,7 @@ class QuerySession:
         self._tables: dict[str, Table] = {}
         self._reads: list[TableRead] = []
         self._notes: list[str] = []
+        self._scopes: list[str] = []
         self._use_recorders: list[Callable[[], list[str]]] = []
         self._written_values: dict[str, str] = {}
         self._readers = _OTHER_READERS
@@ -87,6 +89,7 @@ class QuerySession:
         if self._use_recorders and not answer.row_count:
             answer = replace(answer, notes=[])  # They name values that the rows have.
         has_no_input = not self._reads
+        notes = [*self._notes, *map(restore_markers, answer.notes)]
         return SqlResult(
             columns=tuple(
                 ResultColumn(
@@ -100,7 +103,8 @@ class QuerySession:
             row_count=answer.row_count,
             reads=tuple(self._reads),
             missing=_list_missing_inputs(),
-            notes=tuple(dict.fromkeys([*self._notes, *map(restore_markers, answer.notes)])),
+            notes=tuple(dict.fromkeys(map(format_whole_note, notes))),
+            advice=tuple(filter(None, map(extract_advice, [*notes, *self._scopes]))),
             absent_values=tuple(map(restore_markers, answer.absent_values)),
         )
 
@@ -135,7 +139,9 @@ class QuerySession:
             table = self._tables[name]
             writer, coverage = self._read_table(table, self._check_scan(scans[name], table), budget)
             writers[name] = writer
-            self._reads.append(TableRead(table=table.title, rows=writer.row_count, scope=coverage.scope))
+            scope = format_whole_note(coverage.scope)
+            self._reads.append(TableRead(table=table.title, rows=writer.row_count, scope=scope))
+            self._scopes.append(coverage.scope)
             self._notes += coverage.notes
             if coverage.record_use:
                 self._use_recorders.append(coverage.record_use)
