@@ -116,6 +116,9 @@ approvals:
   clusters:
     {{ quote $values.cluster }}: {write: {in_cluster: true}, rights: policy{{ if or $chat $values.approvals.strictNamespaces }}, namespaces: {{ include "interlock.writableNamespaces" $root }}{{ end }}}
   {{- end }}
+  {{- with $values.approvals.alertmanager }}
+  alertmanager: {{ toJson . }}
+  {{- end }}
   {{- if $values.approvals.steps }}
   steps: true
   {{- end }}

@@ -228,12 +228,19 @@ def render_team_values(
     settings |= _build_chat_settings(choices, hears_replies=team.has_slack and old_values is None)
     settings = merge_mappings(settings, _build_alert_settings(team))
     values["settings"] = settings
+    values |= _add_silence_values(values, choices.silences_url)
     if old_values is None:  # an existing team keeps its queries, and the doctor states the risk
         settings["redaction"] = dict(INITIAL_REDACTION_SETTINGS)
     else:
         values = _merge_with_old_values(team, values, old_values)
     header = "# Written by `interlock init --team`. `helm show values CHART` lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
+
+
+def _add_silence_values(values: Mapping[str, JsonValue], url: str) -> dict[str, JsonValue]:
+    if not url:
+        return {}
+    return {"approvals": {**JsonView(values).get_child("approvals").raw, "alertmanager": {"url": url}}}
 
 
 def _build_alert_settings(team: TeamOptions) -> dict[str, JsonValue]:
@@ -269,6 +276,8 @@ def _build_chat_settings(choices: InitChoices, *, hears_replies: bool) -> dict[s
     agent: dict[str, JsonValue] = {"advice": True}
     if choices.reads_pictures:
         agent["read_pictures"] = True
+    if choices.prices:
+        agent["prices"] = choices.prices
     settings: dict[str, JsonValue] = {"agent": agent}
     if hears_replies:
         settings["slack"] = {"hear_replies": True}

@@ -86,6 +86,8 @@ class TeamSetup:
             choices = _drop_unused_forges(choices, team)
         else:
             _print_lines(describe_helm_rollback(team.helm_rollback_namespaces, choices.sources))
+        if old_values is None:  # Values that are written again gain no right.
+            choices = _offer_silences(choices, is_interactive=is_interactive)
         planner = PlannerSetup()
         if self.clones:
             planner = build_planner_setup(self.clones, build_knowledge_entries(team, choices.sources.forges))
@@ -127,6 +129,16 @@ def _apply_old_values(team: TeamOptions, old_values: JsonView) -> TeamOptions:
     if cluster_issuer := old_values.get_text("ingress", "clusterIssuer"):
         return replace(team, cluster_issuer=cluster_issuer)
     return replace(team, tls_secret=old_values.get_text("ingress", "tlsSecret"))
+
+
+def _offer_silences(choices: InitChoices, *, is_interactive: bool) -> InitChoices:
+    stores = choices.sources.stores
+    url = next((store.url for store in stores if store.kind.name == "alertmanager" and not store.problem), "")
+    effect = f"people approve silences of any namespace's alerts in {url}"
+    if not url or (is_interactive and not click.confirm(f"Let {effect}?", default=True)):
+        return choices
+    click.echo(f"silences: on, so {effect} (approvals.alertmanager)")
+    return replace(choices, silences_url=url)
 
 
 def _drop_unused_forges(choices: InitChoices, team: TeamOptions) -> InitChoices:

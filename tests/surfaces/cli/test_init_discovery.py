@@ -628,8 +628,23 @@ def test_answers_about_alerts_and_merges_equal_their_flags(interlock, tmp_path, 
         "--follow-merges=acme/fleet",
     )
     interlock(*options, *flags, "--output=flags.yaml")
-    monkeypatch.setattr(sys, "stdin", Terminal("\n\n#alerts\nC1\nsre\n\ny\n"))
+    monkeypatch.setattr(sys, "stdin", Terminal("\n\n\n#alerts\nC1\nsre\n\ny\n\n"))
     output = interlock(*options).out
     assert (tmp_path / "values.yaml").read_text() == (tmp_path / "flags.yaml").read_text(), output
     slack = yaml.safe_load((tmp_path / "values.yaml").read_text())["settings"]["slack"]
     assert slack == {"hear_replies": True, "channels": {"C1": {"follow_merges": ["acme/shop", "acme/fleet"]}}}
+
+
+@pytest.mark.usefixtures("requested_paths")
+def test_a_new_team_gets_silences_and_older_values_do_not(interlock, tmp_path):
+    values_file = tmp_path / "values.yaml"
+    options = ("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--force")
+    assert "silences: on" in interlock(*options).out
+    release = render_release(values_file.read_text())
+    for side in ("chat", "approvals"):
+        assert yaml.safe_load(release.settings(side))["approvals"]["alertmanager"]["url"].endswith(":9093")
+    values = yaml.safe_load(values_file.read_text())
+    del values["approvals"]["alertmanager"]
+    values_file.write_text(yaml.safe_dump(values))
+    interlock(*options)
+    assert "alertmanager" not in yaml.safe_load(values_file.read_text())["approvals"]
