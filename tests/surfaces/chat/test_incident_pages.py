@@ -51,4 +51,6 @@ def test_an_alert_becomes_an_incident_that_is_explained_and_can_be_looked_into(
     resolution = {**alert, "status": "resolved", "alerts": resolved_alerts}
     httpx.post(f"{chat}/api/v1/alerts", json=resolution, timeout=60, trust_env=False).raise_for_status()
     assert "At triage: " in visit("/incidents").text()
-    assert "At triage, this was found" in visit(f"/incidents/{taken['incidents'][0]}").text()
+    text = visit(f"/incidents/{taken['incidents'][0]}").script("document.querySelector('main').innerText")
+    assert text.index("The alerts ended at") < text.index("killed for memory")
+    assert "Next:" not in text.partition("Its alerts and what was done")[0]

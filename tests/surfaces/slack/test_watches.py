@@ -178,3 +178,25 @@ def test_a_language_model_begins_a_check_whose_runs_begin_none(watching: Any) ->
             (said,) = chat.after(hours=1)
     assert "is web up?" in shown(said) and model.requests[asked:]
     assert '"name": "watch"' not in json.dumps(model.requests[asked:])
+
+
+@pytest.mark.parametrize("is_digest", [False, True])
+def test_a_check_in_an_hour_runs_once_and_a_digest_posts_without_news(watching: Any, is_digest: bool) -> None:
+    timing = {"cron": "0 9 * * *", "post_always": True} if is_digest else {"in_minutes": 60}
+
+    def script(request: dict[str, Any]) -> openai_server.Reply:
+        tools = {tool["function"]["name"] for tool in request.get("tools", ())}
+        if "watch" in tools and request["messages"][-1]["role"] != "tool":
+            call = openai_server.ToolCall.of("watch", do="schedule", questions=["is web up?"], **timing)
+            return openai_server.Reply(calls=(call,))
+        return openai_server.Reply("Note: done.")
+
+    with openai_server.serving(script) as model:
+        agent = {"model": "openai:m", "models": {"openai:m": {"url": model.url}}}
+        with watching(agent=agent) as chat:
+            chat.ask("tell us later: is web up?")
+            assert is_digest or chat.after(minutes=55) == []
+            (post,) = chat.after(days=1)
+            assert post["channel"] == "COPS"
+            assert bool(post.get("thread_ts")) is not is_digest
+            assert len(chat.after(days=366)) == is_digest
