@@ -36,13 +36,14 @@ from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
-from interlock.core.errors import BadInput, InterlockError
+from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.process import describe_confinement, sandbox_problem
 from interlock.core.process.confined_python import find_confinement_problem
 from interlock.core.process.remedies import LANDLOCK_REMEDY, suggest_sandbox_remedy
+from interlock.core.store.key_value import probe_writes
 from interlock.core.store.settings import StoreSettings
 from interlock.tools.knowledge.settings import KnowledgeSettings
 from interlock.tools.terraform.settings import TerraformSettings
@@ -150,7 +151,12 @@ def _check_store_and_audit_log(runtime: SourceServices, *, is_for_page: bool) ->
     if runtime.store_problem:
         yield Health("store", "fail", runtime.store_problem, _suggest_store_remedy(runtime.settings))
         return
-    yield Health("store", "ok", str(runtime.store.engine.url.render_as_string(hide_password=True)))
+    try:
+        probe_writes(runtime.store, SystemClock().now())
+    except StoreFailed as error:
+        yield Health("store", "fail", f"it refuses writes: {error.message}", error.hint)
+    else:
+        yield Health("store", "ok", str(runtime.store.engine.url.render_as_string(hide_password=True)))
     retention_days = runtime.settings.get_section(StoreSettings).retention_days
     if retention_days <= 0:
         message = (

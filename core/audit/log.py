@@ -13,12 +13,12 @@ checkpoint can still be removed unnoticed; `Verification.sealed` says how many r
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import TYPE_CHECKING, cast
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, delete, func, insert, select, text
+from sqlalchemy import Connection, delete, func, insert, select
 
 from interlock.core.audit.chain import (
     GENESIS,
@@ -36,6 +36,7 @@ from interlock.core.clock import Clock
 from interlock.core.errors import StoreFailed
 from interlock.core.store import Store
 from interlock.core.store.group_commit import GroupCommitter
+from interlock.core.store.postgres import lock_until_commit
 from interlock.core.store.tables import audit, cursor
 
 if TYPE_CHECKING:
@@ -52,7 +53,9 @@ AuditEntry = tuple[str, Mapping[str, JsonValue]]
 @dataclass(frozen=True)
 class _AppendRequest:
     entries: Sequence[AuditEntry]
-    beside: Callable[[Connection], None]
+    beside: Callable[[Connection], None] = lambda _: None
+    sent_records: list[Record] = field(default_factory=list)
+    """The records of the last attempt, which may be stored although its commit reported a failure."""
 
 
 class AuditLog:
@@ -105,8 +108,11 @@ class AuditLog:
         self, entries: Sequence[AuditEntry], *, beside: Callable[[Connection], None] = lambda _: None
     ) -> list[Record]:
         """Write several records as `append` does: in their order, and all or none."""
+        return self._commit_request(_AppendRequest(entries, beside))
+
+    def _commit_request(self, request: _AppendRequest) -> list[Record]:
         self._flush_spool()
-        records = self._committer.commit_request(_AppendRequest(entries, beside))
+        records = self._committer.commit_request(request)
         for record in records:
             self.written(record)
         return records
@@ -133,10 +139,12 @@ class AuditLog:
 
     def note_all(self, entries: Sequence[AuditEntry]) -> bool:
         """Write the records of several reads as `note` does, in one transaction. Return False if one is lost."""
+        request = _AppendRequest(entries)
         try:
-            self.append_all(entries)
+            self._commit_request(request)
         except StoreFailed:
-            spooled_count = sum(self._try_spool_record(kind, body) for kind, body in entries)
+            sent_record = next(iter(request.sent_records), None)
+            spooled_count = sum(self._try_spool_record(kind, body, sent_record) for kind, body in entries)
             return spooled_count == len(entries)
         return True
 
@@ -160,7 +168,9 @@ class AuditLog:
             request.beside(connection)
         entries = [entry for request in requests for entry in request.entries]
         records = iter(self._insert_records(connection, entries))
-        return [list(islice(records, len(request.entries))) for request in requests]
+        for request in requests:
+            request.sent_records[:] = islice(records, len(request.entries))
+        return [request.sent_records for request in requests]
 
     def _insert_records(
         self, connection: Connection, entries: Sequence[AuditEntry], at: str = ""
@@ -168,8 +178,7 @@ class AuditLog:
         if not entries:
             return []
         at = at or self._clock.now().isoformat()
-        if connection.dialect.name == "postgresql":
-            connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _WRITER_LOCK_ID})
+        lock_until_commit(connection, _WRITER_LOCK_ID)
         last_row = connection.execute(_SELECT_LAST_ROW).first()
         seq, previous_hash = (last_row.seq + 1, last_row.hash) if last_row else (1, GENESIS)
         masked_bodies = self._pseudonyms.pseudonymize_bodies([body for _, body in entries], connection)
@@ -238,11 +247,14 @@ class AuditLog:
         self.written(record)
         return record
 
-    def _try_spool_record(self, kind: str, body: Mapping[str, JsonValue]) -> bool:
+    def _try_spool_record(self, kind: str, body: Mapping[str, JsonValue], sent_record: Record | None) -> bool:
         if self._spool is None:
             return False
+        entry = SpoolEntry(self._clock.now().isoformat(), kind, dict(body))
+        if sent_record:
+            entry = replace(entry, sent_seq=sent_record.seq, sent_hash=sent_record.hash)
         try:
-            self._spool.append_entry(SpoolEntry(self._clock.now().isoformat(), kind, dict(body)))
+            self._spool.append_entry(entry)
         except StoreFailed:
             return False
         return True
@@ -262,10 +274,14 @@ class AuditLog:
         cursor_name = f"spool:{compute_spool_batch_id(entries)}"
         records: list[Record] = []
         with self._store.write() as connection:
+            lock_until_commit(connection, _WRITER_LOCK_ID)  # waits for an attempt that is still committing
             appended_count = (
                 connection.execute(select(cursor.c.seq).where(cursor.c.name == cursor_name)).scalar() or 0
             )
             for entry in entries[appended_count:]:
+                stored_hash = connection.scalar(select(audit.c.hash).where(audit.c.seq == entry.sent_seq))
+                if stored_hash == entry.sent_hash:
+                    continue
                 body: JsonValue = {"spooled_at": entry.at, **entry.body}
                 assert isinstance(body, dict)
                 records.append(self.append_in(connection, entry.kind, body))

@@ -21,7 +21,7 @@ import os
 import secrets
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from pydantic import JsonValue
@@ -41,6 +41,9 @@ class SpoolEntry:
     kind: str
     body: dict[str, JsonValue]
     nonce: str = field(default_factory=lambda: secrets.token_hex(8))
+    sent_seq: int = 0
+    sent_hash: str = ""
+    """If the chain has this hash at `sent_seq`, the commit that reported a failure has stored the entry."""
 
 
 def compute_spool_batch_id(entries: Sequence[SpoolEntry]) -> str:
@@ -150,6 +153,7 @@ def _encode_spool_entry(entry: SpoolEntry, previous_line: bytes) -> bytes:
         "kind": entry.kind,
         "body": entry.body,
         "nonce": entry.nonce,
+        **({"sent": [entry.sent_seq, entry.sent_hash]} if entry.sent_hash else {}),
         "after": _compute_line_hash(previous_line),
     }
     return json.dumps(document, separators=(",", ":")).encode()
@@ -165,9 +169,13 @@ def _parse_spool_entry(line: bytes, previous_line: bytes) -> SpoolEntry:
     broken_link_marker: dict[str, JsonValue] = (
         {} if document.get("after") == _compute_line_hash(previous_line) else {"spool_link_broken": True}
     )
-    return SpoolEntry(
+    entry = SpoolEntry(
         str(at), str(kind), {**body_fields, **broken_link_marker}, str(document.get("nonce", ""))
     )
+    match document.get("sent"):
+        case [int(sent_seq), str(sent_hash)] if not broken_link_marker:
+            return replace(entry, sent_seq=sent_seq, sent_hash=sent_hash)
+    return entry
 
 
 def _compute_line_hash(line: bytes) -> str:

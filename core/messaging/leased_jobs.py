@@ -259,17 +259,23 @@ class JobQueue:
         else:
             self.complete_job(leased_job)
 
-    def run_next_job(self, handlers: Mapping[str, Callable[[Job], None]]) -> str | None:
-        """Lease and run one job. Return its name, or None if no job was due.
+    def run_next_job(
+        self,
+        handlers: Mapping[str, Callable[[Job], None]],
+        *,
+        lease_duration: timedelta = DEFAULT_LEASE_DURATION,
+    ) -> str | None:
+        """Lease and run one job, and renew its lease meanwhile. Return its name, or None if no job was due.
 
         An InterlockError from the handler is not raised; it is stored and the job is retried later. The keys
         of `handlers` are the part of a job's name before the first `:`.
         """
-        leased_job = self.lease_next_job(kinds=handlers.keys())
+        leased_job = self.lease_next_job(lease_duration=lease_duration, kinds=handlers.keys())
         if leased_job is None:
             return None
         try:
-            handlers[leased_job.name.partition(":")[0]](leased_job)
+            with self.keep_lease_alive(leased_job, lease_duration):
+                handlers[leased_job.name.partition(":")[0]](leased_job)
         except InterlockError as error:
             self.reschedule_failed_job(leased_job, error.message)
         else:

@@ -17,27 +17,31 @@ from contextlib import contextmanager
 from functools import cached_property
 from pathlib import Path
 
-from sqlalchemy import URL, Connection, Engine, create_engine, event, make_url, text
-from sqlalchemy.engine.interfaces import DBAPIConnection
-from sqlalchemy.exc import ArgumentError, OperationalError, ProgrammingError, SQLAlchemyError
+from sqlalchemy import URL, Connection, Engine, column, create_engine, event, make_url, select, table
+from sqlalchemy.exc import ArgumentError, DBAPIError, OperationalError, ProgrammingError, SQLAlchemyError
 
 from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFailed
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.settings import Settings
 from interlock.core.store.earlier_revision import record_earlier_revision
+from interlock.core.store.postgres import (
+    create_postgres_engine,
+    find_own_schema,
+    is_in_read_only_transaction,
+    lock_until_commit,
+)
 from interlock.core.store.settings import StoreSettings
 from interlock.core.store.tables import HEAD_REVISION
-from interlock.core.store.token_login import enable_token_login
 
 MIGRATIONS_DIR = Path(__file__).parent / "migrations"
 MIGRATION_LOCK_KEY = 0x696E7466  # the advisory lock that lets only one process at a time migrate PostgreSQL
 _POSTGRES_SCHEMES = ("postgresql", "postgres")
-_POSTGRES_TIMEOUTS = {"connect_timeout": "5", "tcp_user_timeout": "15000"}
 _WRITER_QUEUE_SECONDS = 10
 _EXCLUSIVE_QUEUE_SECONDS = 60
 _RETRY_DELAY_SECONDS = 0.25
 _DOCTOR_HINT = "see `interlock doctor`"
+_READ_ONLY_HINT = "check that store.url leads to the primary server, and that its disk has room"
 
 SQLITE_FILE = "interlock.db"
 
@@ -45,11 +49,13 @@ SQLITE_FILE = "interlock.db"
 class Store:
     """An open database.
 
-    During the first `wait_seconds` of a server outage, new transactions wait instead of failing.
+    During the first `wait_seconds` of an outage or a switchover, new transactions wait instead of failing.
+    Only the start of a transaction is tried again, never a statement or a commit.
     """
 
     wait_seconds = 0.0
     _unreachable_since: float | None = None
+    _unwritable_since: float | None = None
 
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
@@ -60,13 +66,15 @@ class Store:
     def write(self) -> Iterator[Connection]:
         """Open one write transaction. On SQLite, it holds the write lock from its start.
 
-        Raises StoreFailed if the write fails. Nothing from the transaction is then stored.
+        Raises StoreFailed if the write fails. Nothing from the transaction is then stored, unless the
+        connection broke during the commit: after StoreAway, the outcome can be unknown.
         """
         # SQLite's writers poll with growing pauses, so one can starve. Those of this process queue here.
         has_lock = not self.is_shared and self._writer_lock.acquire(timeout=_WRITER_QUEUE_SECONDS)
         try:
-            with self._connect_with_retries(self.wait_seconds) as connection, connection.begin():
+            with self._begin_with_retries() as connection:
                 yield connection
+                connection.commit()
         except SQLAlchemyError as error:
             raise _convert_to_store_error(error) from error
         finally:
@@ -84,8 +92,7 @@ class Store:
             raise StoreFailed("our own database is too slow: a write did not get its turn", hint=_DOCTOR_HINT)
         try:
             with self.write() as connection:
-                if connection.dialect.name == "postgresql":
-                    connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": lock_key})
+                lock_until_commit(connection, lock_key)
                 yield connection
         finally:
             lock.release()
@@ -134,6 +141,17 @@ class Store:
         self.engine.dispose()
         if "reserved" in vars(self):
             self.reserved.engine.dispose()
+
+    def _begin_with_retries(self) -> Connection:
+        while True:
+            connection = self._connect_with_retries(self.wait_seconds)
+            if _try_begin_writing(connection):
+                self._unwritable_since = None
+                return connection
+            refusal_start = self._unwritable_since = self._unwritable_since or time.monotonic()
+            if time.monotonic() - refusal_start >= self.wait_seconds:
+                raise StoreFailed("our own database is read-only, or is being switched", hint=_READ_ONLY_HINT)
+            time.sleep(_RETRY_DELAY_SECONDS)
 
     def _connect_with_retries(self, wait_seconds: float) -> Connection:
         while True:
@@ -234,31 +252,30 @@ def parse_database_url(url: str) -> URL:
     )
 
 
-def _create_database_engine(url: str) -> Engine:
-    # A transaction that waited for a lock must see the lock holder's writes. A stricter PostgreSQL default
-    # would hide them.
-    options = {} if url.startswith("sqlite") else {"isolation_level": "READ COMMITTED", "pool_pre_ping": True}
-    database_url = parse_database_url(url)
-    if database_url.get_backend_name() == "postgresql":
-        # Without timeouts, a server that has disappeared blocks a request for as long as TCP retries.
-        database_url = database_url.update_query_dict({**_POSTGRES_TIMEOUTS, **database_url.query})
-        if database_url.query.get("sslrootcert") == "system" and database_url.query.get("sslmode") in (
-            None,
-            "verify-full",
-        ):
-            from interlock.core.http.ca_trust import find_system_ca_bundle
-
-            database_url = database_url.update_query_dict(
-                {"sslmode": "verify-full", "sslrootcert": find_system_ca_bundle()}
-            )
+def _try_begin_writing(connection: Connection) -> bool:
+    """Begin a transaction that can write, or else close the connection."""
     try:
+        connection.begin()
+    except DBAPIError as error:
+        connection.close()
+        if error.connection_invalidated:
+            return False
+        raise
+    if is_in_read_only_transaction(connection):
+        connection.invalidate()
+        connection.close()
+    return not connection.closed
+
+
+def _create_database_engine(url: str) -> Engine:
+    database_url = parse_database_url(url)
+    try:
+        if database_url.get_backend_name() == "postgresql":
+            return create_postgres_engine(database_url)
         # An invalid JSON value becomes None, so that it does not hide all other rows.
-        engine = create_engine(database_url, json_deserializer=parse_json_or_none, **options)
+        engine = create_engine(database_url, json_deserializer=parse_json_or_none)
     except ImportError as error:
         raise _build_missing_driver_error(url, error) from None
-    if engine.dialect.name == "postgresql":
-        enable_token_login(engine)
-        event.listen(engine, "connect", _configure_postgres_connection)
     if engine.dialect.name == "sqlite":
         event.listen(engine, "connect", _configure_sqlite_connection)
         event.listen(engine, "begin", _begin_sqlite_transaction)
@@ -288,15 +305,6 @@ def _enable_write_ahead_log(connection: sqlite3.Connection) -> None:
             return
 
 
-def _configure_postgres_connection(connection: DBAPIConnection, _: object) -> None:
-    # A process that hangs inside a transaction holds the audit log's lock, and every writer would wait for
-    # it.
-    cursor = connection.cursor()
-    cursor.execute("SET idle_in_transaction_session_timeout = '60s'")
-    cursor.close()
-    connection.commit()
-
-
 def _begin_sqlite_transaction(connection: Connection) -> None:
     is_read_only = connection.get_execution_options().get("reading")
     connection.exec_driver_sql("BEGIN" if is_read_only else "BEGIN IMMEDIATE")
@@ -304,9 +312,11 @@ def _begin_sqlite_transaction(connection: Connection) -> None:
 
 def _read_schema_revision(engine: Engine) -> str | None:
     with engine.connect().execution_options(reading=True) as connection:
-        if not engine.dialect.has_table(connection, "alembic_version"):
+        schema = find_own_schema(connection)
+        if not engine.dialect.has_table(connection, "alembic_version", schema):
             return None
-        return connection.execute(text("SELECT version_num FROM alembic_version")).scalar()
+        versions = table("alembic_version", column("version_num"), schema=schema)
+        return connection.execute(select(versions)).scalar()
 
 
 def _create_sqlite_baseline(engine: Engine) -> None:
@@ -329,8 +339,7 @@ def _migrate_to_latest_schema(engine: Engine, earlier_revision: str) -> None:
     config.set_main_option("script_location", str(MIGRATIONS_DIR))
     try:
         with engine.begin() as connection:
-            if engine.dialect.name == "postgresql":
-                connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": MIGRATION_LOCK_KEY})
+            lock_until_commit(connection, MIGRATION_LOCK_KEY)
             config.attributes["connection"] = connection
             command.upgrade(config, "head")
             record_earlier_revision(connection, earlier_revision)

@@ -24,8 +24,10 @@ from interlock.core.clock import Clock, parse_time
 from interlock.core.errors import Forbidden, StoreAway
 from interlock.core.principal import Principal
 from interlock.core.store import Store
+from interlock.core.store.postgres import lock_until_commit
 from interlock.core.store.tables import TURN_FIELD, outbox, thread, turn, turn_subject
 
+_NEW_TURN_LOCK_KEY = 0x7475726E
 MAX_CONVERSATION_ID_LENGTH = 64
 INCIDENT_CONVERSATION_PREFIX = "cv_of_"
 """With an incident's id, it names that incident's conversation. Only its triage or its thread may start it."""
@@ -81,13 +83,16 @@ class Conversations:
         except StoreAway as error:
             if not getattr(error.__cause__, "connection_invalidated", False):
                 raise
-            # The connection was lost during the transaction, possibly after the commit.
+            # The connection was lost during the transaction, possibly during the commit. Wait for its end.
+            with self._store.write() as connection:
+                lock_until_commit(connection, _NEW_TURN_LOCK_KEY)
             is_same_turn = (turn.c.conversation == new_turn.conversation) & (turn.c.at == timestamp)
             if self._find_newest_matching_turn(is_same_turn) is None:
                 self._insert_turn(new_turn, principal, timestamp, shared=shared)
 
     def _insert_turn(self, new_turn: Turn, principal: Principal, timestamp: str, *, shared: bool) -> None:
         with self._store.write() as connection:
+            lock_until_commit(connection, _NEW_TURN_LOCK_KEY)
             _require_conversation_owner(connection, new_turn.conversation, principal, shared=shared)
             turn_number = connection.execute(
                 insert(turn)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from datetime import datetime
 
 from pydantic import JsonValue
 from sqlalchemy import JSON, bindparam, select, text
@@ -44,6 +45,12 @@ def write_stored_value(store: Store, name: str, value: JsonValue) -> None:
     """
     with store.write() as connection:
         connection.execute(_UPSERT_STATEMENT, {"name": name, "value": value})
+
+
+def probe_writes(store: Store, now: datetime) -> None:
+    """Write one row, without waiting for the end of an outage. Raises StoreFailed if the store refuses it."""
+    impatient_store = Store(store.engine) if store.is_shared else store
+    write_stored_value(impatient_store, "ready", now.isoformat())
 
 
 @contextmanager

@@ -18,6 +18,7 @@ from sqlalchemy import Connection, text
 
 from interlock.core.errors import BadInput
 from interlock.core.store import MIGRATION_LOCK_KEY, Store, parse_database_url
+from interlock.core.store.postgres import lock_until_commit
 from interlock.core.store.settings import StoreSettings
 from interlock.core.store.token_login import LOGIN_PARAMETER
 
@@ -58,7 +59,7 @@ def create_database_roles(store: Store, settings: StoreSettings) -> list[str]:
     with store.write() as connection:
         if len({*role_names, connection.execute(text("SELECT current_user")).scalar_one()}) < 3:
             raise BadInput("the owner, the chat and the approvals need three different roles")
-        connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": MIGRATION_LOCK_KEY})
+        lock_until_commit(connection, MIGRATION_LOCK_KEY)
         connection.exec_driver_sql(script.replace("%", "%%"))
         for role in roles.values():
             if role.password:

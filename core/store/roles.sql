@@ -5,16 +5,36 @@
 -- interlock_chat may ask for changes and halt everything. It can neither decide, nor mark anything as approved or
 -- executed, nor lift a halt, nor bring a policy into force, nor write a review, nor touch what is on record.
 DO $$
+DECLARE
+  own_schema regnamespace := (SELECT relnamespace FROM pg_class WHERE oid = 'audit'::regclass);
+  role_name text;
+  statement text;
 BEGIN
   IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'interlock_chat') THEN CREATE ROLE interlock_chat; END IF;
   IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'interlock_approvals') THEN CREATE ROLE interlock_approvals; END IF;
+  EXECUTE format('REVOKE ALL ON ALL TABLES IN SCHEMA %s FROM PUBLIC, interlock_chat, interlock_approvals', own_schema);
+  EXECUTE format('GRANT USAGE ON SCHEMA %s TO interlock_chat, interlock_approvals', own_schema);
+  EXECUTE format('GRANT USAGE ON ALL SEQUENCES IN SCHEMA %s TO interlock_chat, interlock_approvals', own_schema);
+  EXECUTE format('GRANT SELECT ON ALL TABLES IN SCHEMA %s TO interlock_chat, interlock_approvals', own_schema);
+  FOREACH role_name IN ARRAY ARRAY['interlock_chat', 'interlock_approvals'] LOOP
+    -- A grant that the owner may not give is only a warning.
+    IF NOT has_schema_privilege(role_name, own_schema, 'USAGE') THEN
+      RAISE 'the administrator must run: GRANT ALL ON SCHEMA % TO % WITH GRANT OPTION', own_schema, current_user;
+    END IF;
+    -- A transaction pool passes on no search path of a client, but the server applies that of a role.
+    CONTINUE WHEN own_schema::text = 'public' OR EXISTS (
+      SELECT FROM pg_db_role_setting, unnest(setconfig) AS setting
+      WHERE setrole = role_name::regrole AND setting = 'search_path=' || own_schema
+      AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())));
+    statement := format('ALTER ROLE %I IN DATABASE %I SET search_path = %s', role_name, current_database(), own_schema);
+    BEGIN
+      EXECUTE statement;
+    EXCEPTION WHEN insufficient_privilege THEN
+      RAISE 'the administrator must run: %', statement;
+    END;
+  END LOOP;
 END
 $$;
-
-REVOKE ALL ON ALL TABLES IN SCHEMA public FROM PUBLIC, interlock_chat, interlock_approvals;
-GRANT USAGE ON SCHEMA public TO interlock_chat, interlock_approvals;
-GRANT USAGE ON ALL SEQUENCES IN SCHEMA public TO interlock_chat, interlock_approvals;
-GRANT SELECT ON ALL TABLES IN SCHEMA public TO interlock_chat, interlock_approvals;
 
 -- The conversation's own: questions, evidence, jobs, budgets, tokens, what the service notes of itself.
 GRANT INSERT, UPDATE, DELETE ON evidence, turn, job, cursor, spending, noted, token, hold, outbox, person TO interlock_chat;
@@ -32,5 +52,12 @@ GRANT INSERT ON audit, checkpoint, change_event, decision, execution, policy_ver
 -- SELECT ... FOR UPDATE on a change needs UPDATE, which it has; retention is the owner's.
 
 -- The index of knowledge that replicas share is a cache of the chat's own: it makes and drops its tables there. The approvals never look there.
-CREATE SCHEMA IF NOT EXISTS knowledge;
-GRANT USAGE, CREATE ON SCHEMA knowledge TO interlock_chat;
+-- An owner who may create no schema gets it from the administrator, if the index is shared.
+DO $$
+BEGIN
+  IF has_database_privilege(current_database(), 'CREATE') THEN CREATE SCHEMA IF NOT EXISTS knowledge; END IF;
+  IF has_schema_privilege(to_regnamespace('knowledge'), 'CREATE WITH GRANT OPTION') THEN
+    GRANT USAGE, CREATE ON SCHEMA knowledge TO interlock_chat;
+  END IF;
+END
+$$;

@@ -18,8 +18,8 @@ _OUTAGE_BENCHES = (
     ),
     (
         "bench-outage-faults",
-        "Questions through a restart of PostgreSQL, SIGTERM and SIGKILL",
-        "postgres,sigterm,sigkill",
+        "Questions, alerts and decisions through PostgreSQL's restart or switchover, SIGTERM and SIGKILL; also behind PgBouncer",
+        "postgres,sigterm,sigkill,promotion,pool-postgres,pool-sigterm,pool-sigkill,pool-promotion",
     ),
     (
         "bench-outage-checks",

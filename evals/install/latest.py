@@ -155,7 +155,10 @@ def _answers_with_tool_call(laptop: _Laptop, provider: str) -> bool:
 async def _count_mcp_results(laptop: _Laptop) -> int:
     """One tool runs in the server's process, and one in a confined process."""
     server = StdioServerParameters(
-        command=laptop.program, args=["mcp", "--replay", "cluster"], env=laptop.environment, cwd=laptop.home
+        command=laptop.program,
+        args=["mcp", "--toolset", "all", "--replay", "cluster"],
+        env=laptop.environment,
+        cwd=laptop.home,
     )
     calls = (LIST, ("sql_query", {"query": "SELECT name FROM deployments"}))
     with anyio.fail_after(_MAX_SECONDS):

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 from sqlalchemy.exc import SQLAlchemyError
 
 from interlock.core.errors import StoreFailed
+from interlock.core.store.postgres import SET_IDLE_TIMEOUT_SQL
 from interlock.index.store.index_db import Damaged, IndexDb
 from interlock.index.store.schema import CREATE_TABLES_SQL, Identity
 
@@ -67,9 +68,8 @@ class Session:
         """Execute one statement that is written for SQLite, and return its rows."""
         if sql in _POSTGRES_BEGIN_STATEMENTS:
             self._transaction_connection = self._open_autocommit_connection()
-            return self._translate_and_execute_sql(
-                self._transaction_connection, _POSTGRES_BEGIN_STATEMENTS[sql], ()
-            )
+            statements = f"{_POSTGRES_BEGIN_STATEMENTS[sql]}; {SET_IDLE_TIMEOUT_SQL}"
+            return self._translate_and_execute_sql(self._transaction_connection, statements, ())
         if sql in ("COMMIT", "ROLLBACK"):
             return self._end_transaction(sql)
         if self._transaction_connection is not None:

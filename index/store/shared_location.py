@@ -2,7 +2,7 @@
 
 There is one writer at a time.
 
-Guarantees: the writer holds an advisory lock on a dedicated connection, and the server releases the lock when
+Guarantees: the writer holds an advisory lock in a transaction of its own, and the server releases the lock when
 the process dies. One row names the serving index (the one that answers searches), so every replica sees
 either the whole old index or the whole new one.
 """
@@ -14,13 +14,17 @@ import secrets
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, closing, contextmanager, suppress
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from sqlalchemy import text
 from sqlalchemy.exc import SQLAlchemyError
 
+from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
+from interlock.core.messaging.leased_jobs import Job, JobQueue
+from interlock.core.store import Store
 from interlock.index.store.index_db import Damaged
 from interlock.index.store.lock import Busy
 from interlock.index.store.schema import Identity
@@ -30,11 +34,9 @@ if TYPE_CHECKING:
     from sqlalchemy import Connection, Engine
 
 _POLL_SECONDS = 0.25
-_LEADER_LOCK_KEY = 0x6B6E6F77
-"""The key of the advisory lock that the leader holds.
-
-The leader is the one replica that maintains all sources.
-"""
+_LEADER_JOB = "index-leader"
+"""The replica that leases this job maintains all sources."""
+_LEADER_LEASE_DURATION = timedelta(seconds=30)
 _FETCH_MARKER_SOURCE = "fetched"
 _LOCK_HOLDER_SQL = """
 SELECT coalesce(host(client_addr), 'this machine') || ' process ' || pid FROM pg_stat_activity JOIN pg_locks USING (pid)
@@ -47,7 +49,10 @@ class SharedIndexes:
 
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
-        self._leader_connection: Connection | None = None
+        self._store = Store(engine)
+        self._jobs = JobQueue(self._store, SystemClock(), secrets.token_hex(8))
+        self._leader_job: Job | None = None
+        self._leadership = ExitStack()
         self._lock = threading.Lock()
 
     def get_index_location(self, source_id: str) -> SharedDirectory:
@@ -76,27 +81,35 @@ class SharedIndexes:
         """Try to become or remain the leader, the one replica that maintains the sources.
 
         Return whether this replica is the leader. The first replica that calls this leads until it stops or
-        loses its connection. Return False if the database is unreachable.
+        loses its lease. Return False if the database is unreachable.
         """
-        with self._lock:
-            if self._leader_connection is not None:
-                with suppress(SQLAlchemyError):
-                    self._leader_connection.execute(text("SELECT 1"))
-                    return True
-                self._leader_connection.invalidate()
-                self._leader_connection = None
-            try:
-                self._leader_connection = _try_acquire_advisory_lock(self._engine, _LEADER_LOCK_KEY)
-            except SQLAlchemyError:
-                return False
-            return self._leader_connection is not None
+        with self._lock, suppress(StoreFailed):
+            return self._has_leader_lease() or self._take_leader_lease()
+        return False
 
     def close(self) -> None:
-        """Release the leader lock, so that another replica can maintain the sources."""
-        with self._lock:
-            if self._leader_connection is not None:
-                _release_advisory_lock(self._leader_connection, _LEADER_LOCK_KEY)
-                self._leader_connection = None
+        """Release the lease, so that another replica can maintain the sources."""
+        with self._lock, suppress(StoreFailed):
+            self._leadership.close()
+
+    def _has_leader_lease(self) -> bool:
+        if self._leader_job is None:
+            return False
+        with self._store.write() as connection:
+            return self._jobs.has_lease(connection, self._leader_job)
+
+    def _take_leader_lease(self) -> bool:
+        self._leadership.close()
+        self._jobs.ensure_job_exists(_LEADER_JOB)
+        self._leader_job = self._jobs.lease_next_job(
+            lease_duration=_LEADER_LEASE_DURATION, kinds=[_LEADER_JOB]
+        )
+        if self._leader_job is None:
+            return False
+        self._leadership.enter_context(closing(self._store.reserved))
+        self._leadership.callback(self._jobs.release_job, self._leader_job)
+        self._leadership.enter_context(self._jobs.keep_lease_alive(self._leader_job, _LEADER_LEASE_DURATION))
+        return True
 
 
 class SharedDirectory:
@@ -140,7 +153,7 @@ class SharedDirectory:
         try:
             yield
         finally:
-            _release_advisory_lock(lock_connection, self._lock_key)
+            _release_advisory_lock(lock_connection)
 
     @property
     def current_writer(self) -> str:
@@ -249,9 +262,11 @@ def _try_acquire_advisory_lock(engine: Engine, key: int) -> Connection | None:
 
     Return the connection that holds it, or None if another connection holds it.
     """
-    connection = engine.connect().execution_options(isolation_level="AUTOCOMMIT")
+    connection = engine.connect()
     try:
-        if connection.execute(text("SELECT pg_try_advisory_lock(:key)"), {"key": key}).scalar():
+        if connection.execute(text("SELECT pg_try_advisory_xact_lock(:key)"), {"key": key}).scalar():
+            # The transaction idles while the index is built. It holds no row and no snapshot.
+            connection.exec_driver_sql("SET LOCAL idle_in_transaction_session_timeout = 0")
             return connection
     except SQLAlchemyError:
         connection.invalidate()
@@ -260,9 +275,9 @@ def _try_acquire_advisory_lock(engine: Engine, key: int) -> Connection | None:
     return None
 
 
-def _release_advisory_lock(connection: Connection, key: int) -> None:
+def _release_advisory_lock(connection: Connection) -> None:
     try:
-        connection.execute(text("SELECT pg_advisory_unlock(:key)"), {"key": key})
+        connection.rollback()
     except SQLAlchemyError:  # the server has already released the lock
         connection.invalidate()
     finally:
@@ -271,5 +286,6 @@ def _release_advisory_lock(connection: Connection, key: int) -> None:
 
 def _convert_to_store_error(error: SQLAlchemyError) -> StoreFailed:
     return StoreFailed(
-        f"the team's index cannot be used: {summarize_database_error(error)}", hint="see store.url"
+        f"the team's index cannot be used: {summarize_database_error(error)}",
+        hint=f"see store.url; its role must be able to create tables in the schema {SCHEMA}",
     )

@@ -41,6 +41,9 @@ class ServiceMetrics:
         )
         self._cost = self._create_counter("model_cost_usd", "Tokens at agent.prices", "provider", "model")
         self._change_events = self._create_counter("change_events", "Steps of changes taken here", "event")
+        self._database_writable = Gauge(
+            "interlock_database_writable", "1 while our own database accepts writes", registry=self.registry
+        )
         self._database_up = Gauge(
             "interlock_database_up", "1 while our own database answers", registry=self.registry
         )
@@ -94,6 +97,9 @@ class ServiceMetrics:
     def set_database_up(self, *, up: bool) -> None:
         """Set the gauge that shows whether Interlock's database responds."""
         self._database_up.set(up)
+
+    def set_database_writable(self, *, is_writable: bool) -> None:
+        self._database_writable.set(is_writable)
 
     def count_audit_event(self, record: Record) -> None:
         """Count a new audit record if it is about a tool result, a refusal, a model call or a change.

@@ -40,6 +40,7 @@ def build_probe_router(
             service_metrics.set_database_up(up=True)
         except StoreFailed:
             service_metrics.set_database_up(up=False)
+        service_metrics.set_database_writable(is_writable=readiness.can_store_data())
         return Response(
             service_metrics.render_prometheus_text(), media_type="text/plain; version=0.0.4; charset=utf-8"
         )

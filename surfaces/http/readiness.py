@@ -24,7 +24,6 @@ from interlock.surfaces.error_responses import build_error_body, build_retry_aft
 MIN_FREE_BYTES = 2_000_000
 """Free disk space that is required. It is enough for a few answers with their evidence."""
 _WRITE_INTERVAL = timedelta(seconds=5)
-_READY_KEY = "ready"
 
 
 class Readiness:
@@ -45,6 +44,13 @@ class Readiness:
             return JSONResponse(build_error_body(error), 503, build_retry_after_header(error))
         return PlainTextResponse("ok\n")
 
+    def can_store_data(self) -> bool:
+        try:
+            self.check_database()
+        except InterlockError:
+            return False
+        return True
+
     def check_database(self) -> None:
         """Read from the database, check the free disk space (SQLite only), and write a row.
 
@@ -57,7 +63,7 @@ class Readiness:
         with self._lock:
             now = self._clock.now()
             if self._last_write_at is None or now - self._last_write_at >= _WRITE_INTERVAL:
-                key_value.write_stored_value(self._store, _READY_KEY, now.isoformat())
+                key_value.probe_writes(self._store, now)
                 self._last_write_at = now
 
     def _require_free_disk_space(self) -> None:

@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from sqlalchemy import Engine, create_engine
+from sqlalchemy import Engine
 
 from interlock.core.errors import NotFound
 from interlock.core.identity import Principal
 from interlock.core.policy import LocalReadPolicy
+from interlock.core.store import open_store
 from interlock.index.documents.model import RemoteSourceConfig
 from interlock.index.store.chroma import create_chroma_mirror
 from interlock.index.store.lock import Busy
@@ -28,7 +29,7 @@ QUESTIONS = ("limpet of shelf 7", "turn animal13 round", "how do I fix shelf 3")
 
 @pytest.fixture
 def engine(postgres_url: str) -> Iterator[Engine]:
-    engine = create_engine(postgres_url)
+    engine = open_store(postgres_url).engine
     yield engine
     engine.dispose()
 

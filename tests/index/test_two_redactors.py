@@ -5,12 +5,12 @@ from __future__ import annotations
 from contextlib import ExitStack, closing
 
 import pytest
-from sqlalchemy import create_engine
 
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
+from interlock.core.store import open_store
 from interlock.index.maintenance import build_source_index
 from interlock.index.store.shared_location import SharedIndexes
 from interlock.tools.knowledge.background_embedding import BackgroundEmbedding
@@ -124,7 +124,7 @@ def test_a_service_keeps_the_vectors_of_a_build_with_other_credentials(open_know
 
 
 def test_a_replica_stays_current_while_the_shared_index_changes_hands(postgres_url, open_knowledge, pages):
-    engine = create_engine(postgres_url)
+    engine = open_store(postgres_url).engine
     replica = open_knowledge(CREDENTIAL, team=SharedIndexes(engine))
     command = open_knowledge(team=SharedIndexes(engine))
     run_index_build(replica)

@@ -33,6 +33,11 @@ spec:
           for: 2m
           labels: {severity: critical}
           annotations: {summary: Interlock cannot reach its database and answers 503.}
+        - alert: InterlockDatabaseRefusesWrites
+          expr: min by (namespace, job) (interlock_database_writable{ {{- $ours -}} } == 0 and interlock_database_up == 1)
+          for: 2m
+          labels: {severity: critical}
+          annotations: {summary: Interlock's database is read-only or full. Alerts and changes are refused.}
         - alert: InterlockAuditLogBroken
           expr: min by (namespace) (interlock_record_intact{ {{- $ours -}} }) == 0
           labels: {severity: critical}

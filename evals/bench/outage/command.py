@@ -49,6 +49,11 @@ _SCENARIOS = {
     "postgres": _Scenario(faults.measure_database_restart, "faults"),
     "sigterm": _Scenario(faults.measure_sigterm, "faults"),
     "sigkill": _Scenario(faults.measure_sigkill, "faults"),
+    "promotion": _Scenario(faults.measure_promotion, "faults"),
+    "pool-postgres": _Scenario(faults.measure_database_restart, "pool"),
+    "pool-sigterm": _Scenario(faults.measure_sigterm, "pool"),
+    "pool-sigkill": _Scenario(faults.measure_sigkill, "pool"),
+    "pool-promotion": _Scenario(faults.measure_promotion, "pool"),
     "checks": _Scenario(checks.run_checks, "checks"),
 }
 
@@ -102,6 +107,8 @@ def _adapt_options(options: Options, installation: str, beside: str, scratch_fol
             return replace(options, replicas=1)
         case "troubles":
             return replace(options, has_troubles=True)
+        case "faults" | "pool":
+            return replace(options, has_moving_address=True, has_pool=installation == "pool")
         case "crowd":
             return replace(options, people=10 * options.people)
         case "checks":

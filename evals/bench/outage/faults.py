@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Iterator
+from contextlib import closing
 
 import click
 
@@ -16,7 +17,11 @@ from evals.bench.outage.model import ModelCall
 from evals.bench.outage.rig import Rig
 from evals.bench.outage.scripts import LONG, LOOK_UP, Script, build_change_script
 from evals.bench.outage.settings import DRAIN_SECONDS
+from evals.bench.outage.writers import SteadyWriters
 from evals.bench.report import Figure
+from interlock.core.audit import AuditLog
+from interlock.core.clock import SystemClock
+from interlock.core.store import open_store
 
 _HELD_STEP = "round 4"
 _GATHERING_SECONDS = 90
@@ -52,6 +57,24 @@ def measure_database_restart(rig: Rig) -> Iterator[Figure]:
     yield from flight.judge_questions()
 
 
+def measure_promotion(rig: Rig) -> Iterator[Figure]:
+    """A synchronous standby takes over. The old primary returns read-only, five seconds before the address moves."""
+    old_primary = rig.database
+    standby = old_primary.create_standby()
+    rig.stack.callback(standby.kill)
+    flight = _Flight(rig)
+    standbys = rig.query_database("SELECT pid FROM pg_stat_replication WHERE sync_state = 'sync'")
+    yield build_figure("synchronous standbys", len(standbys), "", "= 1")
+    old_primary.kill()
+    flight.resume_questions()
+    standby.promote()
+    old_primary.start_as_standby()
+    time.sleep(5)
+    rig.database = standby
+    rig.address.target_port = standby.port
+    yield from flight.judge_questions()
+
+
 class _Flight:
     """Asks the questions, and lets the model hold them. Two have requested a change by then.
 
@@ -77,6 +100,7 @@ class _Flight:
         wait_until(lambda: all(map(self._has_halted, self._questions)), _GATHERING_SECONDS)
         rig.model.pace = rig.options.pace
         self._controls = list(self._iter_controls())
+        self._writers = SteadyWriters(rig)
         self.broken_at = time.monotonic()
 
     def resume_questions(self) -> None:
@@ -90,6 +114,7 @@ class _Flight:
         yield from self._controls
         rig.wait_for_result(lambda: all(question.has_ended() for question in self._questions))
         yield build_figure("last answer", time.monotonic() - self.broken_at, "s after the fault")
+        yield from self._writers.judge_writes()
         is_quiet = wait_until(lambda: not rig.has_open_work(), 90, pause_seconds=1)
         yield build_figure("work left open", not is_quiet, "", "= 0")  # it could become a second answer
         lost_questions = [question for question in self._questions if not question.count_answers()]
@@ -104,10 +129,17 @@ class _Flight:
             question.break_count > 0 for question in self._http_questions if question.surface != "async"
         )
         yield build_figure("open connections cut", cut_count, "", waste_target)
+        with closing(open_store(rig.store_url)) as store:
+            problem = AuditLog(store, SystemClock()).verify().problem
+        yield build_figure("audit chain verifies", not problem, "", "= 1")
 
     def _iter_controls(self) -> Iterator[Figure]:
         replica_names = list(self._replica_by_held_tag.values())
         yield build_figure("in flight", len(replica_names), "questions", f"= {len(self._questions)}")
+        connections = self._rig.query_database(
+            "SELECT pid FROM pg_stat_activity WHERE backend_type = 'client backend'"
+        )
+        yield build_figure("server connections", len(connections) - 1)
         yield build_figure("in flight on one replica", replica_names.count(self.victim.name), "questions")
         yield build_figure("changes requested before", sum(map(bool, self._count_requests())), "", "= 2")
 

@@ -11,7 +11,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +31,7 @@ from tests.fakes.identity_provider import Provider
 from tests.fakes.server_thread import serve_in_thread
 from tests.fakes.slack_server import running_slack
 from tests.support.database import postgres
+from tests.support.database.front_ends import run_transaction_pool, serve_moving_address
 
 _START_SECONDS = 300
 _IDLE_CORES = 0.06
@@ -54,6 +55,8 @@ class Options:
     arrival_seconds: float = 60
     patience_seconds: float = 900
     has_troubles: bool = False
+    has_pool: bool = False
+    has_moving_address: bool = False
     settings: Mapping[str, Any] = field(default_factory=dict)
 
 
@@ -76,7 +79,14 @@ class Rig:
         self.token_by_scope = {scope: secrets.token_hex(24) for scope in ("alerts", "metrics")}
         database_folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.database = stack.enter_context(postgres.running(database_folder, options="-c fsync=on"))
-        self.database_url: str = self.database.url().replace("+psycopg", "")
+        self.stack = stack
+        port = self.database.port
+        if options.has_moving_address:
+            self.address = stack.enter_context(serve_moving_address(port))
+            port = self.address.port
+        if options.has_pool:
+            port = stack.enter_context(run_transaction_pool(port))
+        self.store_url: str = replace(self.database, port=port).url()
         click.echo(f"starting {options.checkout} on {self.database_url}")
         mode = "troubles" if options.has_troubles else ""
         self.cluster_url = stack.enter_context(run_stand_in(options.pods, mode, "evals.bench.outage.cluster"))
@@ -94,6 +104,11 @@ class Rig:
         for replica in self.replicas:
             settings = merge_mappings(build_replica_settings(self, replica), options.settings)
             self._start_service(replica, settings, stack)
+
+    @property
+    def database_url(self) -> str:
+        """The present primary. The services use `store_url`."""
+        return str(self.database.url().replace("+psycopg", ""))
 
     def restart_ended_replicas(self) -> None:
         for replica in self.replicas:

@@ -68,7 +68,7 @@ def _build_common_settings(rig: Rig, service: Service) -> dict[str, Any]:
             "signing_key": _create_key(rig.folder / "audit.key"),
             "checkpoints": ["database", "log", str(service.home / "audit-checkpoints.jsonl")],
         },
-        "store": {"url": rig.database_url, "wait_seconds": 120},
+        "store": {"url": rig.store_url, "wait_seconds": 120},
         "identity": {
             "tokens": {
                 scope: {"token": token, "scopes": [scope]} for scope, token in rig.token_by_scope.items()

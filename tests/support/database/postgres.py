@@ -12,7 +12,7 @@ import socket
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 PACKAGE = "postgresql"
@@ -51,6 +51,24 @@ class Postgres:
         _run([str(self.bin / "pg_ctl"), "-D", str(self.data), "-m", "immediate", "-w", "stop"])
         assert not (self.data / "postmaster.pid").exists()
 
+    def create_standby(self) -> Postgres:
+        """Start a copy beside this server. From then on, a commit here waits until the copy has it."""
+        standby = replace(self, port=find_free_port(), data=self.data.with_name(f"{self.data.name}-standby"))
+        source = f"host=127.0.0.1 port={self.port} user=interlock"
+        _run([str(self.bin / "pg_basebackup"), "-d", source, "-D", str(standby.data), "-RN", "-c", "fast"])
+        standby.start()
+        self.execute("ALTER SYSTEM SET synchronous_standby_names = '*'")
+        self.execute("SELECT pg_reload_conf()")
+        return standby
+
+    def promote(self) -> None:
+        _run([str(self.bin / "pg_ctl"), "-D", str(self.data), "-w", "promote"])
+
+    def start_as_standby(self) -> None:
+        """Start a stopped primary that follows nobody, so it refuses writes and serves old rows."""
+        (self.data / "standby.signal").touch()
+        self.start()
+
     def start(self) -> None:
         """Start it (again), and wait until it answers."""
         options = f"-p {self.port} -c listen_addresses=127.0.0.1 -k {self.data} {self.options}"
@@ -84,7 +102,7 @@ def running(folder: Path, options: str = _TEST_OPTIONS) -> Iterator[Postgres]:
             "UTF8",
         ]
     )
-    server = Postgres(_free_port(), data, programs, options)
+    server = Postgres(find_free_port(), data, programs, options)
     server.start()
     try:
         yield server
@@ -113,7 +131,7 @@ def _run(argv: list[str], *, check: bool = True) -> None:
     assert not check or done.returncode == 0, f"{argv[0]}: {done.stdout}{done.stderr}"
 
 
-def _free_port() -> int:
+def find_free_port() -> int:
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         return int(probe.getsockname()[1])

@@ -197,3 +197,20 @@ def test_sigterm_ends_the_notifications_of_an_mcp_session_and_lets_its_question_
         assert '"mode":"openai:m"' in in_flight.result().text
     process.communicate(timeout=60)
     assert process.returncode in (0, -signal.SIGTERM)
+
+
+def test_a_store_that_refuses_writes_is_shown_until_it_recovers(postgres, replica):
+    def poll_metric(value):
+        return any(f"interlock_database_writable {value}" in client.get("/metrics").text for _ in range(5000))
+
+    with httpx.Client(base_url=replica[1], timeout=120, trust_env=False) as client:
+        postgres.execute("ALTER SYSTEM SET default_transaction_read_only = on")
+        try:
+            postgres.execute("SELECT pg_reload_conf()")
+            assert poll_metric(0)
+            assert client.get("/healthz").status_code == 200
+            assert "it refuses writes" in client.get("/health").text
+        finally:
+            postgres.execute("ALTER SYSTEM RESET default_transaction_read_only")
+            postgres.execute("SELECT pg_reload_conf()")
+        assert poll_metric(1)
