@@ -66,6 +66,7 @@ class ModelFallbacks:
     notices: list[str] = field(default_factory=list)
     last_failure: str = field(default="", init=False)
     """The newest notice without the provider's words. Those can quote evidence, so only an answer shows them."""
+    quotes_provider: bool = field(default=False, init=False)
 
     @property
     def name(self) -> str:
@@ -163,6 +164,7 @@ class ModelCalls:
         self.fallbacks.last_failure = notice
         self.fallbacks.limits.append(f"{notice} ({detail})" if detail else notice)
         if refusal := " ".join(self.context.redact(extract_refusal_reason(error)).split()):
+            self.fallbacks.quotes_provider = True
             notice += f". The provider said: “{refusal[:MAX_ERROR_DETAIL_LENGTH]}”"
         self.fallbacks.notices.append(notice)
 

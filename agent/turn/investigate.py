@@ -45,6 +45,7 @@ from interlock.agent.turn.model_tool_calls import call_tool_for_model
 from interlock.agent.turn.record_context import format_incident_record
 from interlock.agent.turn.requesters import create_requester_counter
 from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import format_time
 from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent
@@ -102,6 +103,9 @@ def ask_language_models(
             yield event
             yield from turn.change_requester.iter_new_proposal_events() if turn.change_requester else ()
     turn.mode = fallbacks.name
+    if fallbacks.quotes_provider:  # A refusal can repeat what the model read, like a reply without claims.
+        refusal = CheckedReply("", claims=[], brief="", diagnosis_id="")
+        turn.uncited_calls += list_uncited_calls(refusal, turn.list_focused_evidence(), turn.previous_turns)
     if model_output.failed:
         return None
     adopt_read_cluster(turn)

@@ -2,11 +2,14 @@
 
 import pytest
 
+from interlock.agent.question.model import Question
+from interlock.agent.visibility.call_records import read_call_records
 from interlock.core.messaging.events import StatusEvent
+from interlock.core.store.conversations import generate_conversation_id
 from tests.fakes.http_service import Reply, served
 from tests.fakes.model_protocols import Answer
 from tests.fakes.model_providers import KEY, standing_in
-from tests.support.model_settings import build_agent_section
+from tests.support.model_settings import LIST, build_agent_section
 
 pytestmark = pytest.mark.system
 
@@ -45,3 +48,18 @@ def test_a_lasting_refusal_is_quoted_and_not_retried(opened, provider, status, e
     assert f"The provider said: “{error['message']}" in notice
     assert KEY not in notice
     assert not any(error["message"] in event.text for event in events if isinstance(event, StatusEvent))
+
+
+def test_a_quoted_refusal_has_the_readers_of_what_the_model_read(opened):
+    def refuse_with_evidence(request):
+        return (
+            Answer(f"Invalid input: {request.results}", fault=400) if request.results else Answer(call=LIST)
+        )
+
+    with standing_in(refuse_with_evidence) as fake:
+        runtime = opened(**build_agent_section("anthropic", fake.url))
+        conversation = generate_conversation_id()
+        list(runtime.ask(Question("what is a readiness probe?", runtime.principal, conversation)))
+    answer = runtime.conversations.find_latest_turn(conversation).answer
+    assert "Invalid input" in answer["notices"][0]
+    assert "kubernetes_list" in {call.tool for call in read_call_records(answer)}
