@@ -12,6 +12,7 @@ from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
 from interlock.agent.interfaces import HasApprovals
 from interlock.approvals.sequences.request_steps import list_request_steps
+from interlock.core.formats.json_view import JsonView
 from interlock.core.store.conversations import Turn
 from interlock.core.text.invisible_chars import escape_invisible_chars
 
@@ -33,7 +34,7 @@ def format_offer_steps(offer: Offer, draft: AnswerDraft | None = None) -> str:
         lines.append(" ".join(filter(None, [f"{number}. {action}", target, f"in {place}"])))
         patch_lines = []
         if action == PULL_REQUEST_DRAFT and draft and draft.patch:  # The request has only byte offsets.
-            del values["draft"]
+            values["draft"] = {"repository": JsonView(args).get_text("draft", "repository")}
             patch_lines = [f"   | {line}" for line in draft.patch.rstrip("\n").split("\n")]
         lines += [*_iter_value_lines(values, "   "), *patch_lines]
     return "\n".join(escape_invisible_chars(line, multiline=False) for line in lines)

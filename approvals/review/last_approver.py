@@ -23,16 +23,19 @@ from interlock.core.identity.display_names import DisplayNames
 class TooFewApprovers(InterlockError):
     """Nobody could complete the quorum. Each of `other_requester_ids` could make the request instead."""
 
-    def __init__(self, other_requester_ids: list[str]) -> None:
-        super().__init__("too few approvers would be left, because a requester cannot approve")
+    def __init__(
+        self,
+        other_requester_ids: list[str],
+        hint: str = "have another approver sign in, and request it again",
+    ) -> None:
+        super().__init__("too few approvers would be left, because a requester cannot approve", hint=hint)
         self.other_requester_ids = other_requester_ids
 
     def format_hint(self, names: DisplayNames) -> str:
-        hint = "have another approver sign in, and request it again"
         if not self.other_requester_ids:
-            return hint
+            return self.hint
         people = " or ".join(map(names.format_name, self.other_requester_ids))
-        return f"{people} can request it instead; or {hint}"
+        return f"{people} can request it instead; or {self.hint}"
 
 
 def require_enough_approvers(request: ChangeRequest, proposal: Proposal, policy: EffectivePolicy) -> None:
@@ -51,6 +54,10 @@ def require_enough_approvers(request: ChangeRequest, proposal: Proposal, policy:
     all_approvers = find_remaining_approvers(unbarred_proposal, (), policy, can_read)
     if all_approvers.shortage:
         return
+    if proposal.joiners:
+        raise TooFewApprovers(
+            [], f"{proposal.id} asks for the same and is open: approve or deny it on its page"
+        )
     scope = build_action_scope(proposal)
     people = () if has_shortage() else filter(can_read, policy.list_known_people())
     candidate_ids = (

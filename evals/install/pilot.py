@@ -165,6 +165,17 @@ def _use_pilot(company: Company, workspace: Any) -> Iterator[Figure]:  # noqa: A
     yield fact("the test alert is posted", "triaged, and posted" in output)
 
     workspace.say(stand_ins.SLACK_USER, stand_ins.SLACK_DIRECT_MESSAGE, stand_ins.ROLL_BACK)
+    label = "Request: Roll worker back to revision 1"
+    [offer] = until(
+        "the offer",
+        lambda: [
+            message
+            for message in workspace.messages
+            if message["channel"] == stand_ins.SLACK_DIRECT_MESSAGE and label in json.dumps(message)
+        ],
+    )
+    yield fact("words request nothing", not requester.get_json(f"{CHAT}/api/v1/changes")["changes"])
+    workspace.press(stand_ins.SLACK_USER, offer, label)
     [change_id] = until(
         "the card", lambda: {*re.findall(rf"{CHAT}/changes/(chg-\w+)", json.dumps(workspace.calls))}
     )

@@ -220,6 +220,7 @@ def install_released_chart(company: Company) -> None:
     lab = company.lab
     lab.shell(f"mkdir -p released; git -C {ROOT} archive {_RELEASE} deploy/chart | tar -xC released")
     values = yaml.safe_load(page.block(TEAM, "yaml")) | {"replicas": 1}
+    del values["changes"]  # The released chart refuses newer switches.
     (lab.home / "values.yaml").write_text(yaml.safe_dump(values), encoding="utf-8")
     report_progress("installing the released chart")
     lab.shell(page.block(TEAM).replace("deploy/chart", "released/deploy/chart"))

@@ -54,7 +54,7 @@ def answer_doctor(request: dict[str, Any]) -> Reply | None:
 
 @contextmanager
 def model(company: Company) -> Iterator[None]:
-    """Serve a model that passes the doctor's test, requests the roll-back when it is told to, and refuses everything else.
+    """Serve a model that passes the doctor's test, offers the roll-back when it is told to, and refuses everything else.
 
     For `READ_STORES` it queries Prometheus and Loki, and repeats the `STORE_QUOTATIONS` that they return.
     """
@@ -77,7 +77,7 @@ def model(company: Company) -> Iterator[None]:
         if ROLL_BACK not in messages or not request.get("tools"):
             return fake.Reply(status=400)
         if "rollout-undo" in json.dumps([message.get("tool_calls") for message in request["messages"]]):
-            return fake.Reply("Note: the roll-back is requested, and waits for another person.")
+            return fake.Reply("Note: the roll-back needs another person's approval.")
         return fake.Reply(calls=(call,))
 
     with fake.serving(script) as server:

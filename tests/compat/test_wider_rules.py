@@ -14,8 +14,7 @@ def test_no_wider_rule_is_on_and_the_doctor_shows_how_to_turn_each_on(upgraded: 
     starting_policy = findings["starting policy"]
     for name in (
         "one_approver_for_routine",
-        "bystanders_may_approve",
-        "requesters_per_change",
+        "request_by_press",
         "urgent_fixes",
         "rate_by_effect",
         "steps",

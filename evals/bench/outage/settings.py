@@ -100,7 +100,11 @@ def _read_starting_switches(checkout: Path) -> dict[str, bool]:
     """Ask the checkout, because an earlier commit refuses the switches that came after it."""
     environment = {"PYTHONPATH": str(checkout / "src")}
     output = subprocess.check_output([sys.executable, "-c", _PRINT_SWITCHES], env=environment)
-    return dict(json.loads(output))
+    switches = dict(json.loads(output))
+    # The faults must hit a question that has stored a request, and only the older rule lets a question do that.
+    if switches.pop("request_by_press", False):
+        switches |= {"bystanders_may_approve": True, "requesters_per_change": True}
+    return switches
 
 
 @cache

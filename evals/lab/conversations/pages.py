@@ -38,6 +38,13 @@ class Pages:
         text = _render_html(response.text) if is_html else response.text
         return f"HTTP {response.status_code}\n{text}"
 
+    def confirm_offer(self, person: str, path: str) -> str:
+        """Press the button on the page that a Review button links to."""
+        path = httpx.URL(path).path
+        with self._open_session(person) as client:
+            response = client.post(path, headers={"accept": "text/html", "origin": self._url})
+        return f"HTTP {response.status_code}\n{_render_html(response.text)}"
+
     def approve_change(self, person: str, change: str, reason: str) -> str:
         """Approve a change as a person."""
         return self._decide_change("approve", person, change, reason)

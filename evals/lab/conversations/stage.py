@@ -100,6 +100,7 @@ class Stage:
         recorded_commands: Commands = {
             "press": self.workspace.press_button,
             "page": self.pages.read_page,
+            "confirm": self.pages.confirm_offer,
             "approve": self.pages.approve_change,
             "deny": self.pages.deny_change,
             "fault": self.application.start_fault,

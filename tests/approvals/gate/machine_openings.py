@@ -47,6 +47,20 @@ def run_other_change(machine: Machine) -> None:
     machine.run(0, 0, None)
 
 
+def swap_roles(machine: Machine) -> None:
+    """Under `request_by_press`, Ana approves what she requested and cancelled before."""
+    machine.revoke(0, "ana", False)
+    machine.request("ben", "scale", 2, [], "person", None)
+    case = machine.pick(0, "PROPOSED")
+    machine.vote(case, "ana", "approve")
+    assert case.state == "APPROVED", "a request that nobody denied bars its requester"
+
+
+def request_as_last_approver(machine: Machine) -> None:
+    machine.request("ana", "scale", 5, ["oidc:ben", "oidc:cho", "oidc:dan"], "person", None)
+    assert not machine.cases("PROPOSED"), "a proposal waits that nobody can approve"
+
+
 HAZARDS = (
     *(partial(Machine.forge, n=0, kind=kind) for kind in FORGERIES if kind != "again"),
     *(partial(Machine.hinder, n=0, what=what) for what in ("rights", "voter", "marry")),
@@ -58,9 +72,18 @@ HAZARDS = (
     lambda machine: machine.think_again(0, "cho", None),
     lambda machine: machine.run_with_unread_message(0, "slack:T1/BEN"),
     repeat_denied_request,
+    lambda machine: machine.stage.rule_by(BOOK_BY_NAME["press"]),
+)
+PRESS_HAZARDS = (
+    repeat_denied_request,
+    swap_roles,
+    request_as_last_approver,
+    lambda machine: machine.repeat_request(0, True),
+    lambda machine: machine.stage.rule_by(BOOK_BY_NAME["plain"]),
 )
 OPENINGS = (
     *(partial(run_after, hazard=hazard) for hazard in HAZARDS),
+    *(partial(run_after, hazard=hazard, book="press") for hazard in PRESS_HAZARDS),
     partial(run_after, hazard=run_other_change, book="cap"),
     partial(run_after, hazard=partial(Machine.hinder, n=0, what="freeze"), book="freeze"),
     *(partial(interrupt_run, twist=twist) for twist in NARROW_TWISTS),

@@ -32,10 +32,9 @@ def test_only_what_is_turned_on_enters_the_version_of_a_policy():
     added_fields = policy.model_dump().keys() - ChangePolicy().model_dump().keys()
     assert added_fields == {
         "one_approver_for_routine",
-        "requesters_per_change",
+        "request_by_press",
         "urgent_fixes",
         "rate_by_effect",
-        "bystanders_may_approve",
         "approval_days",
         "night_rule",
     }
@@ -178,3 +177,8 @@ def test_another_group_loosens_the_night_rule():
 def test_dropping_a_teams_pod_cap_under_urgent_fixes_is_a_loosening():
     capped_policy = {"urgent_fixes": True, "defaults": {"pods": 100}}
     assert list_loosenings(capped_policy, {"urgent_fixes": True}) == ["the default cap on pods is lifted"]
+
+
+def test_request_by_press_needs_a_second_signature_both_ways():
+    assert list_loosenings({}, {"request_by_press": True}) == ["the switch request_by_press is turned on"]
+    assert list_loosenings({"request_by_press": True}, {}) == ["the switch request_by_press is turned off"]

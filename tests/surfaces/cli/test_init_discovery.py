@@ -157,14 +157,14 @@ def test_only_a_new_team_gets_the_starting_policy(interlock, tmp_path):
         values = yaml.safe_load(values_file.read_text())
         assert values["changes"] == {
             "one_approver_for_routine": is_new,
-            "bystanders_may_approve": is_new,
-            "requesters_per_change": is_new,
+            "request_by_press": is_new,
+            **({} if is_new else {"requesters_per_change": True}),
             "urgent_fixes": is_new,
             "rate_by_effect": is_new,
         }
         assert values["approvals"]["steps"] is is_new
         assert values["approvals"].get("edits") == ({"startingSet": True} if is_new else None)
-        values_file.write_text("access: {approve: [sre]}")
+        values_file.write_text("{access: {approve: [sre]}, changes: {requesters_per_change: true}}")
 
 
 @pytest.mark.parametrize(
