@@ -356,10 +356,14 @@ class PolicyReloader:
             )
         if not self._solo:
             return self._build_effective_policy(LocalReadPolicy(), None, "default", lambda _: frozenset())
-        approval_days = self._settings.get_section(PolicySettings).changes.approval_days
+        switches = self._settings.get_section(PolicySettings).changes
+        approval_days = switches.approval_days
         version = f"solo-{approval_days}d" if approval_days else "solo"
+        if switches.request_by_press:
+            version += "-press"
         solo_policy = self._build_effective_policy(SoloPolicy(), None, version, lambda _: frozenset())
-        return replace(solo_policy, changes=ChangePolicy(approval_days=approval_days))
+        changes = ChangePolicy(approval_days=approval_days, request_by_press=switches.request_by_press)
+        return replace(solo_policy, changes=changes)
 
     def _build_effective_policy(
         self,
