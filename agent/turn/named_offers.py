@@ -5,7 +5,6 @@ Threat: text persuades a model to request a change. Guarantee: this tool stores 
 
 from __future__ import annotations
 
-from contextlib import suppress
 from dataclasses import replace
 
 from pydantic import JsonValue
@@ -15,6 +14,7 @@ from interlock.agent.answers.offers import Offer, describe_change_request
 from interlock.agent.incidents.record import load_incident_record
 from interlock.agent.offers.corrections import is_correction
 from interlock.agent.offers.fix_tool import FixReport, FixStep, OfferFix
+from interlock.agent.offers.requests import withdraw_own_request
 from interlock.agent.turn.change_request import (
     CHANGE_TOOL_NAME,
     MAX_CHANGES_PER_QUESTION,
@@ -26,8 +26,7 @@ from interlock.approvals.framework.pull_requests import PullRequestAction
 from interlock.approvals.policy.change_readers import can_read_namespaces
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.states import TransitionNotAllowed
-from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.errors import BadInput
 from interlock.core.text.wording import capitalize_sentence
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult, TypedTool
@@ -56,8 +55,12 @@ class OfferChange(TypedTool[RequestArgs, FixReport]):
         request = self._requester.build_request(
             args.action, {**args.args, "cluster": cluster}, args.reason, args.resolve_runbook(context)
         )
-        corrections = self._withdraw_corrected_requests(request)
-        report = self._check_request(request.action, request.args, context)
+        find_action(request.action).parse_args(request.args)
+        report = FixReport(action=request.action, args=request.args)
+        try:
+            report = self._check_request(request.action, request.args, context)
+        finally:  # The old value is unwanted even if the new one is refused.
+            corrections = self._withdraw_corrected_requests(report, cluster)
         if context.redact_value(report.args) != report.args:
             raise BadInput(
                 "the change holds a secret or personal data", hint="a person has to set such a value"
@@ -91,20 +94,23 @@ class OfferChange(TypedTool[RequestArgs, FixReport]):
         ]
         return self._fix_tool.check_steps(steps, target.cluster, context)
 
-    def _withdraw_corrected_requests(self, request: Offer) -> list[str]:
+    def _withdraw_corrected_requests(self, request: FixReport, cluster: str) -> list[str]:
         """Withdraw at once, because the old value could run before the new button is pressed."""
         requester = self._requester
+        if not requester.has_request_scope:
+            return []
+        record = load_incident_record(requester.runtime, requester.principal, requester.conversation)
+        note = "a requester asked for another value"
         notices = []
-        for change in load_incident_record(
-            requester.runtime, requester.principal, requester.conversation
-        ).changes:
-            is_repeated = request.args.items() <= change.args.items()
-            if not is_repeated and is_correction(
-                replace(change, action=request.action, args=request.args), change
+        for change in record.changes:
+            new_change = replace(change, action=request.action, args=request.args, cluster=cluster)
+            if request.args.items() <= change.args.items() or not is_correction(new_change, change):
+                continue
+            if withdraw_own_request(
+                requester.runtime, record.reader, change, record.conversation, note=note, stops_run=True
             ):
-                with suppress(PolicyDenied, TransitionNotAllowed):
-                    requester.withdraw_request(change.id)
-                    notices.append(f"{change.id} is withdrawn, because you asked for another value.")
+                outcome = "is withdrawn" if change.is_open else "has started, and gets no further step"
+                notices.append(f"{change.id} {outcome}, because you asked for another value.")
         requester.notices += tuple(notices)
         return notices
 

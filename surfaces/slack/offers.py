@@ -40,7 +40,7 @@ def build_offer_buttons(runtime: Runtime, turn: Turn, skipped_indexes: Sequence[
             label = _format_label(f"Review: {offer.label}")
             button = replace(button, label=label, url=_build_page_url(runtime, turn, index))
         elif is_by_press:
-            button = replace(button, steps=format_offer_steps(offer))
+            button = replace(button, steps=format_offer_steps(offer), is_secondary=False)
         buttons.append(button)
     return buttons
 

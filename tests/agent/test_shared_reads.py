@@ -32,7 +32,7 @@ from tests.core.history.recording import ShiftedClock, open_product, put_config_
 from tests.fakes.changing import bundle
 from tests.fakes.watched_kube import WatchedKube
 from tests.support.company import open_company
-from tests.surfaces.slack.scripted_threads import build_note_request, execute_change
+from tests.surfaces.slack.scripted_threads import build_note_request, execute_change, press_newest_offer
 
 DEMO = Path(__file__).parents[2] / "replay/incidents/demo"
 ANA = Principal("person:ana")
@@ -229,6 +229,7 @@ def test_an_edit_by_hand_ends_the_sharing_of_its_namespace(watched_shop, namespa
 def test_reads_after_an_approved_change_are_fresh(tmp_path):
     with open_company(tmp_path) as team:
         team.say("ana", "@interlock note it", calls=[build_note_request("new")])
+        press_newest_offer(team, "ana")
         team.runtime.approvals.worker.run_single_pass()
         service = Service(team.runtime)
         service.ask(Principal("person:fay"), "web")

@@ -12,6 +12,12 @@ from tests.fakes.slack_server import running_slack
 from tests.surfaces.slack.conftest import furnished
 from tests.surfaces.slack.scripted_threads import open_team
 
+BY_WORDS = STARTING_SWITCHES | {
+    "request_by_press": False,
+    "bystanders_may_approve": True,
+    "requesters_per_change": True,
+}
+"""What `init` wrote up to 0.6.0: the model requests, and words can make a requester."""
 GUEST_CHANNEL = "CPARTNERS"
 READ_VAULT = ("kubernetes_get", {"kind": "deployment", "namespace": "vault", "name": "safe"})
 _ENGINEER_READS = """@id("only-shop") forbid(principal == Interlock::Person::"person:bo",
@@ -21,7 +27,9 @@ _ENGINEER_ONLY_ASKS = """@id("only-asks") forbid(principal == Interlock::Person:
 
 
 @contextmanager
-def open_company(folder, *, vault_owner="treasury", engineer_approves=False, **options):
+def open_company(
+    folder, *, vault_owner="treasury", engineer_approves=False, switches=STARTING_SWITCHES, **options
+):
     """Yield a `Team` in `COPS`. `options` are those of `open_team`."""
     policy = _ENGINEER_READS if engineer_approves else _ENGINEER_READS + _ENGINEER_ONLY_ASKS
     with (
@@ -31,7 +39,7 @@ def open_company(folder, *, vault_owner="treasury", engineer_approves=False, **o
             folder,
             folder / "cache",
             extra_policy=policy,
-            switches=STARTING_SWITCHES,
+            switches=switches,
             **options,
         ) as team,
     ):

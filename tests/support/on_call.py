@@ -187,6 +187,10 @@ class Shift:
         )
         self.root = self.root or ts
         self.settle()
+        if any(tool == "request_change" for tool, _ in calls):
+            *_, reply = (message for message in self.list_messages() if "[Request: " in shown(message))
+            for label in re.findall(r"\[(Request: [^\]]+)\]", shown(reply)):
+                self.press(name, reply, label)
         return play
 
     def press(self, name, message, label):

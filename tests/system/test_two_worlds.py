@@ -30,7 +30,13 @@ from tests.fakes.changing import ANA, BO, CY
 from tests.support.advice import build_reply
 from tests.support.company import GUEST_CHANNEL, READ_VAULT, list_bot_messages, open_company
 from tests.surfaces.mcp.conftest import modern
-from tests.surfaces.slack.scripted_threads import READ_WEB, fire_alert, press_button, wait_for_text
+from tests.surfaces.slack.scripted_threads import (
+    READ_WEB,
+    fire_alert,
+    press_button,
+    press_newest_offer,
+    wait_for_text,
+)
 
 pytestmark = pytest.mark.system
 _IDS_AND_TIMES = re.compile(r"[\w-]*\d[\w-]*|\bw[a-f]{7}\b|\bn-?[a-f]{6,}\b|[\w-]{22,}")
@@ -62,9 +68,12 @@ def ask(team, name, question, *rounds, is_follow_up=False):
         call = rounds[round_index]
         return Says(calls=(call(repeat_all(messages)) if callable(call) else call,))
 
+    message_count = len(team.slack.messages)
     if not is_follow_up:
         team.root = ""
     team.say(name, f"@interlock {question}", choose_reply=choose_reply)
+    if "offer_0" in str(team.slack.messages[message_count:]):
+        press_newest_offer(team, name)
 
 
 def press(team, label):
@@ -84,7 +93,6 @@ def request_changes(team, secret):
         READ_VAULT,
         lambda text: ("offer_fix", {"steps": [build_step("pressed")], "reason": text}),
     )
-    press(team, "Request")
     ask(team, "ana", "who owns it?", READ_VAULT)
     ask(team, "ana", "then mark it", build_request(build_step("later")), is_follow_up=True)
     ask(team, "ana", "mark the safe", build_request(build_step(secret, "vault", "safe")))

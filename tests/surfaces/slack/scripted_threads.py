@@ -262,6 +262,20 @@ def press_button(team, user, label_prefix):
     team.slack.press(user, messages[0], label)
 
 
+def press_newest_offer(team, name):
+    message, button = [
+        (message, element)
+        for message in team.slack.messages
+        for block in message.get("blocks", ())
+        for element in block.get("elements", ())
+        if element.get("action_id") == "offer_0"
+    ][-1]
+    team.slack.press(f"U{name.upper()}", message, button["text"]["text"])
+    team.slack.until(lambda: len(team.slack.waited) == team.slack.sent)
+    team.worker.workers.wake_idle_workers()
+    team.wait_until_idle()
+
+
 def wait_for_text(team, text):
     team.slack.until(lambda: any(text in shown(message) for message in team.slack.messages))
 

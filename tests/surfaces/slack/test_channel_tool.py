@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.company import open_company
+from tests.support.company import BY_WORDS, open_company
 from tests.surfaces.slack.scripted_threads import build_note_request
 
 pytestmark = pytest.mark.system
@@ -10,7 +10,7 @@ READ_CHANNEL = ("channel_read", {})
 
 
 def test_only_a_request_before_the_channel_counts_and_later_turns_get_nothing_of_it(tmp_path):
-    with open_company(tmp_path) as team:
+    with open_company(tmp_path, switches=BY_WORDS) as team:
         team.slack.say("UCY", "COPS", "the note should be purple")
         calls = [build_note_request("after"), READ_CHANNEL, build_note_request("purple"), ("offer_fix", {})]
         team.say("ana", "@interlock set the note to after, and recap", calls=calls, answer="Cy likes purple.")

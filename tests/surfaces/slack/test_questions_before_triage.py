@@ -11,7 +11,7 @@ from interlock.core.identity import Principal
 from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.slack.poster import open_slack_poster
 from tests.agent.incidents.conftest import alert, webhook
-from tests.support.company import list_bot_messages, open_company
+from tests.support.company import BY_WORDS, list_bot_messages, open_company
 from tests.support.slack_incidents import post_alerts
 from tests.surfaces.slack.scripted_threads import Script, build_note_request
 
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.system
 
 @pytest.fixture
 def team(tmp_path):
-    with open_company(tmp_path) as team:
+    with open_company(tmp_path, switches=BY_WORDS) as team:
         team.model.scripts[""] = Script(answer="The pool is too small.")
         yield team
 

@@ -26,6 +26,7 @@ from tests.surfaces.slack.scripted_threads import (
     fire_alert,
     open_team,
     press_button,
+    press_newest_offer,
     read_last_answer,
     read_last_turn,
 )
@@ -50,20 +51,6 @@ def start_team(slack, tmp_path):
 def build_note_fix(note):
     _, request = build_note_request(note)
     return "offer_fix", {"steps": [{"action": "annotate", "args": request["args"]}], "reason": "it helps"}
-
-
-def press_newest_offer(team, name):
-    message, button = [
-        (message, element)
-        for message in team.slack.messages
-        for block in message.get("blocks", ())
-        for element in block.get("elements", ())
-        if element.get("action_id") == "offer_0"
-    ][-1]
-    team.slack.press(f"U{name.upper()}", message, button["text"]["text"])
-    team.slack.until(lambda: len(team.slack.waited) == team.slack.sent)
-    team.worker.workers.wake_idle_workers()
-    team.wait_until_idle()
 
 
 def talk_at_random(team, draw):

@@ -11,7 +11,7 @@ from interlock.surfaces.http.pages.chat.change_finding import render_change_find
 from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import CY
 from tests.fakes.slack_rules import shown
-from tests.support.company import list_bot_messages, open_company
+from tests.support.company import BY_WORDS, list_bot_messages, open_company
 from tests.support.slack_incidents import post_alerts
 from tests.surfaces.slack.scripted_threads import (
     NAMES,
@@ -156,7 +156,7 @@ def test_several_findings_all_stay_and_each_reply_shows_its_own(slack, tmp_path,
 @pytest.mark.parametrize("is_approved", [True, False])
 def test_the_content_of_a_change_travels_with_its_author_until_it_is_approved(tmp_path, is_approved):
     investigation = ("investigate", {"subject": "web", "symptom": "errors"})
-    with open_company(tmp_path) as team:
+    with open_company(tmp_path, switches=BY_WORDS) as team:
         team.say("ana", "@interlock mend web", calls=[investigation, build_note_request("quokka")])
         team.runtime.approvals.worker.run_single_pass()
         (first_change,) = team.list_changes()

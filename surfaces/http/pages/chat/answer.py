@@ -149,13 +149,13 @@ def _build_claim_citation_renderer(turn_view: TurnView) -> AnswerTextRenderer:
     )
 
 
-def render_offer_buttons(turn_view: TurnView, path: str) -> Html:
+def render_offer_buttons(turn_view: TurnView, path: str, indexes: Sequence[int]) -> Html:
     """Render a request button for each offer, which is a change that the answer suggests.
 
     `path` is the URL path under which this reader sees the turn. Render nothing if there is no offer or the
     turn has no number.
     """
-    buttons = [render_offer_button(turn_view, index) for index in range(len(turn_view.answer.offers))]
+    buttons = [render_offer_button(turn_view, index) for index in indexes]
     if not buttons or not turn_view.turn.number:
         return EMPTY_HTML
     return render_tag("form", *buttons, method="post", action=f"{path}/request", class_="offers")

@@ -53,19 +53,14 @@ def render_live_status(turn_view: TurnView) -> Html:
 
 
 def render_live_changes(turn_view: TurnView, source_url: str, offers_path: str) -> Html:
-    """Render the turn's changes, and its offers unless one of the changes is under way or has been made.
+    """Render the turn's changes, and its remaining offers.
 
     `source_url` serves this part again, and is '' if the page does not update it. No offers are shown if
     `offers_path` is ''.
     """
     changes = turn_view.changes
-    is_being_fixed = any(
-        is_in_progress(change) or (change.state == "SUCCEEDED" and not change.should_offer_undo)
-        for change in changes
-    )
-    offers = (
-        render_offer_buttons(turn_view, offers_path) if offers_path and not is_being_fixed else EMPTY_HTML
-    )
+    offer_indexes = _list_remaining_offers(turn_view) if offers_path else []
+    offers = render_offer_buttons(turn_view, offers_path, offer_indexes)
     rows = [_render_change_card(change, turn_view) for change in changes] or _render_stored_requests(
         turn_view
     )
@@ -75,6 +70,22 @@ def render_live_changes(turn_view: TurnView, source_url: str, offers_path: str) 
         source_url,
         is_pending=any(map(is_in_progress, changes)),
     )
+
+
+def _list_remaining_offers(turn_view: TurnView) -> list[int]:
+    """Fixes are alternatives. Under `request_by_press`, a person may have asked for several changes."""
+    changes = [
+        change
+        for change in turn_view.changes
+        if is_in_progress(change) or (change.state == "SUCCEEDED" and not change.should_offer_undo)
+    ]
+    if changes and not turn_view.shows_offer_steps:
+        return []
+    return [
+        index
+        for index, offer in enumerate(turn_view.answer.offers)
+        if not any(change.matches_request(offer.action, offer.args) for change in changes)
+    ]
 
 
 def _render_live_part(
