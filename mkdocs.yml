@@ -32,7 +32,7 @@ nav:
            connect/sagemaker.md, connect/vertex-ai.md]
       - connect/mcp-servers.md
   - Operate:
-      [operate/service.md, operate/upgrade.md, operate/sign-in.md, operate/policy.md, operate/typing-mistakes.md, operate/starting-policy.md, operate/night-rule.md,
+      [operate/service.md, operate/database.md, operate/upgrade.md, operate/sign-in.md, operate/policy.md, operate/typing-mistakes.md, operate/starting-policy.md, operate/night-rule.md,
        operate/aks.md, operate/eks.md,
        operate/many-clusters.md, operate/planner.md, operate/history.md, operate/connections.md, operate/troubleshooting.md]
   - Concepts:
