@@ -15,7 +15,6 @@ from interlock.approvals.state.proposal import parse_stored_request
 from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, UnknownName
-from interlock.core.identity.display_names import DisplayNames
 from interlock.tools.changes.timeline import SignedChange
 
 if TYPE_CHECKING:
@@ -24,9 +23,7 @@ if TYPE_CHECKING:
 _MAX_CHANGE_ROWS = 200
 
 
-def iter_executed_changes(
-    services: HasStore, cluster: str, since: datetime, names: DisplayNames
-) -> Iterator[SignedChange]:
+def iter_executed_changes(services: HasStore, cluster: str, since: datetime) -> Iterator[SignedChange]:
     """Yield the executed changes that modified a cluster after `since`, or may have modified it.
 
     At most `_MAX_CHANGE_ROWS` stored changes are examined. A change whose action this version does not know
@@ -46,8 +43,7 @@ def iter_executed_changes(
             except (BadInput, UnknownName):  # this version does not know the row's action
                 continue
             if change and change.ended >= since:
-                name_by_id = names.select_names([*change.requesters, *change.approvers])
-                yield change.model_copy(update={"name_by_id": name_by_id})
+                yield change
 
 
 def _build_signed_change(store: ChangeStore, row: ChangeRow) -> SignedChange | None:

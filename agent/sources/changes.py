@@ -76,7 +76,9 @@ class ChangeSource(Source):
         from interlock.core.identity.display_names import load_display_names
 
         names = load_display_names(self.runtime.store, self.runtime.people)
-        return iter_executed_changes(self.runtime, cluster, since, names)
+        for change in iter_executed_changes(self.runtime, cluster, since):
+            name_by_id = names.select_names([*change.requesters, *change.approvers])
+            yield change.model_copy(update={"name_by_id": name_by_id})
 
 
 SOURCE = ChangeSource

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from datetime import timedelta
 from functools import partial
 
 from pydantic import JsonValue
@@ -18,15 +17,11 @@ from interlock.core.errors import BadInput, InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.formats.json_view import JsonView, iter_json_strings
 
-_MAX_SNAPSHOT_AGE = timedelta(minutes=2)
-
 
 def call_tool_for_model(turn: ActiveTurn, name: str, args: Mapping[str, JsonValue]) -> Evidence:
     """Call a tool. What its error reveals restricts the answer's readers, as a result does."""
     refuse_action_after_channel(turn, name)
     turn.forget_old_objects()
-    if turn.tool_runner.clock.now() - turn.snapshots_released_at > _MAX_SNAPSHOT_AGE:
-        turn.release_snapshots()
     if name in (CHANGE_TOOL_NAME, FIX_TOOL_NAME):
         request = JsonView(dict(args))
         cluster = request.get_text("cluster") or request.get_text("args", "cluster")

@@ -60,7 +60,9 @@ def model(company: Company) -> Iterator[None]:
     """
     fake = of_tests("fakes.openai_server")
     args = {"namespace": BROKEN, "kind": "Deployment", "name": "worker", "revision": 1}
-    call = fake.ToolCall.of("request_change", action="rollout-undo", args=args, reason="revision 2 is killed")
+    call = fake.ToolCall.of(
+        "request_change", action="rollout-undo", args=args, reason="revision 2 is killed", is_fix=True
+    )
 
     def script(request: dict[str, Any]) -> object:
         messages = json.dumps(request["messages"])

@@ -10,8 +10,8 @@ from tests.agent.fixes.conftest import ask, opened
 from tests.fakes.changing_kube import changing_kube
 
 pytestmark = pytest.mark.system
-LIST_DEPLOYMENTS = ("kubernetes_list", {"kind": "deployments", "namespace": "shop"})
 READ_WEB = ("kubernetes_get", {"kind": "deployment", "namespace": "shop", "name": "web"})
+READ_WEB_BY_PLURAL = ("kubernetes_get", READ_WEB[1] | {"kind": "deployments"})
 
 
 @dataclass
@@ -32,7 +32,7 @@ def test_a_release_during_a_slow_question_is_seen_and_older_evidence_shows_its_a
             return Says("1 holds")
         results[:] = [message.text for message in messages if message.type == "tool"]
         if not results:
-            return Says(calls=(LIST_DEPLOYMENTS,))
+            return Says(calls=(READ_WEB_BY_PLURAL,))
         if len(results) == 1:
             clock.ahead = timedelta(minutes=minutes)
             kube.objects["shop", "web"]["metadata"]["labels"] = {"release": "second-release"}
