@@ -187,7 +187,7 @@ class Shift:
         )
         self.root = self.root or ts
         self.settle()
-        if any(tool == "request_change" for tool, _ in calls):
+        if self.client.requires_press() and any(tool == "request_change" for tool, _ in calls):
             *_, reply = (message for message in self.list_messages() if "[Request: " in shown(message))
             for label in re.findall(r"\[(Request: [^\]]+)\]", shown(reply)):
                 self.press(name, reply, label)
@@ -241,7 +241,7 @@ def count_words(messages):
     return len(shown({"blocks": blocks}).split())
 
 
-def _build_settings(slack, kube_url, model_url, metrics_url):
+def _build_settings(slack, kube_url, model_url, metrics_url, switches):
     slack_settings = {
         "app_token": None,
         "signing_secret": slack.installed.signing_secret,
@@ -252,7 +252,7 @@ def _build_settings(slack, kube_url, model_url, metrics_url):
         "identity": {"oidc": {"issuer": "https://login.example.com", "audience": "interlock"}},
         "policy": {
             "access": {"ask": ["data", "sre"], "approve": ["sre"], "operate": ["sre"]},
-            "changes": dict(STARTING_SWITCHES),
+            "changes": dict(switches),
         },
         "approvals": {
             "enabled": True,
@@ -277,7 +277,7 @@ def _build_settings(slack, kube_url, model_url, metrics_url):
 
 
 @contextmanager
-def open_shift(folder, cache, *, has_stranger=True, **sections):
+def open_shift(folder, cache, *, has_stranger=True, switches=STARTING_SWITCHES, **sections):
     model = ShiftModel()
     metrics = Metrics()
     with ExitStack() as stack:
@@ -286,7 +286,7 @@ def open_shift(folder, cache, *, has_stranger=True, **sections):
         model_server = stack.enter_context(serving(model.reply))
         metrics_url = stack.enter_context(http_service.served(metrics.answer_request))
         runtime_context = open_runtime(
-            Settings(_build_settings(slack, kube.url, model_server.url, metrics_url) | sections),
+            Settings(_build_settings(slack, kube.url, model_server.url, metrics_url, switches) | sections),
             principal=Principal("local:tester"),
             state_dir=migrated(folder / "state"),
             cache_dir=cache,

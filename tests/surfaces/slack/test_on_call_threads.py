@@ -7,6 +7,7 @@ from interlock.core.policy.settings import PolicySettings
 from interlock.surfaces.service.approvals_app import load_unrestricted_state
 from tests.core.history.recording import build_log, managed_by, record
 from tests.fakes.slack_rules import shown
+from tests.support.company import BY_WORDS
 from tests.support.on_call import BEN, NAMESPACE, count_words, open_shift
 
 pytestmark = pytest.mark.system
@@ -114,7 +115,7 @@ def approve_and_recover(shift, *alert_names):
 
 @pytest.mark.parametrize("has_stranger", [True, False])
 def test_an_alert_reaches_its_verdict_in_seven_messages_and_260_words(tmp_path, cache, has_stranger):
-    with open_shift(tmp_path, cache, has_stranger=has_stranger) as shift:
+    with open_shift(tmp_path, cache, has_stranger=has_stranger, switches=BY_WORDS) as shift:
         questions = []
 
         def ask_during_triage():
@@ -190,7 +191,7 @@ def test_a_correction_after_a_vote_notifies_the_approver_again(shift):
         )
     old_request, new_request = map(shown, shift.list_messages("DUBEN"))
     assert "no longer waits" in old_request and "256Mi" in new_request
-    assert len(shift.list_messages("COPS")) == 2
+    assert len(shift.list_messages("COPS")) == 4  # two offers and their cards
 
 
 def test_a_request_that_outlives_a_fix_by_hand_says_so_first_and_gets_no_credit(shift):
