@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from interlock.core.evidence.model import Evidence
     from interlock.core.identity import Principal
     from interlock.core.identity.people import IdentityMap
+    from interlock.core.messaging.channel_members import ChannelMembers
     from interlock.core.policy import Policy
     from interlock.core.policy.budgets import Budgets
     from interlock.core.policy.egress import Origins
@@ -83,6 +84,8 @@ class HasPolicy(Protocol):
     def budgets(self) -> Budgets: ...
     @property
     def people(self) -> IdentityMap: ...
+    @property
+    def channel_members(self) -> ChannelMembers: ...
     @property
     def redactor(self) -> Redactor: ...
 

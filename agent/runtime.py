@@ -11,7 +11,6 @@ import json
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field, replace
-from itertools import dropwhile
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -25,11 +24,10 @@ from interlock.agent.composition.own_secrets import collect_own_secrets
 from interlock.agent.composition.released_constructor import add_parts_constructor
 from interlock.agent.composition.services import Services
 from interlock.agent.health import Health
-from interlock.agent.question.model import Question, is_triage_context
+from interlock.agent.question.model import Question
 from interlock.agent.source_contract.interface import SourceInterface
 from interlock.agent.source_contract.registry import list_source_modules
 from interlock.core.audit.factory import open_audit_log
-from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.evidence.model import Evidence
@@ -194,25 +192,15 @@ class Runtime(Services):
 
         From a shared conversation, load only the turns that the requester may see.
         """
-        from interlock.agent.visibility.audience import can_see_answer
+        from interlock.agent.question.earlier_turns import select_earlier_turns
 
-        requester = question.principal
         try:
             turns = self.conversations.list_context_turns(
-                question.conversation, requester, shared=question.shared
+                question.conversation, question.principal, shared=question.shared
             )
         except StoreFailed:
             return []
-        if question.alert and requester.surface == TRIAGE_SURFACE:
-            turns = [turn for turn in turns if is_triage_context(question, turn)]
-            # A finding is read outside the thread, so it must not repeat what people asked before it.
-            turns = list(dropwhile(lambda turn: turn.principal != requester.id, turns))
-        return [
-            turn
-            for turn in turns
-            if (turn.principal == requester.id and not requester.audience)
-            or can_see_answer(self, requester, turn.answer)
-        ]
+        return select_earlier_turns(self, question, turns)
 
     def _stream_answer_events(self, question: Question, previous_turns: Sequence[Turn]) -> Iterator[Event]:
         from interlock.agent.turn.conversation import answer_question

@@ -25,6 +25,8 @@ class Principal:
     surface: str = "cli"
     groups_issued_at: datetime | None = field(default=None, compare=False, repr=False)
     """When the identity provider reported `groups`, if they come from a token or a session."""
+    channel: str = field(default="", compare=False, repr=False, kw_only=True)
+    """The chat channel in which this reader gets a text. Private words from elsewhere never go there."""
 
     @property
     def audience(self) -> Principal | None:
@@ -49,7 +51,8 @@ class AudienceBoundPrincipal(Principal):
 
     @property
     def audience(self) -> Principal:
-        return Principal(f"audience:{self.audience_group}", groups=(self.audience_group,), surface="slack")
+        group = self.audience_group
+        return Principal(f"audience:{group}", groups=(group,), surface="slack", channel=self.channel)
 
 
 def local_principal() -> Principal:

@@ -14,6 +14,7 @@ from interlock.agent.incidents.incident import Incident, IncidentAlert, Incident
 from interlock.agent.incidents.intake import format_incident_title
 from interlock.agent.incidents.next_step import remove_next_step
 from interlock.core.clock import format_short_age
+from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import truncate_with_ellipsis
@@ -78,6 +79,7 @@ def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> st
     """Format the thread reply for an incident that is resolved, fires again or was triaged for new alert names."""
     if event.kind == "new_names":
         briefs = [other.text for other in incident.events if other.kind == "triaged" and other.at <= event.at]
+        briefs = [incident.brief if brief == PRIVATE_FINDING_TEXT else brief for brief in briefs]
         lines = [
             _truncate_to_one_line(event.text),
             *split_sentences(briefs[-1] if briefs else incident.problem),

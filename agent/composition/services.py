@@ -26,6 +26,7 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
 from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
+from interlock.core.messaging.channel_members import ChannelMembers
 from interlock.core.policy import Policy
 from interlock.core.policy.budgets import Budgets
 from interlock.core.policy.egress import Origins
@@ -157,6 +158,10 @@ class Services:
     def people(self) -> IdentityMap:
         """The mapping from users, tokens and certificates to the ids that the settings give them."""
         return IdentityMap(self.settings.get_section(IdentitySettings).people)
+
+    @cached_property
+    def channel_members(self) -> ChannelMembers:
+        return ChannelMembers()
 
     @cached_property
     def evidence(self) -> EvidenceStore:

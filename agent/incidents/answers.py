@@ -2,25 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
-from functools import reduce
+from functools import partial, reduce
 from typing import Protocol
 
 from pydantic import JsonValue
 
 from interlock.agent.incidents.incident import Incident, IncidentEvent
+from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.interfaces import CallsTools, HasApprovals, HasConversations, HasStore
 from interlock.agent.settings import BUILT_IN_MODEL
-from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
+from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
+from interlock.agent.visibility.places import can_see_sources, list_answer_places
 from interlock.core.authorization import TRIAGE_SURFACE
-from interlock.core.clock import parse_time
+from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import Forbidden
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.store.conversations import Turn
+from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 
 MAX_TURNS = 200
 ANSWER_NOT_STORED_MESSAGE = "The answer of the triage is no longer stored, so nobody can say who may see it."
@@ -58,7 +62,7 @@ def list_turns_since_triage(runtime: IncidentServices, incident: Incident, triag
 def list_standing_findings(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
     """Return the findings that nothing has replaced, oldest first. The newest decides who sees them all."""
     turns = _list_turns(runtime, incident, triaged_by) if incident.brief else []
-    return select_standing_findings(turns, incident.present_events, triaged_by)
+    return select_standing_findings(turns, incident.present_events, triaged_by, incident.hidden_turns)
 
 
 def rewind_incident(runtime: IncidentServices, incident: Incident, at: datetime, triaged_by: str) -> Incident:
@@ -73,12 +77,12 @@ def rewind_incident(runtime: IncidentServices, incident: Incident, at: datetime,
     turns = [
         turn for turn in _list_turns(runtime, incident, triaged_by) if start <= parse_time(turn.at) < end
     ]
-    findings = select_standing_findings(turns, incident.present_events, triaged_by)
+    findings = select_standing_findings(turns, incident.present_events, triaged_by, incident.hidden_turns)
     return replace(incident, brief=join_briefs(findings))
 
 
 def select_standing_findings(
-    turns: Sequence[Turn], events: Sequence[IncidentEvent], triaged_by: str
+    turns: Sequence[Turn], events: Sequence[IncidentEvent], triaged_by: str, hidden_turns: Collection[int]
 ) -> list[Turn]:
     """Return the findings of the recurrence that has these events.
 
@@ -92,6 +96,8 @@ def select_standing_findings(
     }
     findings: list[Turn] = []
     for turn in turns:
+        if turn.number in hidden_turns:
+            continue
         is_added = len(findings) > 1 or turn.number in added_numbers
         if not is_added or turn.answer.get("mode") == BUILT_IN_MODEL:
             findings.clear()
@@ -113,6 +119,7 @@ def _list_turns_since_last_triage(
     runtime: IncidentServices, incident: Incident, triaged_by: str
 ) -> list[Turn]:
     turns = _list_turns(runtime, incident, triaged_by)
+    turns = [turn for turn in turns if turn.number not in incident.hidden_turns]
     triage_positions = [position for position, turn in enumerate(turns) if _is_finding(turn, triaged_by)]
     return turns[triage_positions[-1] :] if triage_positions else []
 
@@ -140,14 +147,33 @@ def restrict_incident_to_reader(
 
     Return None if the reader may not see all the evidence behind its triage answer. If that answer is no
     longer stored, its evidence is unknown. The brief (the answer's short summary) is then hidden from
-    everyone, but the alerts stay visible.
+    everyone, but the alerts stay visible. Somebody outside a private channel keeps the last finding that its
+    words did not shape.
     """
     if not incident.conversation:
         return incident
-    answer = load_triage_answer(runtime, incident, triaged_by)
-    if not answer:
+    findings = [turn for turn in _list_turns(runtime, incident, triaged_by) if _is_finding(turn, triaged_by)]
+    if not findings:
         return _hide_triage_answer(incident)
-    return incident if can_see_answer(runtime, reader, answer) else None
+    if not can_see_sources(runtime, reader, findings[-1].answer):
+        return None
+    hidden_turns = find_hidden_findings(findings, partial(can_all_see_call_results, runtime, [reader]))
+    incident = replace(incident, hidden_turns=hidden_turns)
+    if not (hidden_turns and incident.brief):
+        return incident
+    events = (
+        incident.events or IncidentStore(runtime.store, SystemClock()).get_with_timeline(incident.id).events
+    )
+    standing_findings = list_standing_findings(runtime, replace(incident, events=events), triaged_by)
+    return replace(incident, brief=join_briefs(standing_findings) or PRIVATE_FINDING_TEXT)
+
+
+def find_hidden_findings(
+    findings: Sequence[Turn], can_see: Callable[[Sequence[CallRecord]], bool]
+) -> frozenset[int]:
+    """Return the numbers of the findings whose places `can_see` refuses."""
+    places_by_number = {turn.number: list_answer_places(turn.answer) for turn in findings}
+    return frozenset(number for number, places in places_by_number.items() if places and not can_see(places))
 
 
 def _hide_triage_answer(incident: Incident) -> Incident:

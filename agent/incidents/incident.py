@@ -137,6 +137,8 @@ class Incident:
     firing: int
     alerts: tuple[IncidentAlert, ...] = field(default=())
     events: tuple[IncidentEvent, ...] = field(default=())
+    hidden_turns: frozenset[int] = frozenset()
+    """In one reader's view, the numbers of the findings that rest on words of a channel that they are not in."""
 
     @property
     def alert_count(self) -> int:

@@ -73,11 +73,15 @@ class AlertMapping(StrictModel):
 
 
 class DeclaredAudience(StrictModel):
-    """The group whose view an alert channel shows to all its members."""
+    """The group whose view a channel shows to all its members."""
 
     group: str = Field(min_length=1, description="Triage reads and posts only what this group may read too.")
     allow_public: bool = Field(
         default=False, description="Also apply in a public channel, which the whole workspace can read."
+    )
+    all_posts: bool = Field(
+        default=False,
+        description="Also post the answers, files, cards, verdicts and watches that this group may read.",
     )
 
 
@@ -120,7 +124,7 @@ class AlertsSettings(StrictModel):
     )
     audiences: dict[str, DeclaredAudience] = Field(
         {},
-        description="The audience of each alert channel, by the channel's id. Without one, a finding is posted "
+        description="The audience of any channel, by the channel's id. Without one, a finding is posted "
         "only if every member may see it.",
     )
 
@@ -138,6 +142,15 @@ class AlertsSettings(StrictModel):
         """Return the identity of a triage, limited to the channel's audience if it has one."""
         if audience := self.audiences.get(channel):
             return AudienceBoundPrincipal(
-                self.principal, kind="service", surface=TRIAGE_SURFACE, audience_group=audience.group
+                self.principal,
+                kind="service",
+                surface=TRIAGE_SURFACE,
+                audience_group=audience.group,
+                channel=channel,
             )
-        return Principal(self.principal, kind="service", surface=TRIAGE_SURFACE)
+        return Principal(self.principal, kind="service", surface=TRIAGE_SURFACE, channel=channel)
+
+    def find_group_reader(self, channel: str) -> Principal | None:
+        """Return the reader who stands for the channel's members, if its audience covers all posts."""
+        audience = self.audiences.get(channel)
+        return self.build_triage_principal(channel).audience if audience and audience.all_posts else None

@@ -40,12 +40,14 @@ from interlock.agent.routing.target_cluster import find_alert_cluster
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS, can_all_read_namespace
 from interlock.agent.visibility.call_records import compact_call_records, read_call_records
+from interlock.agent.visibility.places import list_answer_places, omit_place_calls
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.evidence.gaps import capture_gaps, format_unread
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent, Event
+from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 from interlock.core.store.evidence import EvidenceStore
 
 LeaseCheck = Callable[[Connection], bool]
@@ -226,12 +228,15 @@ class IncidentTriage:
     def _ask_triage_question(self, incident: Incident, conversation: str) -> Mapping[str, JsonValue]:
         # The timeline keeps the earlier briefs, and the newest answer decides who sees them.
         earlier_answer = load_triage_answer(self.runtime, incident, self.settings.principal)
+        earlier_calls = compact_call_records(read_call_records(earlier_answer))
+        if not incident.brief:  # A recurrence gets none of the earlier words.
+            earlier_calls = omit_place_calls(earlier_calls)
         question = Question(
             "",
             self.settings.build_triage_principal(incident.channel),
             conversation,
             alert=combine_incident_alerts(incident, self._list_newly_named_alerts(incident)),
-            source_calls=tuple(compact_call_records(read_call_records(earlier_answer))),
+            source_calls=tuple(earlier_calls),
             recurred_at=incident.recurred_at,
             earlier_ended_at=incident.earlier_ended_at,
             is_automatic=True,
@@ -283,6 +288,9 @@ class IncidentTriage:
                 replace(incident, brief=brief, namespaces=namespaces)
             )
         new_names = [alert.title for alert in self._list_newly_named_alerts(incident)]
+        triaged_incident = replace(incident, conversation=incident.thread_conversation)
+        stored_answer = load_triage_answer(self.runtime, triaged_incident, self.settings.principal)
+        finding_text = PRIVATE_FINDING_TEXT if list_answer_places(stored_answer) else brief
         with self.incidents.lock_alerts() as connection:
             if not holds_lease(connection):
                 raise LeaseLost(f"another process triages {incident.id}")
@@ -299,7 +307,7 @@ class IncidentTriage:
                 namespaces=[*dict.fromkeys([*namespaces, *current_namespaces])],
             )
             self.incidents.add_timeline_event(
-                connection, incident.id, "triaged", brief, self.settings.principal
+                connection, incident.id, "triaged", finding_text, self.settings.principal
             )
             if new_names or kept_brief:
                 event_text = f"Also firing: {format_alert_names(new_names)}." if new_names else _WORSENED_TEXT

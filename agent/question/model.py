@@ -18,7 +18,6 @@ from pydantic import Field, JsonValue
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.question.quotes import Quote
-from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
@@ -100,6 +99,10 @@ class Question:
     """Whether Interlock asks it with the principal's rights, and nobody has just written it."""
     has_request_scope: bool = True
     """False if the user's token lacks the scope `request`. The answer can then only offer a change."""
+    group_reader: Principal | None = None
+    """The group whose view the channel shows. The question continues only what that group may read."""
+    on_read: Callable[[Sequence[CallRecord]], None] | None = None
+    """Gets the calls behind each result, before the model does."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:
@@ -132,6 +135,10 @@ class StoredQuestion(StrictModel):
     """Whether `text` holds the asker's own words, and not a question that Interlock asked in their name."""
     is_public: bool = False
     channel: str = Field(default="", exclude_if=lambda channel: not channel)
+    is_for_members: bool = Field(default=False, exclude_if=lambda flag: not flag)
+    """Whether the answer's call records restrict it to the members of `channel`."""
+    is_rewritten: bool = Field(default=False, exclude_if=lambda flag: not flag)
+    """Whether the asker has edited or deleted the message since its answer."""
     unrelated_turns: dict[str, list[int]] = Field(default_factory=dict)
     """By the index of an offer, a turn of each colleague who is not its requester."""
     wanted_offers: list[int] = Field(default_factory=list)
@@ -146,13 +153,6 @@ def read_stored_question(turn: Turn) -> StoredQuestion:
         return StoredQuestion.model_validate(turn.question_fields)
     text, alert = parse_question_prompt(turn.question)
     return StoredQuestion(text=text, alert=alert, cluster=split_cluster_marker(turn.question)[1])
-
-
-def is_triage_context(question: Question, turn: Turn) -> bool:
-    """Return whether a turn is of the present recurrence, and not from a direct message that continues the thread."""
-    if question.recurred_at and parse_time(turn.at) < question.recurred_at:
-        return False
-    return read_stored_question(turn).channel in ("", question.channel)
 
 
 def format_question_prompt(text: str, alert: Mapping[str, JsonValue] | None, cluster: str = "") -> str:

@@ -35,8 +35,10 @@ class ConversationSource(Source):
         return None if call.tool == CHAT_TOOL else super().build_authorization_request(call)
 
     def can_see_call_results(self, reader: Principal, calls: Sequence[CallRecord]) -> bool:
-        """Always return True, because anyone who sees the answer also sees the question."""
-        return True
+        """Return whether the reader gets the words of the channels in which these calls were asked for."""
+        from interlock.agent.visibility.places import is_in_places
+
+        return all(is_in_places(self.runtime, reader, call) for call in calls)
 
 
 SOURCE = ConversationSource

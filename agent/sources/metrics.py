@@ -144,7 +144,10 @@ class MetricsSource(Source):
                 }
         return all(
             self._can_reread_store(
-                reader, store_label, [read for read in reads if read.source == store_label]
+                reader,
+                store_label,
+                [read for read in reads if read.source == store_label],
+                has_unknown_reads=any(call.reads is None for call in calls),
             )
             for store_label in {read.source for read in reads}
         )
@@ -177,17 +180,21 @@ class MetricsSource(Source):
         alertmanagers = self.find_backend(Alertmanagers) or Alertmanagers(empty_settings, {})
         return stores.seen_by(runtime.policy, user), alertmanagers.seen_by(runtime.policy, user)
 
-    def _can_reread_store(self, reader: Principal, store_label: str, reads: Sequence[SourceRead]) -> bool:
+    def _can_reread_store(
+        self, reader: Principal, store_label: str, reads: Sequence[SourceRead], *, has_unknown_reads: bool
+    ) -> bool:
         name = store_label.removeprefix(self.prefix)
         stores, alertmanagers = self._get_stores_visible_to_user(reader)
-        if name not in stores.names:
-            return name in alertmanagers.names and not alertmanagers.has_restricted_alerts(name)
-        # A store and an Alertmanager can have the same name, and an alert can then come from either.
         label_sets = [
             json.loads(read.detail.removeprefix(LABELS_DETAIL_PREFIX))
             for read in reads
             if read.detail.startswith(LABELS_DETAIL_PREFIX)
         ]
+        if name not in stores.names:
+            if has_unknown_reads:
+                return name in alertmanagers.names and not alertmanagers.has_restricted_alerts(name)
+            return alertmanagers.can_see_alerts(name, label_sets)
+        # A store and an Alertmanager can have the same name, and an alert can then come from either.
         if (
             label_sets
             and name in alertmanagers.configured

@@ -10,8 +10,7 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import ColumnElement, exists
 
-from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
-from interlock.core.store.tables import share, thread, turn
+from interlock.core.store.tables import share, turn
 
 if TYPE_CHECKING:
     from interlock.agent.question.model import Question
@@ -32,10 +31,7 @@ def build_answer_condition(question: Question) -> ColumnElement[bool]:
     """Select the turns that everybody who gets the question's answer may open."""
     if not (question.shared or question.channel):
         return build_reader_condition(question.principal)
-    if question.conversation.startswith(INCIDENT_CONVERSATION_PREFIX):  # its page is read outside the channel
+    if question.principal.kind != "person":  # Private words would hide a finding from the incident's readers.
         return IS_OPEN_TO_ALL
     is_same_channel: ColumnElement[bool] = turn.c.question_fields["channel"].as_string() == question.channel
-    continues_elsewhere = exists().where(
-        thread.c.conversation == question.conversation, thread.c.channel != question.channel
-    )
-    return IS_OPEN_TO_ALL | (is_same_channel & ~continues_elsewhere)
+    return IS_OPEN_TO_ALL | is_same_channel

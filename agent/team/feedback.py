@@ -21,6 +21,7 @@ from interlock.agent.interfaces import HasConversations, HasStore
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.team.settings import TeamSettings
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
+from interlock.agent.visibility.places import can_see_sources
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView
@@ -204,7 +205,7 @@ class FeedbackClient:
             or turn.number <= get_last_shared_turn(runtime.store, turn.conversation)
             or surface == "slack"  # The rated Slack message stays visible in its channel.
         )
-        return is_shared_with_reader and can_see_answer(runtime, reader, turn.answer)
+        return is_shared_with_reader and can_see_sources(runtime, reader, turn.answer)
 
 
 def format_turn_question(turn: Turn) -> str:

@@ -20,6 +20,7 @@ from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.answers import (
     MAX_TURNS,
     IncidentServices,
+    find_hidden_findings,
     join_briefs,
     select_standing_findings,
 )
@@ -50,6 +51,7 @@ from interlock.core.identity.display_names import load_display_names
 from interlock.core.policy import AuthzRequest
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
+from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 from interlock.core.text.excerpts import shorten_middle
 
 if TYPE_CHECKING:
@@ -162,8 +164,11 @@ class IncidentMemory:
             if needs_readers and not (findings and self._admit_turn(occurrence, findings[-1])):
                 occurrence.fix = ""  # as on the incident's page, the last triage decides who sees it
             events = [event for event in incident.events if start <= event.at < end]
-            standing_findings = select_standing_findings(triages, events, self._triaged_by)
-            if not triages or self._add_cause(occurrence, standing_findings):
+            hidden_turns = find_hidden_findings(triages, lambda calls: self._is_usable(calls, Origins()))
+            if hidden_turns:
+                occurrence.corrections.append(PRIVATE_FINDING_TEXT)
+            standing_findings = select_standing_findings(triages, events, self._triaged_by, hidden_turns)
+            if not triages or (standing_findings and self._add_cause(occurrence, standing_findings)):
                 self._add_changes(
                     occurrence, [change for change in changes if start <= change.requested_at < end]
                 )
@@ -259,15 +264,18 @@ class IncidentMemory:
     def _admit(self, occurrence: Occurrence, calls: Sequence[CallRecord], origins: Origins) -> bool:
         """Return whether a part with these sources may be used. If so, the occurrence inherits them."""
         calls = compact_call_records(calls)
-        sources = repr(calls), origins
-        if sources not in self._is_usable_by_sources:
-            is_visible = can_all_see_call_results(self._runtime, [self._reader], calls)
-            self._is_usable_by_sources[sources] = is_visible and self._can_use(calls, origins)
-        if not self._is_usable_by_sources[sources]:
+        if not self._is_usable(calls, origins):
             return False
         occurrence.calls += [replace(call, ref="") for call in calls]
         occurrence.origins |= origins
         return True
+
+    def _is_usable(self, calls: Sequence[CallRecord], origins: Origins) -> bool:
+        sources = repr(calls), origins
+        if sources not in self._is_usable_by_sources:
+            is_visible = can_all_see_call_results(self._runtime, [self._reader], calls)
+            self._is_usable_by_sources[sources] = is_visible and self._can_use(calls, origins)
+        return self._is_usable_by_sources[sources]
 
 
 def _format_card_args(change: Change) -> str:

@@ -26,6 +26,7 @@ from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.memory import IncidentMemory, MemoryServices
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
+from interlock.agent.visibility.places import list_answer_places
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import report_nested_calls
@@ -118,13 +119,10 @@ class PastIncidents(Tool[PastIncidentsArgs]):
             matching_incidents[:MAX_INCIDENTS_SHOWN],
             self._client.settings.principal,
         )
-        self._origins.add_turn_origins(
-            [
-                turn
-                for incident in top_incidents
-                if (turn := load_triage_turn(self._runtime, incident, triage_principal))
-            ]
-        )
+        for incident in top_incidents:
+            if turn := load_triage_turn(self._runtime, incident, triage_principal):
+                self._origins.add_turn_origins([turn])
+                report_nested_calls(list_answer_places(turn.answer))
         lines = [
             _format_incident_line(self._remove_spoken_findings(incident), self._recall_fix(incident))
             for incident in top_incidents
@@ -173,6 +171,7 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         if not (newest_turn and self._find_uncounted_authors([newest_turn])):  # it has all earlier authors
             return incident
         stored_incident = self._client.incidents.get_with_timeline(incident.id)
+        stored_incident = replace(stored_incident, hidden_turns=incident.hidden_turns)
         findings = list_standing_findings(self._runtime, stored_incident, triaged_by)
         kept_findings = [turn for turn in findings if not self._find_uncounted_authors([turn])]
         return replace(incident, brief=append_brief(join_briefs(kept_findings), LEFT_OUT_TEXT))

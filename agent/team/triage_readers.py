@@ -8,6 +8,7 @@ from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL, SEARCH_TOOL
 from interlock.agent.question.model import Question
 from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
+from interlock.agent.visibility.places import select_place_calls
 from interlock.agent.visibility.restricted_text import can_all_askers_see
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.evidence.provenance import CLUSTER_PREFIX, CallRecord
@@ -20,7 +21,11 @@ def keeps_triage_readers(
     runtime: VisibilityServices, question: Question, calls: Sequence[CallRecord]
 ) -> bool:
     """Return whether a question may use what its principal can see. A declared audience is part of that principal."""
-    if question.principal.surface != TRIAGE_SURFACE or question.principal.audience:
+    if question.principal.surface != TRIAGE_SURFACE:
+        return True
+    if select_place_calls(calls):
+        return False
+    if question.principal.audience:
         return True
     alerts = (question.alert, *question.alert.members) if question.alert else ()
     namespaces = {alert.label("namespace") for alert in alerts}

@@ -16,6 +16,7 @@ from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.copied_text import Passage, iter_copied_terms
+from interlock.agent.visibility.places import omit_place_calls
 from interlock.core.drafts.model import Draft
 from interlock.core.errors import PolicyDenied
 from interlock.core.evidence.provenance import CallRecord
@@ -140,7 +141,8 @@ class TurnDrafts(DraftConversation):
         for turn in self._previous_turns:
             answer = parse_stored_answer(turn.answer)
             draft_lines = answer.draft.iter_lines() if answer.draft else ()
-            yield Passage("\n".join([answer.answer, *draft_lines]), read_call_records(turn.answer))
+            calls = omit_place_calls(read_call_records(turn.answer))  # People may publish their own words.
+            yield Passage("\n".join([answer.answer, *draft_lines]), calls)
 
 
 def _iter_origins(calls: Sequence[CallRecord], source: KnowledgeSource) -> Iterator[str]:

@@ -16,6 +16,7 @@ from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.agent.visibility.call_records import add_call_records
+from interlock.agent.visibility.places import select_place_calls
 from interlock.core.errors import StoreFailed
 from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.store.conversations import Turn
@@ -48,7 +49,8 @@ def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
     """Build the turn to store, including its call records and data origins."""
     evidence = (evidence_entry for _, evidence_entry in turn.evidence.list_with_display_ids())
     uncited_calls = [*turn.uncited_calls, *turn.tool_runner.failed_calls]
-    if _holds_unchecked_text(turn, answer):
+    is_group_post = turn.question.group_reader and turn.mode != BUILT_IN_MODEL
+    if is_group_post or _holds_unchecked_text(turn, answer):
         for focused_evidence in turn.list_focused_evidence():
             uncited_calls += focused_evidence.list_call_records()
     answer_json = answer.model_dump(mode="json")
@@ -107,6 +109,8 @@ def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:
     clusters = {finding.cluster for finding in findings}
     cluster = clusters.pop() if len(clusters) == 1 else turn.single_cluster
     text = turn.runtime.redactor.clean_text(turn.question.text)
+    asker = turn.question.principal
+    has_place = bool(asker.channel and select_place_calls(turn.question.source_calls))
     return StoredQuestion(
         text=text if text.strip() else ALERT_QUESTION,
         alert=turn.alert,
@@ -115,6 +119,7 @@ def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:
         is_typed=turn.question.can_request_changes,
         is_public=turn.question.is_public,
         channel=turn.question.channel,
+        is_for_members=has_place and asker.kind == "person",
         unrelated_turns=turn.unrelated_turns,
         wanted_offers=turn.wanted_offers,
     )

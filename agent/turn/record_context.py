@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from interlock.agent.answers.markers import wrap_in_evidence_markers
@@ -14,6 +15,7 @@ from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.question.quotes import ChatRead
 from interlock.agent.turn.own_records import build_change_record, can_send_to_models
 from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.visibility.changes import can_all_read_namespaces
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names
@@ -60,6 +62,9 @@ def _select_changes(turn: ActiveTurn, changes: Sequence[Change]) -> list[Change]
     allowed_changes = [
         change for change in changes if can_send_to_models(turn, build_change_record(change).origins)
     ]
+    if group_reader := turn.question.group_reader:
+        can_group_read = partial(can_all_read_namespaces, turn.runtime, [group_reader])
+        allowed_changes = list(filter(can_group_read, allowed_changes))
     allowed_changes.sort(key=lambda change: not (change.is_open or change.awaits_review))
     selected_changes = allowed_changes[:_MAX_CHANGES]
     if omitted_count := len(changes) - len(selected_changes):

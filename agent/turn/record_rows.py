@@ -22,6 +22,7 @@ from interlock.agent.turn.own_records import build_change_record, describe_reque
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.visibility.named_readers import build_readers_call, is_operator
+from interlock.agent.visibility.places import build_place_call
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import NotServed
 from interlock.core.evidence.gaps import report_gap
@@ -137,7 +138,8 @@ class RecordView:
         return RecordRow(record.at, cells, calls, record.origins, author_ids=author_ids)
 
     def iter_threads(self) -> Iterator[RecordRow]:
-        query = select(_TURN.id, IS_OPEN_TO_ALL).where(self.can_open, *self._list_time_conditions())
+        can_open = self.can_open | _TURN.question_fields["is_for_members"].as_boolean()
+        query = select(_TURN.id, IS_OPEN_TO_ALL).where(can_open, *self._list_time_conditions())
         if conversations := self.scan.values.get("conversation"):
             query = query.where(_TURN.conversation.in_(conversations))
         with self.runtime.store.read() as connection:
@@ -209,6 +211,9 @@ class RecordView:
     @cached_property
     def _readers_call(self) -> CallRecord:
         """Keeps a private conversation with the people who may open it here and now."""
+        asker = self.readers[0]
+        if asker.channel:
+            return build_place_call(self.runtime, asker.channel, asker.id)
         return build_readers_call(self.runtime, self.readers)
 
     def _list_time_conditions(self) -> list[ColumnElement[bool]]:

@@ -29,10 +29,10 @@ from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.provenance import CLUSTER_PREFIX, CallRecord, report_nested_calls
 from interlock.core.identity import Principal
+from interlock.core.messaging.channel_members import is_direct_channel
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.egress import Origins
 from interlock.core.redaction.marker_numbers import remove_counted_numbers
-from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.tools.sql.advice import mark_as_advice
 from interlock.tools.sql.batches import RowWriter
 from interlock.tools.sql.messages import TIME, TIME_COLUMN, Scan, TableSchema
@@ -44,9 +44,6 @@ _ID_COLUMNS = ("id", "conversation", "cluster")
 """Only these are compared before the redaction."""
 _SPOKEN_COLUMNS = frozenset({"question", "brief", "answer", "cause", "request", "details"})
 _NO_CHANGES_NOTE = "These are colleagues' words, so this answer can neither request nor offer a change."
-_PRIVATE_THREADS_GAP = (
-    "private threads, even this channel's (an incident has readers elsewhere; ask outside its thread)"
-)
 _AUTHORS_NOTE = mark_as_advice(
     "The people behind these rows now count as requesters here. Request a change in a new conversation."
 )
@@ -98,7 +95,7 @@ class RecordTable:
     def _read_rows(self, scan: Scan, writer: RowWriter) -> Coverage:
         can_open = build_reader_condition(self._asker)
         question = self._turn.question if self._turn else None
-        if question and not question.channel.startswith("D"):  # Slack's direct messages
+        if question and not is_direct_channel(question.channel):
             can_open = build_answer_condition(question)
         view = RecordView(self._runtime, self._readers, scan, can_open, self._can_use)
         rows = list(islice(self._select_rows(self._kind.iter_rows(view), scan), self._kind.max_rows + 1))
@@ -122,10 +119,6 @@ class RecordTable:
         """The readers' rights are the table's scope, and no gap."""
         if len(self._readers) > 1 or self._asker.surface == TRIAGE_SURFACE:
             notes.append(mark_as_advice("Only rows that everybody in this channel may see."))
-        if self._turn and self._name == "threads":
-            question = self._turn.question
-            if question.conversation.startswith(INCIDENT_CONVERSATION_PREFIX) and not question.is_public:
-                report_gap("records", "restricted", _PRIVATE_THREADS_GAP)
         scope = "only those that you may see and that retention has kept"
         if self._kind.omissions and is_empty:
             notes.append(self._kind.omissions)

@@ -67,6 +67,9 @@ class RequesterCounter:
             is_by_person = read_stored_question(turn).is_typed and not is_service_id(turn.principal)
             if is_by_person and list_asker_ids(turn).isdisjoint(self.requester.contributors):
                 turns_by_person.setdefault(turn.principal, turn)
+        for turn in self.turn.previous_turns:
+            if read_stored_question(turn).is_rewritten:  # Nobody can judge the lost words, so they count.
+                turns_by_person.pop(turn.principal, None)
         return list(turns_by_person.values())
 
     @property

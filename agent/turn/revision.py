@@ -1,7 +1,7 @@
 """Lets a later answer replace the finding of its conversation. The model judges whether the cause is another.
 
 An incident has readers outside its thread. So it takes only an answer that its own triage could have given, and that
-its whole channel sees. An answer can repeat what people wrote, so they must have written in a public channel.
+its whole channel sees. A revision in a private channel is only for its members.
 """
 
 from __future__ import annotations
@@ -15,15 +15,16 @@ from interlock.agent.incidents.answers import join_briefs, list_standing_finding
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.question.model import read_stored_question
 from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import can_see_answer
+from interlock.agent.visibility.places import list_answer_places
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.store.conversations import Turn
+from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 
 KEPT_FINDING_NOTICE = (
     "the incident keeps its earlier finding: this answer is unverified, or not for all its readers"
@@ -49,8 +50,10 @@ def revise_incident(turn: ActiveTurn, answer: Answer) -> None:
         return
     incidents = IncidentStore(turn.runtime.store, SystemClock())
     triaged_by = turn.runtime.settings.get_section(AlertsSettings).principal
-    brief = join_briefs(list_standing_findings(turn.runtime, incident, triaged_by))
-    event_text = f"Revised: {answer.brief}"
+    findings = list_standing_findings(turn.runtime, incident, triaged_by)
+    brief = join_briefs(findings)
+    is_private = any(list_answer_places(finding.answer) for finding in findings)
+    event_text = PRIVATE_FINDING_TEXT if is_private else f"Revised: {answer.brief}"
     with incidents.store.write() as connection:
         incidents.update_fields(connection, incident.id, brief=brief)
         incidents.add_timeline_event(
@@ -71,17 +74,13 @@ def _can_publish(turn: ActiveTurn, incident: Incident, stored_turn: Turn) -> boo
     # The timeline keeps the earlier brief. The answer inherits that one's readers only if it has seen it.
     if load_triage_turn(runtime, incident, triage_principal.id) not in turn.previous_turns:
         return False
-    questions = [read_stored_question(asked) for asked in (*turn.previous_turns, stored_turn)]
-    has_private_part = any(
-        question.is_typed and not (question.alert or question.is_public) for question in questions
-    )
     citations = JsonView(stored_turn.answer).get_children("evidence")
     cites_chat = any(
         citation.get_text("tool") == CHAT_TOOL and locator.get_text("system") != "changes"
         for citation in citations
         for locator in citation.get_children("locators")
     )
-    if has_private_part or cites_chat:
+    if cites_chat:
         return False
     readers = [triage_principal, *turn.question.list_audience()]
     return all(can_see_answer(runtime, reader, stored_turn.answer) for reader in readers)

@@ -318,6 +318,8 @@ class ActiveTurn:
     def _record_evidence(self, evidence: Evidence) -> None:
         self.origin_tracker.add_evidence_origins(evidence)
         self.evidence.add(evidence)
+        if self.question.on_read:
+            self.question.on_read(evidence.list_call_records())
 
     def forget_old_objects(self) -> None:
         """Let the next calls read the clusters anew, if the question's snapshots are older than `MAX_FRESH_AGE`."""

@@ -137,6 +137,11 @@ def add_call_records(
     return {**answer, CALL_RECORDS_FIELD: unique_records} if unique_records else answer
 
 
+def append_call_record(answer: dict[str, JsonValue], call: CallRecord) -> dict[str, JsonValue]:
+    records = [dict(record.raw) for record in JsonView(answer).get_children(CALL_RECORDS_FIELD)]
+    return {**answer, CALL_RECORDS_FIELD: [*records, _RECORD_ADAPTER.dump_python(call, mode="json")]}
+
+
 def _add_fingerprints(call: CallRecord, sources: Sequence[SourceInterface]) -> CallRecord:
     """A call of an earlier answer or note keeps the fingerprints of its own time."""
     if call.fingerprints is not None:

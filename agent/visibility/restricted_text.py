@@ -8,6 +8,7 @@ from pydantic import ValidationError
 
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
 from interlock.agent.visibility.call_records import add_call_records, read_call_records
+from interlock.agent.visibility.places import admit_outsiders
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.clusters.settings import ClustersSettings
@@ -25,6 +26,8 @@ _ASKER_WITHOUT_GROUPS = Principal("text:reader", surface=TRIAGE_SURFACE)
 def restrict_text(
     runtime: VisibilityServices, text: str, asker: Principal, calls: Sequence[CallRecord]
 ) -> RestrictedText:
+    """A request is meant for approvers, who need not be in the channel in which it was made."""
+    calls = list(map(admit_outsiders, calls))
     stored_calls = add_call_records({}, (), calls, ObjectNames(), runtime.sources)
     records = tuple(dict(record.raw) for record in JsonView(stored_calls).get_children(CALL_RECORDS_FIELD))
     return RestrictedText(text, asker.id, records, is_for_all_askers=can_all_askers_see(runtime, calls))

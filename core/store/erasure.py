@@ -24,6 +24,8 @@ from interlock.core.store.tables import (
     thread,
 )
 
+PRIVATE_FINDING_TEXT = "A later finding is only for the members of the incident's channel."
+"""Stands for that finding in the timeline, which outlives the turn that says who may read it."""
 _NAME_SEPARATOR = ", "
 """The separator between the names of several people in one column."""
 
@@ -99,6 +101,11 @@ def _erase_person_from_incidents(connection: Connection, principal_ids: Collecti
         )
 
     principal_column = incident_event.c.principal
+    revised_ids = select(incident_event.c.incident).where(
+        principal_column.in_(principal_ids), incident_event.c.text == PRIVATE_FINDING_TEXT
+    )
+    has_revised_brief = incident.c.id.in_(revised_ids) & (incident.c.brief != "")
+    connection.execute(update(incident).where(has_revised_brief).values(brief=PRIVATE_FINDING_TEXT))
     event_mentions_person = or_(
         *(principal_column.contains(principal_id, autoescape=True) for principal_id in principal_ids)
     )

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
-from functools import wraps
+from functools import partial, wraps
 from pathlib import Path
 from typing import TYPE_CHECKING, ParamSpec, TypeVar
 
@@ -295,7 +295,18 @@ def open_cli_runtime(
             environment=os.environ,
         ) as runtime,
     ):
+        runtime.channel_members.has_member = partial(_check_first_membership, runtime)
         yield runtime
+
+
+def _check_first_membership(runtime: Runtime, channel: str, person_id: str) -> bool:
+    """Load Slack's client only when a command meets the words of a private channel."""
+    if not runtime.settings.get_raw_value("slack"):
+        return False
+    from interlock.surfaces.slack.audience import ChannelAudience
+
+    runtime.channel_members.has_member = ChannelAudience(runtime).has_member
+    return runtime.channel_members.has_member(channel, person_id)
 
 
 @contextmanager

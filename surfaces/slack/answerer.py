@@ -18,23 +18,24 @@ from pydantic import JsonValue
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, parse_stored_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
 from interlock.agent.incidents.question_context import add_incident_context
-from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.discussion import ChannelContent
+from interlock.agent.question.edits import DELETED_TEXT, replace_question_text
 from interlock.agent.question.model import Question
 from interlock.agent.question.quotes import DEFAULT_QUESTION
 from interlock.agent.question.watches import Subscriber
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_all_see_answer
+from interlock.agent.visibility.audience import can_all_see_answer, can_all_see_call_results
+from interlock.agent.visibility.call_records import build_namespace_call
+from interlock.agent.visibility.places import bind_to_channel, build_place_call, list_answer_places
 from interlock.agent.watches.store import WatchStore
+from interlock.core.authorization import EVERY_NAMESPACE, AuthzRequest, authorize
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
-from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
-from interlock.core.messaging.events import Event
 from interlock.core.messaging.inbox import Delivery
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.messaging.work_queue import MeasureQuestion
@@ -44,7 +45,6 @@ from interlock.surfaces.answers import format_answer_notices, split_brief_into_l
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import (
     Button,
-    build_footnote_block,
     build_text_message,
     insert_answer_parts,
     insert_before_buttons,
@@ -53,7 +53,13 @@ from interlock.surfaces.slack.blocks import (
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.charts import build_chart_blocks
 from interlock.surfaces.slack.content import Piece, parse_message_time
-from interlock.surfaces.slack.deliveries import APP_MESSAGE_KIND, STOP_KIND, VIA_ALERT, VIA_REPLY
+from interlock.surfaces.slack.deliveries import (
+    APP_MESSAGE_KIND,
+    REWRITE_KIND,
+    STOP_KIND,
+    VIA_ALERT,
+    VIA_REPLY,
+)
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.drafts import build_model_answer_message
@@ -75,7 +81,6 @@ from interlock.surfaces.slack.thread_reader import ThreadReader
 ANSWERED_PRIVATELY_MESSAGE = (
     "The answer went to {name} alone: not everybody in this channel may see what it rests on."
 )
-PRIVATE_ANSWER_NOTE = "Not everybody in the channel may see this."
 EMPTY_QUESTION_MESSAGE = "Ask me what is wrong, for example: why does checkout fail?"
 NOTHING_TO_STOP_MESSAGE = "No question of yours is running here."
 MOVED_TO_DM_MESSAGE = "I cannot look at the conversation in which you asked, so I answer here."
@@ -158,6 +163,8 @@ class Answerer:
         question = ThreadQuestion.from_delivery(delivery)
         if question.via == VIA_ALERT:
             self._triage_alert_post(question)
+        elif delivery.kind == REWRITE_KIND:
+            self._rewrite_question(question, JsonView(delivery.body))
         elif delivery.kind == APP_MESSAGE_KIND:
             self._refuse_app_message(question, str(delivery.body["bot_id"]))
         elif delivery.body.get("edits") and delivery.kind != STOP_KIND:
@@ -177,6 +184,23 @@ class Answerer:
                 hint="write it in Slack itself",
             )
             self._audit_and_send_refusal(message, denial)
+
+    def _rewrite_question(self, message: ThreadQuestion, body: JsonView) -> None:
+        if not (conversation := self._threads.find_conversation_id(message.thread)):
+            return
+        author_id = self._people.get_slack_alias(message.user)
+        turn_count = replace_question_text(
+            self._runtime.store,
+            conversation,
+            key=body.get_text("question_key"),
+            author_id=author_id,
+            old_text=message.text,
+            new_text=body.get_text("new_text") or DELETED_TEXT,
+        )
+        if turn_count:
+            self._runtime.audit.note(
+                "question.rewritten", {"principal": author_id, "conversation": conversation}
+            )
 
     def _answer_edit(self, delivery: Delivery, edit: ThreadQuestion) -> None:
         if self._interruptions.queue_added_mention(delivery) or not self._should_answer_edit(edit):
@@ -220,7 +244,7 @@ class Answerer:
             )
         if question.via == VIA_REPLY and not self._threads.find_conversation_id(question.thread):
             return  # nobody has asked the bot anything in this thread
-        if not (admission := self.admit_question(question)):
+        if not (admission := self.admit_question(question, is_stop=is_stop)):
             ThreadProgress(self._poster, question.thread, question.key).delete_status_message()
             return
         question, person = admission
@@ -233,17 +257,29 @@ class Answerer:
         else:
             self._send_ephemeral_reply(question, EMPTY_QUESTION_MESSAGE)
 
-    def admit_question(self, question: ThreadQuestion) -> tuple[ThreadQuestion, SlackPerson] | None:
+    def admit_question(
+        self, question: ThreadQuestion, *, is_stop: bool = False
+    ) -> tuple[ThreadQuestion, SlackPerson] | None:
         """Return the question with the thread for its answer, and its asker. Return None if it gets no answer."""
         if self._poster.find_posted_message(f"{question.key}:{VIA_REPLY}:answer"):
             return None  # this reply was already answered, and was then edited to mention the bot
         try:
             person = self._people.resolve_person(question.user)
+            if not is_stop:
+                self._require_right_to_ask(person.principal)
             return self._resolve_answer_thread(question, person), person
         except PolicyDenied as denial:
             if not question.is_plain_reply:
                 self._audit_and_send_refusal(question, denial)
             return None
+
+    def _require_right_to_ask(self, asker: Principal) -> None:
+        """`policy.access` lets everybody who may ask anything send a bare question to a model."""
+        request = AuthzRequest("model", "*", act="send", kind="Provider")
+        decision = authorize(self._runtime.policy, asker, request)
+        if not decision.allowed and decision.rule == "access.ask":
+            hint = "ask whoever runs me to add you to a group of policy.access, then sign in again"
+            raise PolicyDenied("you are in no group that may ask me", rule=decision.rule, hint=hint)
 
     def audit_refusal(self, question: ThreadQuestion, rule: str) -> None:
         principal_id = self._people.get_slack_alias(question.user)
@@ -378,7 +414,6 @@ class Answerer:
             question,
             self._alerts.build_triage_principal(channel),
             self._threads.get_or_create_conversation(question.thread),
-            lambda _: None,
         )
         if reason := self._alerts.explain_hidden_triage(channel, turn.answer):
             content = build_text_message(f"{RESTRICTED_TRIAGE_MESSAGE}\n{reason}", bold=False)
@@ -400,19 +435,11 @@ class Answerer:
             if turn is None:
                 is_aside = partial(self._is_aside, person)
                 with self._interruptions.stop_on_later_message(delivery, thread, is_aside):
-                    turn = self._run_question(
-                        question, person.principal, conversation, progress.update_status_message, person.ids
-                    )
+                    turn = self._run_question(question, person.principal, conversation, progress, person.ids)
         except StoreFailed:
             raise
         except InterlockError as error:
-            error_text = "\n".join(part for part in (error.message, error.hint) if part)
-            error_text = load_display_names(self._runtime.store, self._runtime.people).replace_ids(error_text)
-            self._poster.post_content_once(
-                thread,
-                build_text_message(truncate_to_summary(error_text.split("\n"))),
-                key=f"{question.key}:answer",
-            )
+            self._post_error(question, thread, error)
         else:
             is_summary = turn.conversation != conversation
             # Only in a single thread is no other question of the conversation running.
@@ -453,15 +480,17 @@ class Answerer:
         thread_question: ThreadQuestion,
         requester: Principal,
         conversation: str,
-        on_event: Callable[[Event], None],
+        progress: ThreadProgress | None = None,
         asker_ids: Iterable[str] = (),
     ) -> Turn:
         """Run the question through the agent, with the thread as context, and return the resulting turn."""
         thread = thread_question.thread
+        requester = bind_to_channel(requester, thread.channel)
+        is_public = thread_question.via != "direct" and self._channels.was_public_channel(thread.channel)
+        place_calls = () if is_public else (build_place_call(self._runtime, thread.channel, requester.id),)
+        group_reader = self._channels.find_group_reader(thread.channel)
         requester_ids = self._threads.list_speakers(conversation) if self._can_bystanders_approve() else None
-        linked_pieces, linked_conversations = self._read_linked_threads(
-            thread_question, requester, conversation
-        )
+        linked_pieces, linked_conversations = self._read_linked_threads(thread_question, requester)
         thread_context = self._reader.read_question_context(
             (*thread_question.attached, *linked_pieces),
             thread,
@@ -488,7 +517,10 @@ class Answerer:
             namespace=channel_defaults.namespace,
             sources=channel_defaults.sources,
             fed_by=tuple(asker_ids),
-            is_public=thread_question.via != "direct" and self._channels.was_public_channel(thread.channel),
+            is_public=is_public,
+            source_calls=place_calls,
+            group_reader=group_reader,
+            on_read=partial(self._freeze_hidden_progress, progress, group_reader),
             shared=True,
             typed_values=thread_question.typed_values,
             key=thread_question.key,
@@ -503,14 +535,21 @@ class Answerer:
         with self._measure_question("triage" if thread_question.via == VIA_ALERT else "ask"):
             for event in self._runtime.ask(question):
                 raise_if_stopped()
-                on_event(event)
+                if progress:
+                    progress.update_status_message(event)
                 answer = event.answer if event.type == "answer" else answer
         return self._runtime.conversations.find_turn_by_delivery_key(thread_question.key) or Turn(
             conversation, thread_question.text, dict(answer)
         )
 
+    def _freeze_hidden_progress(
+        self, progress: ThreadProgress | None, group_reader: Principal | None, calls: Sequence[CallRecord]
+    ) -> None:
+        if progress and group_reader and not can_all_see_call_results(self._runtime, [group_reader], calls):
+            progress.is_frozen = True
+
     def _read_linked_threads(
-        self, question: ThreadQuestion, requester: Principal, conversation: str
+        self, question: ThreadQuestion, requester: Principal
     ) -> tuple[list[Piece], tuple[str, ...]]:
         """Return the messages and conversations of the threads that the asker's own text links to."""
         links = [piece.text for piece in question.attached if piece.source == "link"]
@@ -524,7 +563,7 @@ class Answerer:
                 pieces.append(
                     Piece(source="a linked thread", unread=f"I read {MAX_LINKED_THREADS} a question")
                 )
-            elif self._can_quote_thread(thread, question.thread, requester, conversation):
+            elif self._channels.can_quote_channel(thread.channel, question.thread.channel, requester):
                 pieces += self._reader.read_linked_thread(thread)
                 conversations.append(self._threads.find_conversation_id(thread))
             else:
@@ -532,19 +571,6 @@ class Answerer:
                     Piece(source="a linked thread", unread="not everybody here is known to have access")
                 )
         return pieces, tuple(filter(None, conversations))
-
-    def _can_quote_thread(
-        self, source: Thread, destination: Thread, requester: Principal, conversation: str
-    ) -> bool:
-        """A direct message can continue a channel's conversation, and an incident's page is read outside Slack."""
-        first_thread = self._threads.find_conversation_thread(conversation) or destination
-        channels = {destination.channel, first_thread.channel}
-        if not all(
-            self._channels.can_quote_channel(source.channel, channel, requester) for channel in channels
-        ):
-            return False
-        incident_id = IncidentStore(self._runtime.store, SystemClock()).find_id_by_conversation(conversation)
-        return not incident_id or self._channels.is_public_channel(source.channel)
 
     def _list_audience(self, question: ThreadQuestion) -> list[Principal]:
         """If the readers are unknown, the answer goes to the asker alone."""
@@ -571,32 +597,49 @@ class Answerer:
         """Post the answer in the thread.
 
         If some readers of the channel may not see it, or the readers are unknown, send it only to the
-        requester and say so in the thread. A channel with a declared audience expects that, and gets no notice.
+        requester and say so in the thread.
         """
         content = build_answer_message(self._runtime, turn)
         if is_summary and question.read_discussion:
             link_message_times(content, question.read_discussion().messages)
-        if question.via != "direct" and not self._can_all_readers_see(thread.channel, person, turn):
-            direct_thread = Thread(self._poster.open_direct_channel(question.user))
-            is_expected = thread.channel in self._runtime.settings.get_section(AlertsSettings).audiences
-            if is_expected:
-                content = insert_before_buttons(content, [build_footnote_block(PRIVATE_ANSWER_NOTE)])
-            key = f"{question.key}:answer" if is_expected else f"{question.key}:alone"
-            posted = self._poster.post_content_once(direct_thread, content, key=key)
-            if not is_summary:
-                self._threads.get_or_create_conversation(posted.thread, turn.conversation)
-            if is_expected:
-                return
-            content = build_text_message(
-                ANSWERED_PRIVATELY_MESSAGE.format(name=self._people.get_display_name(question.user)),
-                bold=False,
-            )
-        self._poster.post_content_once(thread, content, key=f"{question.key}:answer")
+        if question.via == "direct" or self._can_all_readers_see(thread.channel, person, turn):
+            self._poster.post_content_once(thread, content, key=f"{question.key}:answer")
+        else:
+            self._send_privately(question, thread, content, "" if is_summary else turn.conversation)
+
+    def _post_error(self, question: ThreadQuestion, thread: Thread, error: InterlockError) -> None:
+        """An error has no call records, and can name anything in a cluster."""
+        lines = "\n".join(filter(None, [error.message, error.hint])).split("\n")
+        content = build_text_message(truncate_to_summary(lines))
+        group_reader = self._channels.find_group_reader(thread.channel)
+        calls = [build_namespace_call(cluster, EVERY_NAMESPACE) for cluster in self._runtime.clusters.names]
+        if group_reader and not can_all_see_call_results(self._runtime, [group_reader], calls):
+            self._send_privately(question, thread, content)
+        else:
+            self._poster.post_content_once(thread, content, key=f"{question.key}:answer")
+
+    def _send_privately(
+        self, question: ThreadQuestion, thread: Thread, content: dict[str, JsonValue], conversation: str = ""
+    ) -> None:
+        direct_thread = Thread(self._poster.open_direct_channel(question.user))
+        posted = self._poster.post_content_once(direct_thread, content, key=f"{question.key}:alone")
+        if conversation:
+            self._threads.get_or_create_conversation(posted.thread, conversation)
+        notice = ANSWERED_PRIVATELY_MESSAGE.format(name=self._people.get_display_name(question.user))
+        self._poster.post_content_once(
+            thread, build_text_message(notice, bold=False), key=f"{question.key}:answer"
+        )
 
     def _can_all_readers_see(self, channel: str, person: SlackPerson, turn: Turn) -> bool:
         readers = self._channels.list_reader_principals(channel)
         if readers is None:
             return False
+        asker = bind_to_channel(person.principal, channel)
+        if not can_all_see_call_results(self._runtime, [asker], list_answer_places(turn.answer)):
+            return False
+        if self._channels.find_group_reader(channel) and not turn.answer.get("evidence"):
+            # If the asker was refused a read and got nothing, the answer is a refusal.
+            return can_all_see_answer(self._runtime, [asker, *readers], turn.answer)
         other_readers = [reader for reader in readers if reader.id != person.principal.id]
         return can_all_see_answer(self._runtime, other_readers, turn.answer)
 

@@ -41,6 +41,9 @@ class ChannelAudience:
         alerts = PostedAlerts(self._runtime, self._get_or_create_channels_client())
         return alerts.explain_hidden_triage(channel, answer)
 
+    def has_member(self, channel: str, person_id: str) -> bool:
+        return self._get_or_create_channels_client().has_member(channel, person_id)
+
     def _get_or_create_channels_client(self) -> SlackChannels:
         with self._lock:
             if self._channels is None:

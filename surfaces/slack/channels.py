@@ -7,26 +7,41 @@ inspected gets no answer.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 from itertools import islice
 
+from interlock.agent.incidents.settings import AlertsSettings
+from interlock.agent.visibility.places import bind_to_channel
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
-from interlock.surfaces.slack.api import SlackApi
+from interlock.surfaces.slack.api import NotPosted, SlackApi
 from interlock.surfaces.slack.people import SlackPeople
 from interlock.surfaces.slack.settings import ChannelSettings, SlackSettings
 
 MAX_READERS = 500
 """Maximum number of people whose permissions are checked before an answer is shown to a whole channel."""
+_MEMBERSHIP_SECONDS = 10
+"""One page checks many rows, and Slack allows 100 lists of members a minute."""
 
 
 class SlackChannels:
     """Looks up the settings and the members of channels as the app."""
 
-    def __init__(self, api: SlackApi, settings: SlackSettings, people: SlackPeople, bot_user_id: str) -> None:
+    def __init__(
+        self,
+        api: SlackApi,
+        settings: SlackSettings,
+        people: SlackPeople,
+        bot_user_id: str,
+        alerts: AlertsSettings | None = None,
+    ) -> None:
         self._api, self._settings, self._people, self._bot_user_id = api, settings, people, bot_user_id
         self._is_public_by_channel: dict[str, bool] = {}
+        self._alerts = alerts or AlertsSettings()
+        self.find_group_reader = self._alerts.find_group_reader
+        self._person_ids_by_channel: dict[str, tuple[float, set[str]]] = {}
 
     def get_channel_settings(self, channel: str) -> ChannelSettings:
         """Return the settings of a channel, or the defaults if it has none."""
@@ -66,6 +81,8 @@ class SlackChannels:
             return True
         if not (destination_info.get_bool("is_private") or destination_info.get_bool("is_im")):
             return False  # people read a public channel without joining it
+        if source_info.raw.get("is_private") is not False and not destination_info.get_bool("is_im"):
+            return False  # private words are posted in no other channel
         members = self.list_member_ids(destination)
         return members is not None and set(members) <= set(self.list_member_ids(source) or ())
 
@@ -87,15 +104,39 @@ class SlackChannels:
         return channel_info
 
     def list_reader_principals(self, channel: str) -> list[Principal] | None:
-        """Return the principals of all readers of a channel.
+        """Return the readers who must be allowed to see a post: the channel's group, or else all its members.
 
         Return None if the readers are unknown, include a guest, or are too many to look up.
         """
         members = self.list_member_ids(channel)
         try:
-            return None if members is None else self._people.resolve_reader_principals(members)
+            readers = None if members is None else self._people.resolve_reader_principals(members)
+            return None if readers is None else self._apply_audience(channel, readers)
         except InterlockError:
             return None
+
+    def _apply_audience(self, channel: str, members: Sequence[Principal]) -> list[Principal] | None:
+        readers = [bind_to_channel(member, channel) for member in members]
+        group_reader = self.find_group_reader(channel)
+        if group_reader is None:
+            return readers
+        if self.is_shared_channel(channel):
+            return None
+        if self.was_public_channel(channel) and not self._alerts.audiences[channel].allow_public:
+            return [group_reader, *readers]
+        return [group_reader]
+
+    def has_member(self, channel: str, person_id: str) -> bool:
+        """Raises Unreachable if Slack does not answer."""
+        expires_at, person_ids = self._person_ids_by_channel.get(channel, (0.0, set()))
+        if time.monotonic() >= expires_at:
+            try:
+                principals = self._people.resolve_known_principals(self._fetch_member_ids(channel))
+            except NotPosted:  # the channel is gone, or Interlock has left it
+                principals = {}
+            person_ids = {principal.id for principal in principals.values()}
+            self._person_ids_by_channel[channel] = time.monotonic() + _MEMBERSHIP_SECONDS, person_ids
+        return person_id in person_ids
 
     def find_user(self, person_id: str, ids: Sequence[str], channel: str) -> tuple[str, Principal]:
         """Return a person's user id and principal, searching the Slack ids in `ids` and a channel's members.
@@ -115,11 +156,15 @@ class SlackChannels:
         Return None if Slack does not list them or there are too many.
         """
         try:
-            all_members = self._api.iter_paginated_items(
-                self._api.retrying_client.conversations_members, "members", channel=channel
-            )
-            other_members = (str(member) for member in all_members if member != self._bot_user_id)
-            members = list(islice(other_members, MAX_READERS + 1))
+            members = self._fetch_member_ids(channel)
         except InterlockError:
             return None
         return members if len(members) <= MAX_READERS else None
+
+    def _fetch_member_ids(self, channel: str) -> list[str]:
+        self._person_ids_by_channel.pop(channel, None)
+        all_members = self._api.iter_paginated_items(
+            self._api.retrying_client.conversations_members, "members", channel=channel
+        )
+        other_members = (str(member) for member in all_members if member != self._bot_user_id)
+        return list(islice(other_members, MAX_READERS + 1))

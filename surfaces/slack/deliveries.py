@@ -31,6 +31,8 @@ STOP_KIND = unread_messages.STOP_KIND
 PRESS_KIND = "slack.press"
 APP_MESSAGE_KIND = "slack.app_message"
 """A message that another app sent to the bot. It has no text, and it asks, stops and holds nothing."""
+REWRITE_KIND = "slack.rewrite"
+"""The edit or deletion of a message, for its stored question. It waits in the thread's lane for that turn."""
 AGAIN_ACTION = "request_again"
 RELEASE_ACTION = "release_hold"
 OFFER_ACTION_PREFIX, UNDO_ACTION = "offer_", "undo"
@@ -111,6 +113,32 @@ def _parse_message_change(
     is_edited = message.get_text("edited", "ts") and text != event.get_text("previous_message", "text")
     if not is_edited or is_posted_by_app(message):
         return None
+    return _parse_message_version(event, message, bot_user_id, redact)
+
+
+def parse_question_rewrite(
+    payload: Mapping[str, JsonValue], bot_user_id: str, redact: Callable[[str], str]
+) -> NewDelivery | None:
+    """A question that is none any more counts as deleted. Slack turns a thread's first message into a tombstone."""
+    event = JsonView(payload).get_child("event")
+    old_version = _parse_message_version(event, event.get_child("previous_message"), bot_user_id, redact)
+    if old_version is None:
+        return None
+    new_version = _parse_message_version(event, event.get_child("message"), bot_user_id, redact)
+    new_text = new_version.body["text"] if new_version else ""
+    if new_text == old_version.body["text"]:
+        return None
+    body = {name: old_version.body[name] for name in ("channel", "root", "user", "text")}
+    key = f"slack:{body['channel']}:{event.get_text('previous_message', 'ts')}"
+    body |= {"new_text": new_text, "question_key": key}
+    lane = format_thread_lane(body["channel"], body["root"])
+    return NewDelivery(f"{key}:rewrite:{event.get_text('ts')}", REWRITE_KIND, body, lane)
+
+
+def _parse_message_version(
+    event: JsonView, message: JsonView, bot_user_id: str, redact: Callable[[str], str]
+) -> NewDelivery | None:
+    text = message.get_text("text")
     message_event = {
         **message.raw,
         "type": "app_mention" if f"<@{bot_user_id}" in text else "message",

@@ -18,9 +18,9 @@ from slack_bolt.response import BoltResponse
 from slack_sdk.web.async_client import AsyncWebClient
 
 from interlock.core.errors import StoreFailed
-from interlock.core.messaging.inbox import Inbox
+from interlock.core.messaging.inbox import Inbox, NewDelivery
 from interlock.core.redaction import Redactor
-from interlock.surfaces.slack.deliveries import TriagedApps, parse_slack_payload
+from interlock.surfaces.slack.deliveries import TriagedApps, parse_question_rewrite, parse_slack_payload
 from interlock.surfaces.slack.settings import SlackSettings
 
 SILENT_LOGGER = logging.getLogger("interlock.slack")
@@ -94,18 +94,18 @@ def build_inbox_writer(
     It calls `on_delivery` when a new delivery is stored.
     """
 
+    def parse_deliveries(payload: Payload, redact: Callable[[str], str]) -> list[NewDelivery]:
+        delivery = parse_slack_payload(payload, bot_user_id, redact, triaged_apps)
+        rewrite = parse_question_rewrite(payload, bot_user_id, redact)
+        return list(filter(None, [delivery, rewrite]))  # The answer to an edit still needs the old text.
+
     def store_payloads(payloads: Sequence[Payload]) -> None:
-        deliveries = [
-            parse_slack_payload(payload, bot_user_id, redactor.clean_text, triaged_apps)
-            for payload in payloads
-        ]
-        if inbox.store_new_deliveries([delivery for delivery in deliveries if delivery]):
+        redact = redactor.clean_text
+        deliveries = [delivery for payload in payloads for delivery in parse_deliveries(payload, redact)]
+        if inbox.store_new_deliveries(deliveries):
             on_delivery()
 
-    return PayloadBatchWriter(
-        store_payloads,
-        lambda payload: parse_slack_payload(payload, bot_user_id, str, triaged_apps) is not None,
-    )
+    return PayloadBatchWriter(store_payloads, lambda payload: bool(parse_deliveries(payload, str)))
 
 
 def build_bolt_app(

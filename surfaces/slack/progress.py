@@ -36,6 +36,8 @@ class ThreadProgress:
         self._status_message: PostedMessage | None = None
         self._updated_at = 0.0
         self._tool_call_count = 0
+        self.is_frozen = False
+        """Set after a read that the channel's group may not see, because it can shape the next steps."""
 
     def post_status_message(self, status: str = "Looking…") -> None:
         """Post the status message. After a restart, the existing message is reused."""
@@ -52,7 +54,7 @@ class ThreadProgress:
         status_text = (
             "Writing…" if isinstance(event, TextEvent) and self._is_direct else _format_event_status(event)
         )
-        if not status_text or self._status_message is None:
+        if not status_text or self._status_message is None or self.is_frozen:
             return
         is_due = time.monotonic() - self._updated_at >= STATUS_UPDATE_INTERVAL_SECONDS
         # Show the start of the draft at once, because there may be no further event before the answer.

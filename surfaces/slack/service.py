@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from interlock.agent.composition.own_secrets import collect_own_secrets
+from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.approvals.notify import deliver_pending_events
 from interlock.core.clock import Clock, SystemClock
@@ -109,7 +110,8 @@ def open_slack_service(
     bot_user_id, store, clock = bot_identity.get_text("user_id"), runtime.store, SystemClock()
     people = build_slack_user_resolver(runtime, api, bot_identity.get_text("team_id"))
     poster = SlackPoster(runtime, api, clock)
-    channels = SlackChannels(api, settings, people, bot_user_id)
+    channels = SlackChannels(api, settings, people, bot_user_id, runtime.settings.get_section(AlertsSettings))
+    runtime.channel_members.has_member = channels.has_member
     threads = ThreadStore(store, clock)
     discussions = DiscussionReader(api, people, runtime.redactor.clean_text)
     workers = ThreadWorkers(

@@ -22,6 +22,7 @@ from interlock.agent.question.watches import CONDITION_TIMEOUT, FollowedMerge, U
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_call_results, can_see_answer
 from interlock.agent.visibility.call_records import read_call_records
+from interlock.agent.visibility.places import bind_to_channel, build_place_call
 from interlock.agent.watches.conditions import check_watch_condition
 from interlock.agent.watches.finding_digests import compute_finding_digests, hash_finding_text
 from interlock.agent.watches.store import StoredWatch, WatchStore
@@ -180,7 +181,7 @@ class WatchRunner:
             raise PolicyDenied("this account is somebody else's now", rule="watch-owner")
         if not watch.subscriber.is_direct:
             self._channels.require_permission_to_ask(watch.subscriber.channel, principal)
-        return principal
+        return bind_to_channel(principal, watch.subscriber.channel)
 
     def _poll_watch_condition(self, watch: Watch, condition: Until, owner: Principal) -> None:
         collected_evidence: list[Evidence] = []
@@ -282,6 +283,9 @@ class WatchRunner:
         )
         owner_ids = tuple(self._people.resolve_person(watch.subscriber.user).ids)
         self._threads.record_speaker(conversation, owner_ids)
+        source_calls = watch.source_calls
+        if not self._channels.was_public_channel(watch.subscriber.channel):
+            source_calls += (build_place_call(self._runtime, watch.subscriber.channel, owner.id),)
         question = Question(
             question_text,
             owner,
@@ -291,7 +295,8 @@ class WatchRunner:
             namespace=channel_defaults.namespace,
             sources=channel_defaults.sources,
             fed_by=owner_ids,
-            source_calls=watch.source_calls,
+            source_calls=source_calls,
+            group_reader=self._channels.find_group_reader(watch.subscriber.channel),
             is_automatic=True,
             shared=True,
             key=key,

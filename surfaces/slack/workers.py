@@ -19,7 +19,13 @@ from interlock.core.messaging.work_kinds import WorkKind
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.slots import WorkSlots
 from interlock.core.store import Store
-from interlock.surfaces.slack.deliveries import APP_MESSAGE_KIND, PRESS_KIND, QUESTION_KIND, STOP_KIND
+from interlock.surfaces.slack.deliveries import (
+    APP_MESSAGE_KIND,
+    PRESS_KIND,
+    QUESTION_KIND,
+    REWRITE_KIND,
+    STOP_KIND,
+)
 
 _POLL_SECONDS = 1.0
 _PRESSES_AT_ONCE = 8
@@ -91,6 +97,7 @@ class ThreadWorkers:
             build_kind(QUESTION_KIND, answer_question, self._question_slots, announce_place=announce_place)
         ]
         handlers = {PRESS_KIND: handle_press, STOP_KIND: answer_question, APP_MESSAGE_KIND: answer_question}
+        handlers[REWRITE_KIND] = answer_question
         for name, handle in handlers.items():
             slots = WorkSlots(_PRESSES_AT_ONCE)
             kinds.append(build_kind(name, handle, slots, is_question=False, starts_while_draining=True))

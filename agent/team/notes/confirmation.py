@@ -22,6 +22,7 @@ from interlock.agent.team.triage_readers import keeps_namespace_readers
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
+from interlock.agent.visibility.places import omit_place_calls
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.messaging.leased_jobs import JobQueue
@@ -142,11 +143,11 @@ def _find_fixed_incident(runtime: MemoryServices, person: Principal, turn: Turn,
 
 
 def _extend_basis(runtime: FeedbackServices, basis: NoteBasis, turn: Turn) -> NoteBasis:
-    """Add the turn's sources. An edit therefore never widens a note's audience."""
+    """Add the turn's sources. An edit therefore never widens a note's audience. Its author confirms it for people elsewhere."""
     origins = OriginTracker(runtime, "")
     origins.add_turn_origins([turn])
     calls = [*basis.calls, *(replace(call, ref="") for call in read_call_records(turn.answer))]
-    distinct_calls = {repr(call): call for call in calls}
+    distinct_calls = {repr(call): call for call in omit_place_calls(calls)}
     return NoteBasis(calls=tuple(distinct_calls.values()), origins=basis.origins | origins.get_origins())
 
 
