@@ -60,7 +60,7 @@ def _parse_channel_id(answer: str) -> str:
 def _ask_for_audience(team: TeamOptions) -> TeamOptions:
     """The audience widens who sees findings, so the question has no default."""
     click.echo(
-        "Every member of that channel sees the findings that its audience may read. "
+        "Every member of that channel sees the findings, answers and cards that its audience may read. "
         "With none, one member who has not signed in hides them all."
     )
     groups = [*dict.fromkeys([*team.askers, *team.approvers]), _NO_AUDIENCE]

@@ -248,7 +248,11 @@ def _build_alert_settings(team: TeamOptions) -> dict[str, JsonValue]:
         return {}
     alerts: dict[str, JsonValue] = {"channel": team.alert_channel}
     if team.alert_audience:
-        audience: JsonValue = {"group": team.alert_audience, "allow_public": team.is_alert_channel_public}
+        audience: JsonValue = {
+            "group": team.alert_audience,
+            "allow_public": team.is_alert_channel_public,
+            "all_posts": True,
+        }
         alerts["audiences"] = {team.alert_channel: audience}
     if not team.followed_repositories:
         return {"alerts": alerts}

@@ -178,6 +178,11 @@ def _build_slack_step(team: TeamOptions) -> _Step:
     ]
     if team.alert_channel:
         lines.append(f"In the channel {team.alert_channel}, write: /invite @interlock")
+    if team.alert_audience:
+        readers = (
+            "Whoever can open it" if team.is_alert_channel_public else "While it is private, every member"
+        )
+        lines.append(f"{readers} sees the findings, answers and cards that {team.alert_audience} may read.")
     secrets = [
         TeamSecret("slack-app-token", "Slack app-level token, xapp-..."),
         TeamSecret("slack-bot-token", "Slack bot token, xoxb-..."),

@@ -517,9 +517,13 @@ def test_a_team_names_its_alert_channel_and_audience(interlock, tmp_path):
         ("--alert-channel", "C1", "--alert-audience", "strangers"),
     ):
         assert interlock(*command, *options).code == 2
-    assert interlock(*command, "--alert-channel", "C1", "--alert-audience", "sre").code == 0
+    result = interlock(*command, "--alert-channel", "C1", "--alert-audience", "sre")
+    assert "answers and cards that sre may read" in " ".join(result.out.split())
     alerts = yaml.safe_load((tmp_path / "values.yaml").read_text())["settings"]["alerts"]
-    assert alerts == {"channel": "C1", "audiences": {"C1": {"group": "sre", "allow_public": False}}}
+    assert alerts == {
+        "channel": "C1",
+        "audiences": {"C1": {"group": "sre", "allow_public": False, "all_posts": True}},
+    }
 
 
 PILOT_OPTIONS = ("init", *TEAM_OPTIONS[:-1], "--pilot=shop", "--cert-manager=acme")

@@ -140,10 +140,12 @@ def test_one_press_records_the_fix_and_a_recurrence_does_not_show_it_as_its_own(
     assert f"Fix then: {note['text']}" in team.model.prompts[-1]
 
 
-def test_a_private_incident_thread_says_why_its_turns_are_missing(team):
+def test_a_private_incident_thread_finds_its_own_turns(team):
     announce_alert(team, alert("WebDown", labels=SHOP))
-    team.say("ana", "@interlock postmortem", calls=[("sql_query", {"query": "SELECT question FROM threads"})])
-    assert "ask outside its thread" in team.model.prompts[-1]
+    team.say("ana", "@interlock is it zebra?")
+    query = "SELECT upper(question) FROM threads"
+    team.say("ana", "@interlock postmortem", calls=[("sql_query", {"query": query})])
+    assert "ZEBRA" in team.model.prompts[-1]
 
 
 def test_a_mistyped_channel_or_group_is_reported(tmp_path):

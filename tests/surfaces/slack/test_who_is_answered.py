@@ -50,6 +50,13 @@ def test_whoever_is_not_served_is_told_the_way_in(
     assert words in text
 
 
+@pytest.mark.system
+def test_somebody_in_no_asking_group_is_refused_privately(slack: Slack, serving: Serving) -> None:
+    with serving(policy={"access": {"ask": ["sre"]}}) as (service, runtime):
+        text = refusal(Served(slack, service, runtime), "UANA")
+    assert "you are in no group that may ask me" in text and "person:" not in text
+
+
 def test_nobody_is_answered_where_another_company_reads_along(served: Served) -> None:
     served.slack.add_channel("CSHARED", "UANA", "U0BOT", is_ext_shared=True)
     assert "people of another company read this channel" in refusal(served, "UANA", "CSHARED")
