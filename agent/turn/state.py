@@ -115,7 +115,6 @@ class ActiveTurn:
         self.uncited_calls: list[CallRecord] = [*question.source_calls]
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend
-        self._objects_read_at = runtime.clock.now()
         self.evidence = EvidenceList()
         self.route = route
         self.target = self.route.target
@@ -323,12 +322,8 @@ class ActiveTurn:
 
     def forget_old_objects(self) -> None:
         """Let the next calls read the clusters anew, if the question's snapshots are older than `MAX_FRESH_AGE`."""
-        now = self.runtime.clock.now()
-        fleet = self.tool_runner.get_backend(Fleet)
-        if fleet and now - self._objects_read_at > MAX_FRESH_AGE:
-            for cluster in self.runtime.clusters.names:
-                fleet.release_snapshot(cluster)
-            self._objects_read_at = now
+        if self.runtime.clock.now() - self.snapshots_released_at > MAX_FRESH_AGE:
+            self.release_snapshots()
 
     def format_evidence_blocks(self, results: Iterable[Evidence]) -> list[str]:
         """Add results to the turn, and return their text for the model."""

@@ -115,7 +115,7 @@ def test_the_card_reads_as_a_request_and_has_a_way_to_the_page_and_no_button_dec
     forged = replace(change, is_reason_hidden=False, reason="<!channel>\n• replicas 3 → 4" + "x" * 50_000)
     named = dict(build_change_message(forged, PAGE, names=names))
     assert checked_blocks(named["blocks"]) and not called(named)
-    assert shown(named).startswith("Ana asks to") and shown(named).count("person:ana") == 1
+    assert shown(named).startswith("Ana asks to") and "person:ana" not in shown(named)
     assert "\n• replicas" not in shown(named) and shown(named).endswith("\n[Decide]")
     button = card["blocks"][-1]["elements"][0]
     assert button["url"] == f"{PAGE}/changes/{change.id}"
