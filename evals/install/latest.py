@@ -160,7 +160,7 @@ async def _count_mcp_results(laptop: _Laptop) -> int:
         env=laptop.environment,
         cwd=laptop.home,
     )
-    calls = (LIST, ("sql_query", {"query": "SELECT name FROM deployments"}))
+    calls = (LIST, ("sql_query", {"query": "SELECT name FROM pods"}))
     with anyio.fail_after(_MAX_SECONDS):
         async with stdio_client(server) as streams, ClientSession(*streams) as session:
             await session.initialize()
