@@ -93,7 +93,7 @@ def _ask_model_price(model: str, *, is_interactive: bool) -> dict[str, JsonValue
     return {}
 
 
-def _parse_price(text: str) -> dict[str, float]:
+def _parse_price(text: str) -> dict[str, JsonValue]:
     if not text.strip():
         return {}
     match = re.fullmatch(r"(\d{1,5}(?:\.\d{1,4})?) +(\d{1,5}(?:\.\d{1,4})?)", text.strip())
