@@ -96,7 +96,9 @@ class CutGroups:
         if any(row.starts_at > ends_at for row in self._list_firing_members(listing)):
             return set()
         is_in_group = _build_member_condition(listing) | (_COLUMNS.fingerprint == listing.id)
-        incident_ids = self._update_firing_rows(is_in_group, status="resolved", ends_at=ends_at)
+        # A row without an end time fires again if the sender lists it again.
+        confirmed_end = ends_at if listing.group.status == "resolved" else None
+        incident_ids = self._update_firing_rows(is_in_group, status="resolved", ends_at=confirmed_end)
         if (
             listing.group.status == "unknown"
         ):  # To wait would be for ever: a group that ended sends nothing more.

@@ -240,6 +240,12 @@ class _Batch:
         self._seen_fingerprints.add(fingerprint)
         if alert.status == "resolved":
             self._process_resolved_alert(alert, known_alert, starts_at)
+        elif known_alert and (known_alert.status, known_alert.starts_at, known_alert.ends_at) == (
+            "resolved",
+            starts_at,
+            None,
+        ):
+            self._undo_unconfirmed_end(known_alert)
         elif known_alert and (
             starts_at <= known_alert.starts_at if starts_at else known_alert.status == "firing"
         ):
@@ -303,6 +309,15 @@ class _Batch:
     def _delete_early_resolutions(self, condition: ColumnElement[bool]) -> None:
         """Delete the matching resolutions that are still waiting for their firing alert."""
         self._connection.execute(delete(incident_alert).where(incident_alert.c.incident == "", condition))
+
+    def _undo_unconfirmed_end(self, known_alert: Row[Any]) -> None:
+        row_update = update(incident_alert).filter_by(
+            fingerprint=known_alert.fingerprint, starts_at=known_alert.starts_at
+        )
+        self._connection.execute(row_update.values(status="firing"))
+        self._updates_by_incident.setdefault(known_alert.incident, _IncidentUpdate())
+        self._delivery_counts["begun"] += 1
+        self._delivery_incidents.append(known_alert.incident)
 
     def _mark_alert_resolved(self, known_alert: Row[Any], ends_at: str) -> None:
         columns = incident_alert.c

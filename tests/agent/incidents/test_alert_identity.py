@@ -56,6 +56,15 @@ def test_an_end_that_the_sender_cannot_confirm_says_so(client):
     assert send_group(client, range(3, 9)).firing == 6
 
 
+def test_an_alert_with_an_unconfirmed_end_fires_again_when_it_is_listed(client):
+    send_group(client, [3, 4])
+    send_group(client, range(5))
+    assert send_group(client, range(5), OVER).state == "resolved"
+    incident = send_group(client, [3, 4])
+    assert (incident.state, incident.firing) == ("firing", 2)
+    assert send_group(client, [3, 4], OVER).state == "resolved"
+
+
 def test_neither_a_late_end_nor_that_of_another_group_ends_a_group(client):
     send_group(client, range(9), {"startsAt": "2026-11-19T02:58:00Z"})
     assert send_group(client, range(9), OVER).firing == 9
