@@ -60,12 +60,13 @@ from interlock.surfaces.slack.deliveries import (
     VIA_ALERT,
     VIA_REPLY,
 )
-from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
+from interlock.surfaces.slack.details import build_detail_and_rating_buttons
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.drafts import build_model_answer_message
 from interlock.surfaces.slack.interruptions import Interruptions, format_message_text
 from interlock.surfaces.slack.message_links import link_message_times
 from interlock.surfaces.slack.notes import build_note_blocks, build_note_button
+from interlock.surfaces.slack.offers import build_offer_buttons
 from interlock.surfaces.slack.people import SlackPeople, SlackPerson
 from interlock.surfaces.slack.posted_alerts import RESTRICTED_TRIAGE_MESSAGE, PostedAlerts
 from interlock.surfaces.slack.poster import SlackPoster
@@ -104,7 +105,9 @@ def build_answer_message(
     details that the summary lacks, and parts such as tables.
     """
     answer = parse_stored_answer(turn.answer)
-    buttons = [*build_offer_buttons(turn), *build_detail_and_rating_buttons(turn)] if turn.number else []
+    buttons = (
+        [*build_offer_buttons(runtime, turn), *build_detail_and_rating_buttons(turn)] if turn.number else []
+    )
     buttons = [*extra_buttons, *buttons]
     closing_blocks = build_chart_blocks(answer.charts[0]) if answer.charts else []
     if answer.note:

@@ -12,12 +12,10 @@ from collections.abc import Sequence
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer, parse_stored_answer
-from interlock.agent.answers.offers import parse_answer_offers
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_LABEL
 from interlock.core.store.conversations import Turn
-from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.slack.blocks import Button, build_detail_message
-from interlock.surfaces.slack.deliveries import CORRECTION_ACTION, OFFER_ACTION_PREFIX
+from interlock.surfaces.slack.deliveries import CORRECTION_ACTION
 from interlock.surfaces.slack.drafts import format_draft_patch
 from interlock.surfaces.slack.evidence import build_evidence_message
 from interlock.surfaces.slack.feedback import build_rating_buttons
@@ -66,24 +64,6 @@ def _format_text_parts(answer: Answer) -> dict[str, str]:
         text_by_title.setdefault("Ruled out", "\n".join(answer.verdict.ruled_out))
     parts = {name: text_by_title.get(title, "") for name, title in _TITLE_BY_PART.items()}
     return {name: text for name, text in parts.items() if text.strip()}
-
-
-def build_offer_buttons(turn: Turn, skipped_indexes: Sequence[int] = ()) -> Sequence[Button]:
-    """Build one request button for each offer, which is a change that the answer suggests.
-
-    The labels reveal part of the answer, so show them only to users who may see it.
-    """
-    return [
-        Button(
-            shorten_with_ellipsis(f"Request: {offer.label}", 75),
-            f"{OFFER_ACTION_PREFIX}{index}",
-            str(turn.number),
-            primary=not index,
-            is_secondary=index > 0,
-        )
-        for index, offer in enumerate(parse_answer_offers(turn.answer))
-        if index not in skipped_indexes
-    ]
 
 
 def build_evidence_buttons(answer: Answer, turn_number: int) -> list[Button]:
