@@ -154,7 +154,7 @@ def _check_store_and_audit_log(runtime: SourceServices, *, is_for_page: bool) ->
     try:
         probe_writes(runtime.store, SystemClock().now())
     except StoreFailed as error:
-        yield Health("store", "fail", f"it refuses writes: {error.message}", error.hint)
+        yield Health("store", "fail", f"it refuses writes: {error.message}", error.hint or "")
     else:
         yield Health("store", "ok", str(runtime.store.engine.url.render_as_string(hide_password=True)))
     retention_days = runtime.settings.get_section(StoreSettings).retention_days

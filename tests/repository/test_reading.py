@@ -26,6 +26,7 @@ OTHER = {
     "index/readers/office_worker.py": "binary files from its parent",
     "core/connections/endpoint.py": "PEM files that a kubeconfig names",
     "core/extensions/installation.py": "metadata that pip and uv write",
+    "core/extensions/tested_versions.py": "the constraints that we ship",
     "core/key_files.py": "our own keys, as bytes",
     "core/policy/bundle.py": "the schema that we ship",
     "core/process/": "pipes and /proc",
