@@ -9,10 +9,14 @@ from typing import TYPE_CHECKING, Protocol
 from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.follow_up.pull_request import FollowUpServices
 from interlock.agent.follow_up.report import SECOND_LOOK, ReportServices, build_turn_key
+from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.interfaces import HasApprovals
 from interlock.agent.question.model import Question
+from interlock.agent.visibility.places import bind_to_channel
 from interlock.core.cancellation import raise_if_stopped
+from interlock.core.clock import SystemClock
 from interlock.core.errors import Forbidden, PolicyDenied
+from interlock.core.messaging.thread_store import ThreadStore
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
@@ -40,14 +44,17 @@ def investigate_again(runtime: RecoveryServices, requester: Principal, change: C
     text = f"{change.id} ({description}) did not end the problem. Why is it still failing, and should we undo it?"
     if change.follow_up and change.follow_up.request_outcome == "failed":
         text = f"What {change.id} ({description}) started has failed. Why did this newest attempt fail?"
+    thread = ThreadStore(runtime.store, SystemClock()).find_conversation_thread(change.conversation)
+    channel = thread.channel if thread else ""
     question = Question(
         text,
-        requester,
+        bind_to_channel(requester, channel),
         change.conversation,
         cluster=change.cluster,
         fed_by=tuple(change.requesters),
         shared=True,
         key=key,
+        group_reader=runtime.settings.get_section(AlertsSettings).find_group_reader(channel),
         can_request_changes=False,
         is_automatic=True,
     )

@@ -27,6 +27,7 @@ from interlock.core.policy.egress import Origins
 from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.metrics.access import (
+    ALERTS_QUERY,
     LABELS_DETAIL_PREFIX,
     format_metric_source_label,
     is_query_within_matchers,
@@ -203,6 +204,8 @@ class MetricsSource(Source):
             return False
         matchers = stores.select_source(name).matchers
         for read in reads if matchers else ():
+            if read.detail == ALERTS_QUERY and not has_unknown_reads:
+                continue
             if read.namespace == EVERY_NAMESPACE:
                 return False
             if read.detail.startswith(LABELS_DETAIL_PREFIX):

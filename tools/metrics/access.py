@@ -32,6 +32,8 @@ NAMESPACE_LABELS = ("namespace", "exported_namespace", "k8s_namespace_name", "na
 In order, they are used by scraped series, series that export their own namespace, OpenTelemetry and Knative.
 """
 MAX_NAMESPACES = 2000
+ALERTS_QUERY = "active alerts"
+"""The locator of a list of alerts. It is no PromQL; each alert has a read with its labels."""
 LABELS_DETAIL_PREFIX = "labels "
 """Prefix of the `detail` of a `SourceRead` that records a read of an alert or a scrape target.
 

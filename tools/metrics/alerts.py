@@ -12,7 +12,7 @@ from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.names import describe_unknown_name
 from interlock.tools.kubernetes.tables import Row, TableTool, build_table_data
-from interlock.tools.metrics.access import format_metric_source_label, read_namespace_label
+from interlock.tools.metrics.access import ALERTS_QUERY, format_metric_source_label, read_namespace_label
 from interlock.tools.metrics.active_alerts import ActiveAlert, Alertmanagers
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
 from interlock.tools.metrics.redacted_records import search_records
@@ -89,7 +89,7 @@ class AlertsList(TableTool[AlertsArgs]):
             kind="table",
             subject="",
             data=build_table_data(columns, matching_rows[:MAX_ALERTS], "active alerts"),
-            locators=tuple(QueryLocator(system=system, query="active alerts") for system in systems),
+            locators=tuple(QueryLocator(system=system, query=ALERTS_QUERY) for system in systems),
             limits=(*limits, f"{omitted_count} more alerts left out") if omitted_count > 0 else tuple(limits),
             summary=f"{len(matching_rows)} alerts",
             says_none_found=not matching_rows,

@@ -19,6 +19,7 @@ from tests.agent.sources.conftest import ANA, BO, CY, forbid_reading, forbid_sen
 from tests.agent.sources.services import build_prometheus
 from tests.agent.sources.traces import is_content_exported
 from tests.fakes import platforms
+from tests.fakes.http_service import Reply, served
 from tests.fakes.small_cluster import SmallCluster
 
 NO_VAULT = forbid_reading(BO, 'context.namespace == "vault"')
@@ -47,6 +48,23 @@ def test_traces_hold_no_arguments_while_one_source_may_not_leave(open_product, s
     assert is_content_exported(open_product(**sections).runtime, serve_http)
     runtime = open_product(forbid_sending("trace", f'context.source == "{label}"'), **sections).runtime
     assert not is_content_exported(runtime, serve_http)
+
+
+@pytest.mark.parametrize("kind", ["alertmanagers", "sources"])
+@pytest.mark.parametrize("namespace", ["shop", "vault"])
+def test_a_list_of_alerts_is_shared_with_those_who_may_read_each_alert(open_product, kind, namespace):
+    alerts = [{"labels": {"alertname": "Down", "namespace": namespace}, "state": "firing"}]
+    documents = {
+        "/api/v2/alerts": alerts,
+        "/api/v2/silences": [],
+        "/api/v1/alerts": {"status": "success", "data": {"alerts": alerts}},
+    }
+    label_values = {"status": "success", "data": ["shop", "vault"]}
+    with served(lambda request: Reply.of(documents.get(request.path, label_values))) as url:
+        runtime = open_product(NO_VAULT, metrics={kind: {"main": {"url": url}}}).runtime
+        calls = runtime.calls(ANA, "").call_tool("alerts_list", {}).list_call_records()
+        assert can_all_see_call_results(runtime, [CY], calls)
+        assert can_all_see_call_results(runtime, [BO], calls) == (namespace == "shop")
 
 
 def test_the_changes_of_all_namespaces_are_not_shared_with_who_may_not_read_one(open_product, two_namespaces):

@@ -18,7 +18,7 @@ from tests.surfaces.slack.group_channel import (
     start_incident,
     visit_channel,
 )
-from tests.surfaces.slack.scripted_threads import READ_WEB, press_button, wait_for_text
+from tests.surfaces.slack.scripted_threads import READ_WEB, execute_change, press_button, wait_for_text
 
 pytestmark = pytest.mark.system
 NOTICE = "The answer went to Ana alone"
@@ -85,6 +85,17 @@ def test_answers_stay_in_their_thread_unless_they_used_what_the_group_may_not_re
     assert "zircon" in read_channel(team, "DUANA")
 
 
+def test_a_handover_that_reads_the_channel_and_the_records_stays_in_its_thread(team):
+    start_incident(team, build_offer("shop", "web"))
+    request_offer(team)
+    calls = [
+        ("sql_query", {"query": f"SELECT * FROM {table}"}) for table in ("threads", "incidents", "changes")
+    ]
+    calls += [("list_changes", {}), ("may_request", {}), ("past_incidents", {}), ("channel_read", {})]
+    team.say("cy", "@interlock write a handover", calls=calls, answer="Here is the handover.")
+    assert "Here is the handover" in team.list_replies()[-1]
+
+
 def test_without_the_setting_every_member_still_counts(tmp_path):
     with open_group_channel(tmp_path, all_posts=False) as team:
         start_incident(team, build_offer("shop", "web"))
@@ -109,6 +120,9 @@ def test_the_card_of_a_triages_button_names_its_change_beside_a_member_who_never
     assert not team.list_changes()
     card = request_offer(team)
     assert "web" in card and "it helps" in card
+    execute_change(team, team.list_changes()[0])
+    wait_for_text(team, "fine")  # the approver's reason, which a blank card lacks
+    assert HIDDEN_DETAILS_NOTICE not in read_channel(team, "COPS")
 
 
 @pytest.mark.parametrize(("namespace", "name"), [("shop", "web"), ("vault", "safe")])

@@ -280,9 +280,7 @@ def test_released_settings_send_only_the_first_reply_to_a_question(start_team):
 
 @pytest.mark.parametrize("hear_replies", [True, False])
 @pytest.mark.parametrize("continues_channel", [True, False])
-def test_a_private_link_needs_the_setting_and_a_private_conversation(
-    start_team, hear_replies, continues_channel
-):
+def test_a_private_link_needs_the_setting_and_a_direct_message(start_team, hear_replies, continues_channel):
     team = start_team(hear_replies=hear_replies, extra_policy=BO_READS_NO_OBJECT)
     team.say("ana", "@interlock show web", **WEB_SCRIPT)
     private_answer = next(message for message in team.slack.messages if message["channel"].startswith("D"))
@@ -293,7 +291,7 @@ def test_a_private_link_needs_the_setting_and_a_private_conversation(
     team.channel = private_answer["channel"]
     team.root = private_answer["ts"] if continues_channel else ""
     team.say("ana", f"is it related to {link}")
-    assert ("northwind" in team.model.prompts[-1]) is (hear_replies and not continues_channel)
+    assert ("northwind" in team.model.prompts[-1]) is hear_replies
 
 
 @pytest.mark.parametrize("is_remark", [True, False])
@@ -392,7 +390,7 @@ def test_earlier_evidence_needs_the_rights_of_the_asker_and_the_audience(start_t
     [
         ("channels", "channels", ["UBO"], True),
         ("channels", "groups", ["UGUEST"], False),
-        ("groups", "groups", [], True),
+        ("groups", "groups", [], False),
         ("groups", "groups", ["UBO"], False),
         ("groups", "channels", [], False),
     ],

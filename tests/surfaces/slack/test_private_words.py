@@ -24,7 +24,13 @@ from tests.surfaces.slack.group_channel import (
     start_incident,
     visit_channel,
 )
-from tests.surfaces.slack.scripted_threads import READ_WEB, Script, press_button, read_last_turn
+from tests.surfaces.slack.scripted_threads import (
+    READ_WEB,
+    Script,
+    build_note_request,
+    press_button,
+    read_last_turn,
+)
 
 pytestmark = pytest.mark.system
 QUESTIONS = "SELECT question FROM threads"
@@ -137,6 +143,18 @@ def test_an_edit_replaces_the_searchable_question_and_a_deletion_removes_it(comp
     assert "login" not in run_query(company, "bo", QUESTIONS)
     assert ("zircon" in str(read_last_turn(company))) == is_held
     assert list(company.runtime.audit.of_kind("question.answered", after=0))
+
+
+def test_a_deletion_takes_back_no_request_and_frees_no_requester(tmp_path):
+    switches = {"bystanders_may_approve": True, "requesters_per_change": True}
+    with open_group_channel(tmp_path, switches=switches) as team:
+        team.say("cy", "@interlock set value-1", calls=[build_note_request("value-1")], is_wish=True)
+        message = team.slack.messages.pop(0)
+        delete_message(team, message)
+        assert team.list_changes()[0].is_open
+        team.say("ana", "@interlock set value-2", calls=[build_note_request("value-2")], is_wish=True)
+        assert "value-2" in team.list_requested_notes()
+        assert all("person:cy" in change.requesters for change in team.list_changes())
 
 
 def test_a_deleted_message_leaves_the_question_that_it_had_joined(company):

@@ -112,6 +112,15 @@ def test_a_check_speaks_only_of_news_and_can_be_listed_and_stopped(watching: Any
         assert "no watches" in chat.ask("my watches")
 
 
+def test_a_watch_reports_in_a_channel_whose_group_may_read_it(watching: Any, tmp_path: Path) -> None:
+    policy = {"bundle": str(bundle(tmp_path / "policy", extra=NOT_SHOP.format("person:bo")))}
+    with watching(policy=policy, alerts={"audiences": {"COPS": {"group": "dev", "all_posts": True}}}) as chat:
+        chat.slack.add_channel("COPS", "UANA", "UBO", "U0BOT", kind="groups")
+        assert "at 08:00" in chat.ask("every day at 8: how many deployments are in shop?")
+        (post,) = chat.after(days=1)
+        assert post["channel"] == "COPS" and "shop: 1." in shown(post)
+
+
 def test_a_problem_that_goes_on_is_said_once(watching: Any) -> None:
     with watching(DEMO) as chat:
         chat.ask("every hour: what is wrong in checkout?")
