@@ -27,11 +27,12 @@ def requires_press(runtime: HasApprovals) -> bool:
 def format_offer_steps(offer: Offer, draft: AnswerDraft | None = None) -> str:
     """Nothing is cut, and no value can start a line of its own. `draft` is that of the offer's answer."""
     lines = []
+    shared_values = {name: value for name, value in offer.args.items() if name != "steps"}
     for number, (action, args) in enumerate(list_request_steps(offer.action, offer.args), 1):
-        values = {"cluster": offer.args.get("cluster"), **args}
+        values = {**shared_values, **args}
         target = " ".join(str(values.pop(name)) for name in ("kind", "name") if name in values)
         place = "/".join(str(values.pop(name)) for name in ("cluster", "namespace") if values.get(name))
-        lines.append(" ".join(filter(None, [f"{number}. {action}", target, f"in {place}"])))
+        lines.append(" ".join(filter(None, [f"{number}. {action}", target, place and f"in {place}"])))
         patch_lines = []
         if action == PULL_REQUEST_DRAFT and draft and draft.patch:  # The request has only byte offsets.
             values["draft"] = {"repository": JsonView(args).get_text("draft", "repository")}

@@ -31,7 +31,7 @@ class TooFewApprovers(InterlockError):
         super().__init__("too few approvers would be left, because a requester cannot approve", hint=hint)
         self.other_requester_ids = other_requester_ids
 
-    def format_hint(self, names: DisplayNames) -> str:
+    def format_hint(self, names: DisplayNames) -> str | None:
         if not self.other_requester_ids:
             return self.hint
         people = " or ".join(map(names.format_name, self.other_requester_ids))

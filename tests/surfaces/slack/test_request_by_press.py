@@ -178,7 +178,9 @@ def test_a_long_offer_is_confirmed_only_on_its_page(start_team):
         return {"authorization": f"Bearer {token}"}
 
     requester = sign_in("ana", "request")
-    client = TestClient(create_app(team.runtime, ServeSettings()), "http://localhost", follow_redirects=False)
+    client = TestClient(
+        create_app(team.runtime, ServeSettings()).asgi_app, "http://localhost", follow_redirects=False
+    )
     assert html.escape(note) in client.get(path, headers=sign_in("bo")).text
     assert client.get(path, headers=sign_in("dee")).status_code == 403
     assert client.get(path.replace("/cv", "/other"), headers=requester).status_code == 404
