@@ -169,7 +169,7 @@ def open_approval_services(
     change_store = ChangeStore(store, audit, clock, has_outdated_settings=settings.has_edited_source)
 
     def is_for_all_readers(_readers: Sequence[Principal], text: RestrictedText) -> bool:
-        return text.is_for_all_askers and not settings.get_section(PolicySettings).bundle
+        return text.is_for_all_askers and not settings.get_section(PolicySettings).can_distinguish_readers
 
     can_all_read = can_all_read or is_for_all_readers
     if not can_decide:

@@ -117,6 +117,7 @@ _HINTS_BY_RULE = {
     "no-approvers-named": "name the approvers in policy.access or policy.bundle: see `interlock manual guides/approvals`",
     "access.ask": "policy.access.ask names the groups that may ask; sign in again if you just joined one",
     "access.request": "policy.access.request names the groups that may, once policy.access.approve names any",
+    "access.namespaces": "policy.access.namespaces names the namespaces in which you may read and request",
     "access.approve": "policy.access.approve names the groups that may; sign in again if you just joined one",
     "access.connect": "policy.access.connect names the groups that may plan with a network",
     "needs-a-bundle": "only a rule of policy.bundle allows this: see `interlock manual operate/policy`",

@@ -37,15 +37,18 @@ def find_repository_sources(
     return tuple(sorted(sources))
 
 
-def map_restricted_repositories(library: KnowledgeBase, settings: ApprovalsSettings) -> SourcesByRepository:
-    """Return the sources that have `readers`, by the name under which a forge lists their repository."""
-    if not any(source.readers and not source.remote for source in library.configured_sources):
+def map_restricted_repositories(
+    library: KnowledgeBase, settings: ApprovalsSettings, *, has_namespace_groups: bool = False
+) -> SourcesByRepository:
+    """Return the sources that not every asker may read, by the name under which a forge lists their repository."""
+    has_readers = any(source.readers and not source.remote for source in library.configured_sources)
+    if not (has_readers or has_namespace_groups):
         return {}
     names = {name for forge in settings.forges.values() for name in forge.repositories}
     sources_by_name: dict[str, list[SourceAccess]] = {}
     for source, address in _iter_source_addresses(library):
         for name in names:
-            if source.readers and matches_repository_name(address, name):
+            if (source.readers or has_namespace_groups) and matches_repository_name(address, name):
                 sources_by_name.setdefault(name, []).append(source)
     return sources_by_name
 

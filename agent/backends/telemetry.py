@@ -16,6 +16,7 @@ from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
 from interlock.agent.source_contract.trial_reads import try_read
 from interlock.core.policy.egress import Origins
+from interlock.core.policy.settings import PolicySettings
 from interlock.tools.telemetry.entries import Entry, EntrySet
 
 
@@ -78,6 +79,8 @@ class TelemetrySource(NamedSource[EntrySet[Any]]):
         unfiltered_data = self.set_type.unfiltered_data
         if self.runtime.replay or not (unfiltered_data and self.runtime.policy.by_namespace):
             return
+        if self.runtime.settings.get_section(PolicySettings).access.namespaces:
+            return  # Those groups cannot read an entry without `readers`.
         for name, entry in self._entries.items():
             if not entry.readers:
                 detail = f"{name}: the policy has namespace rules, but they cannot filter {unfiltered_data}"

@@ -317,8 +317,12 @@ def _open_approval_components(services: Services) -> Approvals | None:
 
     def map_repositories() -> SourcesByRepository:
         from interlock.agent.backends.repository_sources import map_restricted_repositories
+        from interlock.core.policy.settings import PolicySettings
 
-        return map_restricted_repositories(services.knowledge, approvals_settings)
+        access = services.settings.get_section(PolicySettings).access
+        return map_restricted_repositories(
+            services.knowledge, approvals_settings, has_namespace_groups=bool(access.namespaces)
+        )
 
     def read_target(
         principal: Principal, task_name: str, parameters: Mapping[str, object]

@@ -22,10 +22,11 @@ from interlock.core.clusters.reader import Listing
 from interlock.core.errors import InterlockError
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.settings import IdentitySettings
+from interlock.core.policy.access import is_in_access_list
 from interlock.core.policy.bundle import PolicyManifest, load_policy_bundle
 from interlock.core.policy.change_rules import Risk
 from interlock.core.policy.restricting_names import RestrictingName, iter_restricting_names
-from interlock.core.policy.settings import PolicySettings
+from interlock.core.policy.settings import AccessSettings, PolicySettings
 from interlock.core.policy.source_access import KNOWLEDGE_TOOL
 from interlock.tools.logs.settings import LogsSettings
 from interlock.tools.summaries import load_tool_summaries
@@ -47,6 +48,12 @@ def check_restrictions(runtime: SourceServices) -> Iterator[Health]:
         for namespace in protected_namespaces
         if namespace not in NO_EDITS.protected_namespaces
     ]
+    access = runtime.settings.get_section(PolicySettings).access
+    for entry, namespaces in access.namespaces.items():
+        setting = f"policy.access.namespaces.{entry}"
+        names += [RestrictingName(setting, "namespace", namespace) for namespace in namespaces]
+    if access.namespaces and not runtime.store_problem:
+        yield from _check_namespace_groups(runtime, access)
     manifest = None
     if folder := runtime.settings.get_section(PolicySettings).bundle:
         bundle = load_policy_bundle(folder)
@@ -59,6 +66,20 @@ def check_restrictions(runtime: SourceServices) -> Iterator[Health]:
             yield Health(
                 _CHECK_NAME, "warn", f"{name.restriction}: the {name.kind} {name.name!r} {problem}", _HINT
             )
+
+
+def _check_namespace_groups(runtime: SourceServices, access: AccessSettings) -> Iterator[Health]:
+    """Warn of each group with namespaces whose known members all read everything through another group."""
+    signins = LastSignIns(runtime.store, SystemClock()).list_recent_signins()
+    for entry in access.namespaces:
+        members = [
+            signin for signin in signins if is_in_access_list([entry], signin.principal, signin.groups)
+        ]
+        if members and all(
+            is_in_access_list(access.full_readers, member.principal, member.groups) for member in members
+        ):
+            detail = f"policy.access.namespaces.{entry}: all members who signed in may read every namespace"
+            yield Health(_CHECK_NAME, "warn", detail, "name narrower groups in ask, request and approve")
 
 
 def _check_freeze_periods(manifest: PolicyManifest, now: datetime) -> Iterator[Health]:

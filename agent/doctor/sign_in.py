@@ -41,13 +41,7 @@ def _check_entra_groups(identity: IdentitySettings, policy: PolicySettings) -> I
     if not oidc or not is_entra_issuer(oidc.issuer) or oidc.groups_claim != "groups" or identity.directory:
         return
     access = policy.access
-    entries = [
-        *(access.ask or ()),
-        *(access.request or ()),
-        *access.approve,
-        *access.connect,
-        *access.operate,
-    ]
+    entries = [*access.full_readers, *access.connect, *access.operate, *access.namespaces]
     if names := list_group_names(entries):
         yield Health(
             _SUBJECT,

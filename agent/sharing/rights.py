@@ -16,7 +16,7 @@ from interlock.core.policy.groups import resolve_groups
 from interlock.core.settings import SECTIONS, Settings
 
 _SECTIONS_WITHOUT_READERS = ("identity", "policy")
-"""`policy.access` allows all reads or none, and a reader's access to a shared result is checked anyway."""
+"""The policy supplies its own rules, and a reader's access to a shared result is checked anyway."""
 
 
 def describe_read_rights(settings: Settings, policy: Policy, principal: Principal) -> Hashable:

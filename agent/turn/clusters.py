@@ -14,6 +14,7 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CLUSTER_PREFIX
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.egress import Origins, can_send_to_provider
+from interlock.core.policy.groups import list_own_namespaces
 from interlock.tools.fleet.find import MAX_NAMES
 from interlock.tools.fleet.report import FLEET_TOOLS, FleetReport
 
@@ -30,7 +31,11 @@ def describe_readable_clusters(turn: ActiveTurn) -> str:
         if settings := clusters.directory.get_settings(name):
             remarks += [*settings.aliases, *(f"{key}={value}" for key, value in settings.labels.items())]
         descriptions.append(f"{name} ({', '.join(remarks)})" if remarks else name)
-    return f"Kubernetes clusters that the asker may read: {'; '.join(descriptions) or 'none'}."
+    text = f"Kubernetes clusters that the asker may read: {'; '.join(descriptions) or 'none'}."
+    reader = turn.question.principal.audience or turn.question.principal
+    if descriptions and (namespaces := list_own_namespaces(turn.runtime.policy, reader)):
+        text += f" They may read only these namespaces: {', '.join(sorted(namespaces))}."
+    return text
 
 
 def route_question(

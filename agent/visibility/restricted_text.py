@@ -49,7 +49,7 @@ def can_all_read_text(
 
 def can_all_askers_see(runtime: VisibilityServices, calls: Sequence[CallRecord]) -> bool:
     clusters = runtime.settings.get_section(ClustersSettings).named.values()
-    if runtime.settings.get_section(PolicySettings).bundle or any(
+    if runtime.settings.get_section(PolicySettings).can_distinguish_readers or any(
         cluster.impersonate for cluster in clusters
     ):
         return False

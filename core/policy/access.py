@@ -13,12 +13,13 @@ bundle (a team's own policy files). Nobody may use break-glass. Only `connect` a
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Collection, Iterable
 from typing import TYPE_CHECKING, cast
 
 from pydantic import JsonValue
 
-from interlock.core.authorization import TRIAGE_SURFACE, AuthzDecision, AuthzRequest
+from interlock.core.authorization import TRIAGE_SURFACE, Act, AuthzDecision, AuthzRequest
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.identity import Principal
 from interlock.core.policy.change_rules import ChangeSwitches
@@ -47,6 +48,8 @@ def is_in_access_list(entries: Collection[str], principal: str, groups: Iterable
 def compute_access_digest(access: AccessSettings, switches: ChangeSwitches = _NO_SWITCHES) -> str:
     """Return the digest of the switches and the access lists, without `operate` and `connect`, which decide no change."""
     lists = access.model_dump(mode="json", exclude={"operate", "connect"})
+    if not access.namespaces:
+        del lists["namespaces"]  # The open proposals of earlier releases carry this digest.
     return compute_json_digest(lists | switches.model_dump(mode="json"))
 
 
@@ -61,6 +64,10 @@ def audit_access_lists(
     """
     if not access.replaces_default_policy and not access.operate:
         return
+    entries_by_list = access.model_dump(exclude={"namespaces"})
+    for entry, namespaces in access.namespaces.items():
+        for namespace in namespaces:
+            entries_by_list.setdefault(f"namespaces.{namespace}", []).append(entry)
     lists = {
         name: {
             "groups": [entry for entry in entries if not entry.startswith(USER_PREFIX)],
@@ -68,7 +75,7 @@ def audit_access_lists(
                 entry.removeprefix(USER_PREFIX) for entry in entries if entry.startswith(USER_PREFIX)
             ],
         }
-        for name, entries in access.model_dump().items()
+        for name, entries in entries_by_list.items()
         if entries is not None
     }
     details = cast("dict[str, JsonValue]", lists) | switches.model_dump(mode="json")
@@ -76,11 +83,17 @@ def audit_access_lists(
     audit_log.append("policy.access", {"digest": digest, "side": side, **details})
 
 
+def _stays_in_namespaces(request: AuthzRequest, namespaces: Collection[str]) -> bool:
+    """A read may name no namespace, because its result is then filtered. A workspace cannot be filtered."""
+    if request.kind == "Workspace":
+        return False
+    if request.act == "read":
+        return request.namespace in ("", *namespaces)
+    return request.act == "send" or request.namespace in namespaces
+
+
 class AccessPolicy:
     """The policy that enforces `policy.access`."""
-
-    by_namespace = False
-    read_rules_json = ""
 
     def __init__(
         self,
@@ -95,6 +108,8 @@ class AccessPolicy:
         present.
         """
         self.access = access
+        self.by_namespace = bool(access.namespaces)
+        self.read_rules_json = json.dumps(access.model_dump()) if access.namespaces else ""
         self.switches = switches
         self.version = compute_access_digest(access, switches)
         self._directory = directory
@@ -128,7 +143,19 @@ class AccessPolicy:
             allowed, rule = is_in_access_list(self.access.connect, principal.id, groups), "access.connect"
         else:
             allowed, rule = False, "needs-a-bundle"
+        if not allowed and (namespaces := self._list_namespaces_for_act(principal, ask.act)):
+            allowed = _stays_in_namespaces(ask, namespaces)
+            rule = "access.namespaces"
         return AuthzDecision(allowed, rule, self.version)
+
+    def list_own_namespaces(self, principal: Principal) -> frozenset[str]:
+        """Return the namespaces of a principal who may read no others. Raises Unreachable."""
+        if not self.by_namespace or principal.surface == TRIAGE_SURFACE:
+            return frozenset()
+        groups = self.get_groups_for_reading(principal)
+        if self._can_ask_questions(principal, groups):
+            return frozenset()
+        return self._list_granted_namespaces(principal, groups)
 
     def get_groups_for_reading(self, principal: Principal) -> frozenset[str]:
         """Return the groups of the directory and of the login. Raises Unreachable if the directory is down."""
@@ -141,15 +168,27 @@ class AccessPolicy:
         """
         return self._directory.get_groups(principal) if self._directory else frozenset()
 
-    def _can_ask_questions(self, principal: Principal, groups: frozenset[str]) -> bool:
-        access = self.access
-        if principal.kind == "person" and (
-            access.ask is None or principal.id.startswith(_TRUSTED_ID_PREFIXES)
-        ):
-            return True
-        return is_in_access_list(
-            (*(access.ask or ()), *(access.request or ()), *access.approve), principal.id, groups
+    def _list_namespaces_for_act(self, principal: Principal, act: Act) -> frozenset[str]:
+        if act in ("read", "send"):
+            return self.list_own_namespaces(principal)
+        if act == "request" and self.by_namespace and self.access.approve:
+            return self._list_granted_namespaces(principal, self._get_groups_for_requests(principal))
+        return frozenset()
+
+    def _list_granted_namespaces(self, principal: Principal, groups: frozenset[str]) -> frozenset[str]:
+        return frozenset(
+            namespace
+            for entry, namespaces in self.access.namespaces.items()
+            if is_in_access_list([entry], principal.id, groups)
+            for namespace in namespaces
         )
+
+    def _can_ask_questions(self, principal: Principal, groups: frozenset[str]) -> bool:
+        if is_in_access_list(self.access.full_readers, principal.id, groups):
+            return True
+        if principal.kind != "person" or self._list_granted_namespaces(principal, groups):
+            return False
+        return self.access.ask is None or principal.id.startswith(_TRUSTED_ID_PREFIXES)
 
     def _get_groups_for_requests(self, principal: Principal) -> frozenset[str]:
         if self._directory:

@@ -21,8 +21,19 @@ def resolve_groups(policy: Policy, principal: Principal) -> frozenset[str]:
         return frozenset()
 
 
+def list_own_namespaces(policy: Policy, principal: Principal) -> frozenset[str]:
+    """Return the namespaces to which `policy.access` limits the principal, if it does. Raises Unreachable."""
+    list_namespaces = getattr(policy, "list_own_namespaces", None)
+    return frozenset(list_namespaces(principal) if list_namespaces else ())
+
+
 def is_among_readers(policy: Policy, principal: Principal, readers: Collection[str]) -> bool:
-    """Return whether the principal is in a group of a `readers` setting. An empty setting admits everybody."""
+    """Check a `readers` setting. An empty one admits all whom `policy.access` does not limit to namespaces."""
     if principal.audience and not is_among_readers(policy, principal.audience, readers):
         return False
-    return not readers or not resolve_groups(policy, principal).isdisjoint(readers)
+    if readers:
+        return not resolve_groups(policy, principal).isdisjoint(readers)
+    try:
+        return not list_own_namespaces(policy, principal)
+    except InterlockError:
+        return False

@@ -13,7 +13,7 @@ from sqlalchemy import Connection, func, insert, select, update
 
 from interlock.core.authorization import AuthzDecision, AuthzRequest, Policy
 from interlock.core.identity import Principal
-from interlock.core.policy.groups import resolve_groups
+from interlock.core.policy.groups import list_own_namespaces, resolve_groups
 from interlock.core.store import Store
 from interlock.core.store.tables import halt
 
@@ -38,6 +38,10 @@ class HaltedPolicy:
     def get_groups_for_reading(self, principal: Principal) -> frozenset[str]:
         """Return the groups by which the wrapped policy decides on reads."""
         return resolve_groups(self._policy, principal)
+
+    def list_own_namespaces(self, principal: Principal) -> frozenset[str]:
+        """Return the namespaces to which the wrapped policy limits the principal."""
+        return list_own_namespaces(self._policy, principal)
 
     def rule(self, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
         """Return the wrapped policy's decision. During a halt, refuse every request that is not a read."""

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Annotated
 
 from pydantic import ConfigDict, Field, model_validator
 
 from interlock.core.policy.change_rules import ChangeSwitches
 from interlock.core.strict_model import LazyModel, StrictModel
+
+_NamespaceName = Annotated[str, Field(pattern=r"^[a-z0-9]([a-z0-9-]*[a-z0-9])?$")]
+_NamespaceNames = Annotated[tuple[_NamespaceName, ...], Field(min_length=1)]
 
 
 class AccessSettings(StrictModel):
@@ -41,6 +45,29 @@ class AccessSettings(StrictModel):
         default=(),
         description="Who may open the health and audit pages. This list also applies when a bundle is used.",
     )
+    namespaces: dict[str, _NamespaceNames] = Field(
+        default={},
+        description="Maps a group to the namespaces in which it may read and request, in every cluster. It "
+        "reads sources other than logs and metrics only if their `readers` name it. `ask` must be set.",
+    )
+
+    @model_validator(mode="after")
+    def _reject_ineffective_namespaces(self) -> AccessSettings:
+        if self.namespaces and self.ask is None:
+            raise ValueError(
+                "namespaces needs `ask`, or everybody reads everything: list who may, or write []"
+            )
+        for entry in self.full_readers:
+            if entry in self.namespaces:
+                raise ValueError(
+                    f"{entry} has namespaces, but ask, request or approve gives it all: remove it from one"
+                )
+        return self
+
+    @property
+    def full_readers(self) -> tuple[str, ...]:
+        """The entries that may read every namespace."""
+        return (*(self.ask or ()), *(self.request or ()), *self.approve)
 
     @property
     def replaces_default_policy(self) -> bool:
@@ -71,6 +98,11 @@ class PolicySettings(LazyModel):
         default=ChangeSwitches.model_construct(),
         description="switches for a small team; they apply beside `access`",
     )
+
+    @property
+    def can_distinguish_readers(self) -> bool:
+        """Whether the policy can let one asker read what another may not."""
+        return bool(self.bundle or self.access.namespaces)
 
     @model_validator(mode="after")
     def _reject_bundle_with_access_rules(self) -> PolicySettings:

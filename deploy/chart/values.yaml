@@ -35,7 +35,7 @@ oidc:                           # without it: one token, admin-token of the keys
   secret: ""                    # the Secret that holds the client secret of clientId
   clientSecretKey: oidc-client-secret   # the key of the client secret in that Secret
 
-access: {}                      # groups of the identity provider, for ask, request, approve, connect and operate
+access: {}                      # groups of the identity provider, for ask, request, approve, connect and operate; beside ask, namespaces: {GROUP: [NAMESPACE]}
 changes: {}                     # beside access: {one_approver_for_routine: true, request_by_press: true, urgent_fixes: true, rate_by_effect: true, approval_days: 3}
 policyBundle: ""                # or a ConfigMap with a signed bundle (docs/operate/policy.md)
 

@@ -55,7 +55,7 @@ def load_unrestricted_state(
     store: Store, policy: PolicySettings, _readers: Sequence[Principal], change: Change
 ) -> PresentState | None:
     """Return the last check of an open change, if every asker may see it. This service cannot ask its source."""
-    if not change.is_open or policy.bundle:
+    if not change.is_open or policy.can_distinguish_readers:
         return None
     progress, _ = FollowUpStore(store, SystemClock()).get(change.id)
     state = progress.present_state

@@ -34,6 +34,8 @@ class ChangingKube:
     """Set when a write that is no dry run is there."""
     answers: threading.Event = field(default_factory=threading.Event)
     """Such a write is not answered before this is set."""
+    namespaces: tuple[str, ...] = ()
+    """Without any, the list of namespaces is not served."""
     meeting: threading.Barrier | None = None
     """Dry runs are answered once so many of them are there."""
 
@@ -80,6 +82,8 @@ class ChangingKube:
             return 200, {"kind": "APIGroupList", "groups": [group]}
         if path == APPS:
             return 200, _kinds("apps/v1", ("deployments", "Deployment", True))
+        if path == "/api/v1/namespaces" and self.namespaces:
+            return 200, {"kind": "List", "items": [{"metadata": {"name": name}} for name in self.namespaces]}
         parts = path.removeprefix(f"{APPS}/namespaces/").split("/")
         found = self.objects.get((parts[0], parts[-1]))
         if path.startswith(APPS) and len(parts) == 3 and found:

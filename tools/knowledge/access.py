@@ -32,7 +32,7 @@ def build_source_access_predicate(policy: Policy, principal: Principal) -> MayRe
     """
 
     def can_read_source(source: KnowledgeSource) -> bool:
-        if not is_among_readers(policy, principal, source.audience):
+        if source.audience and not is_among_readers(policy, principal, source.audience):
             return False
         return SourceAccess(source.label, source.readers).allows_reader(policy, principal)
 

@@ -77,6 +77,10 @@ class LogSources(NamedSources[LogSourceSettings]):
     def get_readers(self, name: str) -> Collection[str]:
         return self.configured[name].readers
 
+    def _is_reader(self, name: str) -> bool:
+        """Each line is filtered by its namespace, so a store without `readers` admits everybody."""
+        return not self.get_readers(name) or super()._is_reader(name)
+
     def build_request(self, tool: str, name: str, namespace: str = "") -> AuthzRequest:
         """Build the request for a store, which policies know as a `LogIndex`."""
         return AuthzRequest(tool, name, kind="LogIndex", namespace=namespace)

@@ -240,6 +240,8 @@ def write_access_bundle(folder: Path, config: Path | None) -> None:
     click.echo(f"wrote {', '.join(files)} to {folder}. Next:")
     for number, step in enumerate(_ACCESS_BUNDLE_STEPS, start=1):
         click.echo(f"{number}. {step}")
+    if policy_settings.access.namespaces:
+        click.echo("A group with namespaces now needs a permit for each source other than logs and metrics.")
 
 
 def _resolve_bundle_folder(bundle: Path | None, config: Path | None) -> Path:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import secrets
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -25,6 +25,7 @@ from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.oidc import Claims
 from interlock.core.policy.active_policy import load_active_policy
+from interlock.core.policy.restricted_text import RestrictedText
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.surfaces.serve_settings import ServeSettings
@@ -79,16 +80,22 @@ class Split:
 
 @pytest.fixture(scope="module")
 def split(serve: Callable[..., Any], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Split]:
-    folder, clock = tmp_path_factory.mktemp("approvals"), SystemClock()
+    with open_split(serve, tmp_path_factory.mktemp("approvals"), WIDER, ACCESS) as services:
+        yield services
+
+
+@contextmanager
+def open_split(serve, folder, chat_access, approvals_access):
+    clock = SystemClock()
     (folder / "session").write_text(secrets.token_hex(32))
     (folder / "session").chmod(0o600)
     served = {"public_url": "http://localhost", "session_key": str(folder / "session")}
     with running_provider() as provider, changing_kube() as kube:
         oidc = {"issuer": provider.issuer, "audience": "interlock", "client_id": "interlock"}
         both = {**sections(kube.url, folder), "identity": {"oidc": oidc}}
-        asking = {**both, "approvals": {"enabled": True, "split": True}, "policy": {"access": WIDER}}
+        asking = {**both, "approvals": {"enabled": True, "split": True}, "policy": {"access": chat_access}}
         with serve(served, replay=None, **asking) as chat:
-            settings, store = Settings({**both, "policy": {"access": ACCESS}}), chat.runtime.store
+            settings, store = Settings({**both, "policy": {"access": approvals_access}}), chat.runtime.store
             audit = AuditLog(store, clock)
             approvals = open_approval_services(
                 settings, store=store, audit=audit, clock=clock, redactor=Redactor(), relations_factory=ClusterRelations,
@@ -114,6 +121,27 @@ def test_one_group_requests_another_approves_and_the_change_is_made(
     assert split.approve(change, split.bearer(*approver)).json()["state"] == "APPROVED"
     assert split.approvals.execute_approved_change(change["id"]).state == "SUCCEEDED"
     assert split.kube.annotations("shop", "web")["note"] == "after"
+
+
+def test_a_group_requests_and_reads_changes_only_in_its_namespaces(serve, tmp_path):
+    access = ACCESS | {"namespaces": {"sellers": ["shop"], "bankers": ["vault"]}}
+    with open_split(serve, tmp_path, access, access) as split:
+        seller = split.bearer("sam", "sellers")
+        banker = split.bearer("bea", "bankers")
+        change = split.request(seller)
+        assert split.desk.get(f"{CHANGES}/{change['id']}", headers=seller).is_success
+        assert not split.desk.get(f"{CHANGES}/{change['id']}", headers=banker).is_success
+        assert split.approve(change, split.bearer("bo", "sre")).json()["state"] == "APPROVED"
+        assert split.approvals.execute_approved_change(change["id"]).state == "SUCCEEDED"
+        with split.chat.client(headers=banker) as client:
+            assert "access.namespaces" in client.post(CHANGES, json=ASKED).text
+        old_reason = RestrictedText(
+            "zircon", "oidc:bo", ({"tool": "kubernetes_get"},), is_for_all_askers=True
+        )
+        change = split.chat.runtime.approvals.change_client.request_change(
+            Principal("oidc:bo", groups=("sre",)), "annotate", ARGS, reason=old_reason
+        )
+        assert "The reason is hidden" in split.desk.get(f"{CHANGES}/{change.id}", headers=seller).text
 
 
 def test_the_lists_of_the_chat_side_make_no_approver_and_no_requester(split: Split) -> None:

@@ -199,6 +199,7 @@ def open_team(
     has_one_slot=False,
     audiences=None,
     cluster=None,
+    access=None,
 ):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
@@ -220,6 +221,8 @@ def open_team(
     with ExitStack() as stack:
         kube = stack.enter_context(changing_kube())
         settings = sections(kube.url, policy, **(approvals or {})) | CHANNEL
+        if access:
+            settings["policy"] = {"access": access, "changes": switches}
         if cluster:
             settings["clusters"]["named"]["toy"] = cluster
         if audiences:

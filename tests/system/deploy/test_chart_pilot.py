@@ -76,6 +76,16 @@ def test_the_chat_writes_only_in_the_namespaces_of_a_pilot(seed):
         assert "pilot-key" not in list_secret_files(release.pods()["approvals"])
 
 
+@pytest.mark.parametrize(("values", "services"), [(PILOT, ["chat"]), (SPLIT, ["chat", "approvals"])])
+def test_each_service_gets_the_namespaces_of_a_group(values, services):
+    access = {"ask": [], "approve": ["sre"], "namespaces": {"dev": ["shop"]}}
+    release = render_release(json.dumps(values | {"access": access}))
+    for service in services:
+        assert yaml.safe_load(release.settings(service))["policy"]["access"] == access
+    del access["ask"]
+    assert "ask" in run_helm("template", "interlock", values=json.dumps(values | {"access": access})).stderr
+
+
 def test_a_move_adds_no_task_even_in_the_pilots_namespace():
     task_values = merge_mappings(EXTRAS[3], {"approvals": {"tasks": {"undo": {"namespace": "shop"}}}})
     values = merge_mappings(merge_mappings(SPLIT | MOVE, LIMIT), task_values)

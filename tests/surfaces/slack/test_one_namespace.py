@@ -1,0 +1,64 @@
+"""Bo, whom `policy.access` gives only `shop`, investigates and requests there in his group's channel."""
+
+import pytest
+
+from interlock.core.policy.change_rules import STARTING_SWITCHES
+from tests.support.company import READ_VAULT
+from tests.surfaces.slack.group_channel import build_parrot, read_channel
+from tests.surfaces.slack.scripted_threads import (
+    build_note_request,
+    execute_change,
+    open_team,
+    press_newest_offer,
+)
+from tests.surfaces.slack.test_request_by_press import build_note_fix
+
+ACCESS = {
+    "ask": [],
+    "approve": ["user:person:ana", "user:person:cy"],
+    "namespaces": {"dev": ["shop"], "user:person:bo": ["shop"]},
+}
+AUDIENCES = {"COPS": {"group": "dev", "all_posts": True}}
+
+
+@pytest.fixture
+def team(slack, tmp_path):
+    options = {"access": ACCESS, "audiences": AUDIENCES, "switches": STARTING_SWITCHES}
+    with open_team(slack, tmp_path, tmp_path / "cache", **options) as team:
+        team.kube.namespaces = ("shop", "vault")
+        team.kube.add("vault", "safe", owner="zircon")
+        team.kube.add("vault", "zircon")
+        yield team
+
+
+@pytest.mark.parametrize("subject", ["", "shop"])
+def test_the_model_hears_the_namespace_and_investigates_there(team, subject):
+    calls = [("investigate", {"subject": subject}), ("may_request", {})]
+    question = "@interlock staging is throwing 503s, my tests are all red. whats up"
+    team.say("bo", question, calls=calls, answer="Look at web [LAST].")
+    assert "They may read only these namespaces: shop." in team.model.prompts[0]
+    facts = team.model.prompts[-1]
+    assert "namespace shop has web" in facts
+    assert "may not use" not in facts
+    assert "zircon" not in facts
+    assert "Look at web" in read_channel(team, "COPS")
+
+
+@pytest.mark.parametrize("build_call", [build_note_fix, build_note_request])
+def test_his_press_requests_a_fix_that_an_approver_finishes(team, build_call):
+    team.say("bo", "@interlock shop. can u fix it", calls=[build_call("value-1")])
+    assert "[Request: " in read_channel(team, "COPS")
+    press_newest_offer(team, "bo")
+    execute_change(team, team.list_changes()[0])
+    assert team.kube.annotations("shop", "web")["note"] == "value-1"
+
+
+def test_another_namespace_stays_out_of_his_requests_and_his_channel(team):
+    tool, request = build_note_request("value-1")
+    request["args"] |= {"namespace": "vault", "name": "safe"}
+    team.say("bo", "@interlock fix the safe", choose_reply=build_parrot(READ_VAULT, (tool, request)))
+    team.say("ana", "@interlock who owns the safe?", choose_reply=build_parrot(READ_VAULT))
+    assert "zircon" in str(team.slack.messages)
+    assert "zircon" not in read_channel(team, "COPS")
+    press_newest_offer(team, "bo")
+    assert team.list_changes() == []
