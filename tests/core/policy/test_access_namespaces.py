@@ -4,10 +4,12 @@ import random
 import re
 from contextlib import contextmanager
 from itertools import product
+from pathlib import Path
 
 import pytest
 from pydantic import ValidationError
 
+import interlock
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.doctor.restrictions import check_restrictions
 from interlock.agent.runtime import open_runtime
@@ -32,15 +34,26 @@ from interlock.tools.logs.sources import LogSources
 from interlock.tools.metrics.access import TOOL as METRICS_TOOL
 from interlock.tools.registry import find_tool
 from interlock.tools.summaries import load_tool_summaries
-from tests.core.policy.test_a_namespace_kept_from_somebody import DEMO
-from tests.core.policy.test_access_bundle import GROUPS_BY_ID, FakeDirectory
 from tests.fakes.changing_kube import changing_kube
 from tests.support.database.migrated import migrated
 
+DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
+GROUPS_BY_ID = {
+    "oidc:ana": {"sre", "dev"},
+    "oidc:bo": {"dev"},
+    "oidc:cy": {'the "staff"'},
+    "oidc:eve": {"user:oidc:bo"},
+    "svc:grafana": set(),
+}
 ACCESS = {"ask": [], "approve": ["sre"], "namespaces": {"dev": ["shop"]}}
 ENGINEER = Principal("oidc:bo", groups=("dev",))
 APPROVER = Principal("oidc:ana", groups=("sre",))
 VARYING_TEXT = re.compile(r"rule: [^)]+|\d\d:\d\d(:[\d.]+)?|127\.0\.0\.1:\d+|\b[\d.]+ ?m?s\b")
+
+
+class FakeDirectory:
+    def get_groups(self, principal):
+        return frozenset(GROUPS_BY_ID[principal])
 
 
 def write_bundle(folder, access):

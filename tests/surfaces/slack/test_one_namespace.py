@@ -11,13 +11,14 @@ from tests.surfaces.slack.scripted_threads import (
     open_team,
     press_newest_offer,
 )
-from tests.surfaces.slack.test_request_by_press import build_note_fix
 
 ACCESS = {
     "ask": [],
     "approve": ["user:person:ana", "user:person:cy"],
     "namespaces": {"dev": ["shop"], "user:person:bo": ["shop"]},
 }
+REQUEST = build_note_request("value-1")
+FIX = ("offer_fix", {"steps": [{"action": "annotate", "args": REQUEST[1]["args"]}], "reason": "it helps"})
 AUDIENCES = {"COPS": {"group": "dev", "all_posts": True}}
 
 
@@ -44,9 +45,9 @@ def test_the_model_hears_the_namespace_and_investigates_there(team, subject):
     assert "Look at web" in read_channel(team, "COPS")
 
 
-@pytest.mark.parametrize("build_call", [build_note_fix, build_note_request])
-def test_his_press_requests_a_fix_that_an_approver_finishes(team, build_call):
-    team.say("bo", "@interlock shop. can u fix it", calls=[build_call("value-1")])
+@pytest.mark.parametrize("call", [FIX, REQUEST])
+def test_his_press_requests_a_fix_that_an_approver_finishes(team, call):
+    team.say("bo", "@interlock shop. can u fix it", calls=[call])
     assert "[Request: " in read_channel(team, "COPS")
     press_newest_offer(team, "bo")
     execute_change(team, team.list_changes()[0])
