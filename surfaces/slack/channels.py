@@ -39,7 +39,7 @@ class SlackChannels:
     ) -> None:
         self._api, self._settings, self._people, self._bot_user_id = api, settings, people, bot_user_id
         self._is_public_by_channel: dict[str, bool] = {}
-        self._alerts = alerts or AlertsSettings()
+        self._alerts = alerts or AlertsSettings.model_validate({})
         self.find_group_reader = self._alerts.find_group_reader
         self._person_ids_by_channel: dict[str, tuple[float, set[str]]] = {}
 

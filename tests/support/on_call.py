@@ -263,7 +263,10 @@ def _build_settings(slack, kube_url, model_url, metrics_url, switches):
             "stable_seconds": 0,
         },
         "serve": {"public_url": "https://interlock.example.com"},
-        "alerts": {"channel": "COPS", "audiences": {"COPS": {"group": "sre", "allow_public": True}}},
+        "alerts": {
+            "channel": "COPS",
+            "audiences": {"COPS": {"group": "sre", "allow_public": True, "all_posts": True}},
+        },
         "slack": settings_for(slack, slack=slack_settings)["slack"],
         "metrics": {"sources": {"main": {"url": metrics_url}}},
         "agent": {

@@ -45,15 +45,24 @@ def request_offer(team):
     return next(post for post in list_bot_messages(team, "COPS") if f"interlock show {change.id}" in post)
 
 
+def ask_beside_guest(team):
+    """Give Ana a private answer that the group may read, so that only its place protects her reply."""
+    team.slack.add_user("UGUEST", is_restricted=True)
+    team.slack.channels["COPS"]["members"].append("UGUEST")
+    team.say("ana", "@interlock hello")
+    team.slack.channels["COPS"]["members"].remove("UGUEST")
+
+
 def play_world(team, secret, generator):
     start_incident(team)
-    team.say("ana", "@interlock look at safe", choose_reply=build_parrot(READ_VAULT))
+    ask_beside_guest(team)
     for channel in generator.sample(["DUANA", "COTHER"], 2):
         file = team.slack.upload(f"{channel}.csv", f"customer\n{secret}\n".encode(), "text/csv")
         read_file = ("sql_query", {"query": f"SELECT * FROM file('{channel}.csv')"})
         with visit_channel(team, channel):
             team.say("ana", f"@interlock is it {secret}?", files=[file], choose_reply=build_parrot(read_file))
         assert secret in list_bot_messages(team, channel)[-1]
+    team.say("ana", "@interlock look at safe", choose_reply=build_parrot(READ_VAULT))
     queries = [("sql_query", {"query": f"SELECT * FROM {table}"}) for table in ("threads", "incidents")]
     calls = [READ_WEB, ("channel_read", {}), *queries]
     for number, call in enumerate(generator.sample(calls, len(calls))):
@@ -71,7 +80,7 @@ def test_hidden_data_and_private_words_change_no_post(tmp_path, seed):
             play_world(team, secret, random.Random(seed))
             worlds.append(re.sub(r"[0-9a-f]{8,}|\d+", "#", read_channel(team, "COPS")))
     assert worlds[0] == worlds[1]
-    assert worlds[0].count(NOTICE) == 1
+    assert worlds[0].count(NOTICE) == 2
     assert worlds[0].count("I heard of nothing") >= 5
 
 
@@ -136,10 +145,7 @@ def test_a_card_is_blank_only_if_the_group_may_not_read_its_target(team, namespa
 
 
 def test_a_reason_from_a_direct_message_reaches_approvers_but_not_the_channel(team):
-    team.slack.add_user("UGUEST", is_restricted=True)
-    team.slack.channels["COPS"]["members"].append("UGUEST")
-    team.say("ana", "@interlock hello")
-    team.slack.channels["COPS"]["members"].remove("UGUEST")
+    ask_beside_guest(team)
     with visit_channel(team, "DUANA"):
         team.say("ana", "mend it for zircon", calls=[build_offer("shop", "web", "for zircon")])
     card = request_offer(team)

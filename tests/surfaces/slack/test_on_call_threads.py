@@ -160,9 +160,8 @@ def test_an_alert_reaches_its_verdict_in_seven_messages_and_260_words(tmp_path, 
         assert "Failed payments a minute: 240" in direct_card
         assert shift.kube.written_names == ["fraud-check"]
         assert "Fixed by: " in shift.read("COPS")
-        assert ("is SUCCEEDED. Fixed." in shift.read("COPS")) == has_stranger
-        assert ("240 before, 1 after" in shift.read("COPS")) != has_stranger
-        assert ("acme" in shift.read("COPS")) != has_stranger
+        assert "240 before, 1 after" in shift.read("COPS")
+        assert "acme" in shift.read("COPS") and not shift.read("DUANA")
         last_question = shift.say("ana", "@interlock are we good? how many payments did we lose", "Yes.")
         assert "stayed gone" in last_question.prompt
         if not has_stranger:
@@ -291,7 +290,7 @@ def test_a_deleted_job_keeps_its_settings_and_its_end(shift):
     shift.pass_time(120)
     shift.service.watches.enqueue_due_watches()
     shift.settle()
-    assert "succeeded" in shift.read("DUCY")
+    assert "succeeded" in shift.read("COPS")
     tool, args = call_versions("Job", "churn-train-0101")
     version = shift.runtime.call_tool(tool, args).data["versions"][-1]["id"]
     assert version in question.results

@@ -9,6 +9,7 @@ from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
 from interlock.core.store import tables
 from interlock.core.store.retention import Retention
+from interlock.surfaces.cli.options import open_cli_runtime
 from interlock.surfaces.postmortem import render_postmortem_markdown
 from tests.agent.incidents.conftest import alert
 from tests.support.company import READ_VAULT, open_company
@@ -108,6 +109,15 @@ def test_members_get_the_later_finding_and_an_outsider_keeps_the_earlier_one(tea
     assert "zircon" not in str(list_incident_views(team, "bo")).lower()
 
 
+def test_a_process_without_the_slack_service_looks_up_the_members(team, tmp_path, monkeypatch):
+    for name in ("XDG_STATE_HOME", "XDG_CACHE_HOME"):
+        monkeypatch.setenv(name, str(tmp_path / name))
+    with open_cli_runtime(settings=team.runtime.settings) as runtime:
+        assert runtime.channel_members.has_member("COPS", "person:cy")
+        assert not runtime.channel_members.has_member("COPS", "person:bo")
+        assert not runtime.channel_members.has_member("CGONE", "person:cy")
+
+
 def test_private_words_hide_neither_a_saved_note_nor_the_next_recurrence(team):
     start_incident(team)
     note = {"subject": "web", "text": "pause the import"}
@@ -149,8 +159,9 @@ def test_a_deletion_takes_back_no_request_and_frees_no_requester(tmp_path):
     switches = {"bystanders_may_approve": True, "requesters_per_change": True}
     with open_group_channel(tmp_path, switches=switches) as team:
         team.say("cy", "@interlock set value-1", calls=[build_note_request("value-1")], is_wish=True)
-        message = team.slack.messages.pop(0)
-        delete_message(team, message)
+        message = team.slack.messages[0]
+        delete_message(team, message, has_replies=True)
+        message.update(user="U0BOT", text="This message was deleted.")
         assert team.list_changes()[0].is_open
         team.say("ana", "@interlock set value-2", calls=[build_note_request("value-2")], is_wish=True)
         assert "value-2" in team.list_requested_notes()
