@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from itertools import starmap
 from typing import Any, Literal, get_args, get_origin
 
 from pydantic.fields import FieldInfo
@@ -98,6 +99,10 @@ def _format_arguments(action: Action[Any]) -> str:
 
 def _format_argument(name: str, field: FieldInfo) -> str:
     marked_name = f"{name}*" if field.is_required() else name
+    entry_type = get_args(field.annotation)[0] if get_origin(field.annotation) is list else None
+    if entry_fields := getattr(entry_type, "model_fields", None):
+        entry_arguments = ", ".join(starmap(_format_argument, entry_fields.items()))
+        return f"{marked_name}=[{{{entry_arguments}}}]"
     if get_origin(field.annotation) is not Literal:
         return marked_name
     return f"{marked_name}={'|'.join(map(str, get_args(field.annotation)))}"

@@ -116,8 +116,14 @@ approvals:
   clusters:
     {{ quote $values.cluster }}: {write: {in_cluster: true}, rights: policy{{ if or $chat $values.approvals.strictNamespaces }}, namespaces: {{ include "interlock.writableNamespaces" $root }}{{ end }}}
   {{- end }}
-  {{- with $values.approvals.alertmanager }}
-  alertmanager: {{ toJson . }}
+  {{- with ($values.approvals.alertmanager).url }}
+  alertmanager:
+    url: {{ quote . }}
+    {{- if hasPrefix "http://" . }}
+    plain_http: true
+    {{- else if $values.ca }}
+    ca_file: {{ $ca }}
+    {{- end }}
   {{- end }}
   {{- if $values.approvals.steps }}
   steps: true

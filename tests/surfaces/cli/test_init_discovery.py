@@ -646,7 +646,8 @@ def test_a_new_team_gets_silences_and_older_values_do_not(interlock, tmp_path):
     assert "silences: on" in interlock(*options).out
     release = render_release(values_file.read_text())
     for side in ("chat", "approvals"):
-        assert yaml.safe_load(release.settings(side))["approvals"]["alertmanager"]["url"].endswith(":9093")
+        alertmanager = yaml.safe_load(release.settings(side))["approvals"]["alertmanager"]
+        assert alertmanager["url"].endswith(":9093") and alertmanager["plain_http"]
     values = yaml.safe_load(values_file.read_text())
     del values["approvals"]["alertmanager"]
     values_file.write_text(yaml.safe_dump(values))
