@@ -85,6 +85,9 @@ class AlertmanagerAccess(StrictModel):
     token: SecretStr | None = Field(
         default=None, description="The bearer token with which silences are read and created."
     )
+    plain_http: bool = Field(
+        default=False, description="Allows an `http://` address beyond this machine, if there is no `token`."
+    )
 
 
 class RepositoryFolder(StrictModel):

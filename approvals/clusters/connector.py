@@ -205,7 +205,10 @@ class ConfiguredConnector:
         if alertmanager_settings is None:
             return None
         headers = build_bearer_header(alertmanager_settings.token)
-        return AlertmanagerReads(alertmanager_settings.url, headers=headers)
+        allow_plain_http = alertmanager_settings.plain_http and not headers
+        return AlertmanagerReads(
+            alertmanager_settings.url, headers=headers, allow_plain_http=allow_plain_http
+        )
 
     def _build_endpoint(self, cluster: str, credential: CredentialSettings) -> Endpoint:
         cluster_settings = ClusterSettings(**credential.model_dump())
@@ -217,9 +220,18 @@ class ConfiguredConnector:
 class AlertmanagerReads:
     """Reads silences and alerts from Alertmanager."""
 
-    def __init__(self, url: str, *, headers: Mapping[str, str] | None = None, seconds: float = 10.0) -> None:
+    def __init__(
+        self,
+        url: str,
+        *,
+        headers: Mapping[str, str] | None = None,
+        seconds: float = 10.0,
+        allow_plain_http: bool = False,
+    ) -> None:
         self._url = url.rstrip("/")
-        self._outbound = OutboundClient(headers=headers, timeout_seconds=seconds, max_attempts=2)
+        self._outbound = OutboundClient(
+            headers=headers, timeout_seconds=seconds, max_attempts=2, allow_plain_http=allow_plain_http
+        )
 
     def list_silences(self) -> Sequence[Mapping[str, JsonValue]]:
         """Return every silence that Alertmanager stores."""

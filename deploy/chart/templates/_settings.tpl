@@ -121,8 +121,6 @@ approvals:
     url: {{ quote . }}
     {{- if hasPrefix "http://" . }}
     plain_http: true
-    {{- else if $values.ca }}
-    ca_file: {{ $ca }}
     {{- end }}
   {{- end }}
   {{- if $values.approvals.steps }}

@@ -12,6 +12,7 @@ from urllib.parse import unquote
 import pytest
 import yaml
 
+from interlock.approvals.settings import AlertmanagerAccess
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.surfaces.cli.discovery.repositories import group_repositories
@@ -646,8 +647,10 @@ def test_a_new_team_gets_silences_and_older_values_do_not(interlock, tmp_path):
     assert "silences: on" in interlock(*options).out
     release = render_release(values_file.read_text())
     for side in ("chat", "approvals"):
-        alertmanager = yaml.safe_load(release.settings(side))["approvals"]["alertmanager"]
-        assert alertmanager["url"].endswith(":9093") and alertmanager["plain_http"]
+        alertmanager = AlertmanagerAccess(
+            **yaml.safe_load(release.settings(side))["approvals"]["alertmanager"]
+        )
+        assert alertmanager.url.endswith(":9093") and alertmanager.plain_http
     values = yaml.safe_load(values_file.read_text())
     del values["approvals"]["alertmanager"]
     values_file.write_text(yaml.safe_dump(values))
