@@ -7,15 +7,25 @@
 DO $$
 DECLARE
   own_schema regnamespace := (SELECT relnamespace FROM pg_class WHERE oid = 'audit'::regclass);
+  own_tables regclass[] := ARRAY(SELECT oid FROM pg_class WHERE relnamespace = own_schema AND relname = ANY ('{
+    alembic_version, attached_file, audit, change, change_event, change_lock, change_step, checkpoint, cursor, decision,
+    evidence, execution, feedback, firing_alert, follow_up, halt, history_period, history_record, hold, inbox, incident,
+    incident_alert, incident_event, job, night_approval, noted, outbox, person, policy_version, posted, posted_plan,
+    receipt, share, signin, signin_name, speaker, spending, team_note, thread, token, turn, turn_subject, typed_value,
+    watch}'));
+  own_sequence regclass;
   role_name text;
   statement text;
 BEGIN
   IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'interlock_chat') THEN CREATE ROLE interlock_chat; END IF;
   IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'interlock_approvals') THEN CREATE ROLE interlock_approvals; END IF;
-  EXECUTE format('REVOKE ALL ON ALL TABLES IN SCHEMA %s FROM PUBLIC, interlock_chat, interlock_approvals', own_schema);
   EXECUTE format('GRANT USAGE ON SCHEMA %s TO interlock_chat, interlock_approvals', own_schema);
-  EXECUTE format('GRANT USAGE ON ALL SEQUENCES IN SCHEMA %s TO interlock_chat, interlock_approvals', own_schema);
-  EXECUTE format('GRANT SELECT ON ALL TABLES IN SCHEMA %s TO interlock_chat, interlock_approvals', own_schema);
+  EXECUTE format('REVOKE ALL ON %s FROM PUBLIC, interlock_chat, interlock_approvals', array_to_string(own_tables, ','));
+  EXECUTE format('GRANT SELECT ON %s TO interlock_chat, interlock_approvals', array_to_string(own_tables, ','));
+  FOR own_sequence IN SELECT objid FROM pg_depend JOIN pg_sequence ON seqrelid = objid
+    WHERE classid = 'pg_class'::regclass AND refclassid = classid AND refobjid = ANY (own_tables) LOOP
+    EXECUTE format('GRANT USAGE ON SEQUENCE %s TO interlock_chat, interlock_approvals', own_sequence);
+  END LOOP;
   FOREACH role_name IN ARRAY ARRAY['interlock_chat', 'interlock_approvals'] LOOP
     -- A grant that the owner may not give is only a warning.
     IF NOT has_schema_privilege(role_name, own_schema, 'USAGE') THEN

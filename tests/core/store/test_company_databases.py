@@ -1,6 +1,7 @@
 """The store gives the same results directly, behind a transaction pool, through a switchover and in its own schema."""
 
 import random
+import re
 import secrets
 import tempfile
 from contextlib import ExitStack, closing
@@ -154,6 +155,29 @@ def test_the_roles_work_in_a_schema_beside_another_application(postgres_url, sta
     for statement in ("SELECT * FROM public.job", "DELETE FROM decision"):
         with pytest.raises(StoreFailed, match="permission denied"), stores[0].write() as connection:
             connection.execute(text(statement))
+
+
+def test_the_roles_get_all_our_tables_and_sequences_and_no_others(postgres_url, stack):
+    store = open_replica(stack, postgres_url)
+    query = text(
+        "SELECT relname, relacl::text FROM pg_class "
+        "WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v', 'S')"
+    )
+
+    def read_grants():
+        with store.read() as connection:
+            return dict(connection.execute(query).all())
+
+    own_names = set(read_grants())
+    execute_sql(postgres_url, "CREATE TABLE countries (id serial); GRANT SELECT ON countries TO PUBLIC")
+    old_grants = read_grants()
+    prefix = f"ops_{secrets.token_hex(4)}"
+    urls = {f"{side}_url": f"postgresql://{prefix}_{side}@db/ops" for side in ("chat", "approvals")}
+    role_names = create_database_roles(store, StoreSettings(**urls))
+    grants = read_grants()
+    assert {name for name in grants if grants[name] != old_grants[name]} == own_names
+    for name in own_names:
+        assert all(re.search(f"{role}=a?[rU]", grants[name]) for role in role_names), name
 
 
 def test_a_schema_that_is_added_later_hides_no_data(postgres_url, stack):
