@@ -97,6 +97,7 @@ _REFUSED_REASONING_PATTERN = re.compile(
     r"|Corrupted thought signature"
 )
 """Matches the errors of Anthropic, OpenAI and Google, also inside a gateway's error."""
+_MARKUP_PATTERN = re.compile(r"(?is)<(style|script)\b.*?(?:</\1>|\Z)|<[^<>]*>")
 _RETRY_DELAY_PATTERN = re.compile(
     r"(?:retryDelay\W{1,6}|(?:retry|try again) (?:after|in) )(\d{1,9}(?:\.\d{1,9})?) ?s", re.IGNORECASE
 )
@@ -215,9 +216,12 @@ def extract_refusal_reason(error: BaseException) -> str:
     if not 400 <= status < 500 or status == 401:
         return ""
     for cause in _iter_exception_chain(error):
-        body = view_json(getattr(cause, "body", None) or getattr(cause, "details", None))
-        if reason := body.get_text("error", "message") or body.get_text("message"):
-            return reason
+        body = getattr(cause, "body", getattr(cause, "details", None))
+        if isinstance(body, str):
+            return _MARKUP_PATTERN.sub(" ", body) if body.startswith("<") else body
+        if isinstance(body, dict | list):
+            document = view_json(body)
+            return document.get_text("error", "message") or document.get_text("message") or str(body)
     return str(error)
 
 

@@ -50,6 +50,26 @@ def test_a_lasting_refusal_is_quoted_and_not_retried(opened, provider, status, e
     assert not any(error["message"] in event.text for event in events if isinstance(event, StatusEvent))
 
 
+@pytest.mark.parametrize("provider", ["openai", "anthropic"])
+@pytest.mark.parametrize(
+    ("status", "body", "is_quoted"),
+    [
+        (403, f"<html><style>{'p{color:red}' * 60}</style><p>Blocked here {KEY}</p></html>", True),
+        (403, f"Blocked here {KEY}", True),
+        (403, {"detail": f"Blocked here {KEY}"}, True),
+        (403, "", False),
+        (401, {"error": {"message": f"Blocked here {KEY[:8]}***{KEY[-4:]}"}}, False),
+    ],
+    ids=["html", "text", "json", "empty", "masked-key"],
+)
+def test_a_refusal_is_quoted_in_any_format_without_the_key(opened, provider, status, body, is_quoted):
+    with served(lambda _: Reply.from_document(status, body)) as url:
+        *_, last_event = opened(**build_agent_section(provider, url)).ask("hello?")
+    notice = last_event.answer["notices"][0]
+    assert ("Blocked here" in notice) == ("The provider said" in notice) == is_quoted
+    assert KEY[:8] not in notice
+
+
 def test_a_quoted_refusal_has_the_readers_of_what_the_model_read(opened):
     def refuse_with_evidence(request):
         return (
