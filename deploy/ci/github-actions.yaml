@@ -22,7 +22,7 @@ jobs:
         run: |
           git clone --depth 1 https://git.example.com/ops/interlock.git "$RUNNER_TEMP/interlock-source"
           cd "$RUNNER_TEMP/interlock-source"
-          pipx install --pip-args="--constraint=$PWD/constraints.txt" .
+          pipx install --pip-args="--constraint=$PWD/constraints.txt" ".[anthropic]"
       - uses: actions/cache/restore@v4
         with:
           path: ${{ runner.temp }}/advice
@@ -30,7 +30,7 @@ jobs:
           restore-keys: interlock-advice-
       - name: Review
         env:
-          ANTHROPIC_API_KEY: ${{ secrets.ANTHROPIC_API_KEY }} # or the key of your agent.model
+          ANTHROPIC_API_KEY: ${{ secrets.ANTHROPIC_API_KEY }} # or your agent.model's key and extra
         # The file is outside the checkout, where a pull request could supply its own.
         run: interlock review "origin/$GITHUB_BASE_REF..HEAD" --code-only --markdown --fail-on danger --advice --advice-cache "$RUNNER_TEMP/advice" > "$RUNNER_TEMP/comment.md"
       - uses: actions/cache/save@v4

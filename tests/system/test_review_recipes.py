@@ -28,6 +28,11 @@ def list_github_steps():
     return [step["run"] for step in steps if "run" in step and "pipx" not in step["run"]]
 
 
+def test_the_recipe_installs_the_provider_whose_key_it_passes():
+    recipe = (RECIPES / "github-actions.yaml").read_text()
+    assert ("ANTHROPIC_API_KEY" in recipe) == (".[anthropic]" in recipe)
+
+
 def list_gitlab_steps():
     return ["\n".join(yaml.safe_load((RECIPES / "gitlab-ci.yaml").read_text())["interlock-review"]["script"])]
 
