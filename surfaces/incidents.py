@@ -10,7 +10,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from interlock.agent.incidents.fix import describe_fix
-from interlock.agent.incidents.incident import Incident, IncidentAlert, IncidentEvent
+from interlock.agent.incidents.incident import UNCONFIRMED_END_NOTE, Incident, IncidentAlert, IncidentEvent
 from interlock.agent.incidents.intake import format_incident_title
 from interlock.agent.incidents.next_step import remove_next_step
 from interlock.core.clock import format_short_age
@@ -113,13 +113,12 @@ def format_incident_headline(incident: Incident) -> str:
     title = _truncate_to_one_line(incident.title, 120)
     severity = _format_severity_suffix(incident.severity)
     start_time = _format_utc_time(incident.present_began_at, incident.opened_at)
-    return f"Firing: {title}{severity} since {start_time}{_format_other_alerts_suffix(incident)}"
+    return f"Firing: {title}{severity} since {start_time}{_format_other_alerts_suffix(incident)}{_format_unconfirmed_end_suffix(incident)}"
 
 
 def _format_unconfirmed_end_suffix(incident: Incident) -> str:
-    return next(
-        (f"; {event.text}" for event in incident.present_events if event.kind == "unconfirmed_end"), ""
-    )
+    notes = (alert.annotations.get("description") for alert in incident.present_alerts if not alert.ends_at)
+    return f"; {UNCONFIRMED_END_NOTE}" if UNCONFIRMED_END_NOTE in notes else ""
 
 
 def _retitle_after_firing_alerts(incident: Incident) -> Incident:

@@ -31,7 +31,7 @@ from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
-from interlock.core.messaging.leased_jobs import JobQueue
+from interlock.core.messaging.leased_jobs import Job, JobQueue
 from interlock.core.policy import AuthzRequest, authorize, enforce
 from interlock.core.store.group_commit import GroupCommitter
 
@@ -85,6 +85,19 @@ class IncidentClient:
             entries.append(("alerts.received", audit_fields))
         records = self._runtime.audit.append_all_in(connection, entries)
         return list(zip(summaries, records, strict=True))
+
+    def end_silent_group(self, group_id: str, job: Job, jobs: JobQueue) -> None:
+        intake = AlertIntake(self.incidents, jobs, self.settings, self._resolve_alert_cluster)
+        with self.incidents.lock_alerts() as connection:
+            if not jobs.has_lease(connection, job):  # News of the group has just deleted the job.
+                return
+            incident_ids = intake.end_silent_group(connection, group_id)
+            records = [
+                self._runtime.audit.append_in(connection, "incident.expired", {"incident": id})
+                for id in incident_ids
+            ]
+        for record in records:
+            self._runtime.audit.written(record)
 
     def store_own_alert(self, alert: Alert, cluster: str, sender: Principal) -> str:
         """Store an alert that Interlock raised itself, without a triage. Return the id of its incident, or ''."""

@@ -2,12 +2,14 @@
 
 One row stands for the unlisted alerts. It holds their count, and keeps its incident open until the group ends.
 That end also ends the alerts that were listed earlier, because the sender may have cut their resolution.
+An end that the sender cannot confirm counts only after `SILENCE_HOURS` without news of the group.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from datetime import timedelta
 from hashlib import sha256
 from typing import Any
 
@@ -15,10 +17,12 @@ from sqlalchemy import ColumnElement, Connection, Row, Text, cast, delete, inser
 
 from interlock.agent.alerts.alert import RULE_LABEL, Alert, SenderGroup
 from interlock.agent.incidents.grouping import compute_alert_fingerprint
-from interlock.agent.incidents.incident import UNCONFIRMED_END_NOTE, UNLISTED
+from interlock.agent.incidents.incident import SILENCE_HOURS, UNCONFIRMED_END_NOTE, UNLISTED
+from interlock.agent.incidents.jobs import GROUP_END_JOB_KIND
 from interlock.agent.incidents.store import IncidentStore
 from interlock.core.clock import format_stored_time
-from interlock.core.store.tables import incident_alert
+from interlock.core.messaging.leased_jobs import JobQueue
+from interlock.core.store.tables import incident_alert, job
 
 _COLUMNS = incident_alert.c
 _IS_FIRING = _COLUMNS.status == "firing"
@@ -46,7 +50,7 @@ class CutGroups:
     incidents: IncidentStore
     connection: Connection
     earlier_rows: Mapping[str, Row[Any]]
-    now: str
+    jobs: JobQueue
 
     def update_groups(self, listings: Sequence[GroupListing]) -> set[str]:
         """Return the ids of the incidents that may have changed."""
@@ -58,18 +62,51 @@ class CutGroups:
         incident_ids: set[str] = set()
         for listing in listings:
             if listing.id in cut_ids:
-                update_group = self._count_unlisted if listing.group.status == "firing" else self._end_group
-                incident_ids |= update_group(listing)
+                incident_ids |= self._update_group(listing)
         return incident_ids
 
-    def _count_unlisted(self, listing: GroupListing) -> set[str]:
+    def end_group(self, group_id: str, ends_at: str | None) -> set[str]:
+        """A row without an end time fires again if the sender lists it again."""
+        is_in_group = _build_member_condition(group_id) | (_COLUMNS.fingerprint == group_id)
+        return self._update_firing_rows(is_in_group, status="resolved", ends_at=ends_at)
+
+    def _update_group(self, listing: GroupListing) -> set[str]:
+        now = self.incidents.clock.now()
+        end_times = (alert.ends_at for alert in listing.alerts if alert.ends_at)
+        ends_at = format_stored_time(max(end_times, default=now))
+        query = select(incident_alert).where(_IS_FIRING, _build_member_condition(listing.id))
+        members = list(self.connection.execute(query.order_by(_COLUMNS.joined_at)))
+        if self._is_late_copy(listing, members, ends_at):
+            return set()
+        job_name = f"{GROUP_END_JOB_KIND}:{listing.id}"
+        self.connection.execute(delete(job).filter_by(name=job_name))
+        if listing.group.status == "resolved":
+            return self.end_group(listing.id, ends_at)
+        incident_ids = self._count_unlisted(listing, members)
+        if listing.group.status == "unknown":
+            self.jobs.schedule_job(self.connection, job_name, now + timedelta(hours=SILENCE_HOURS))
+            for incident_id in incident_ids:
+                self.incidents.add_timeline_event(
+                    self.connection, incident_id, "unconfirmed_end", UNCONFIRMED_END_NOTE
+                )
+        return incident_ids
+
+    def _is_late_copy(self, listing: GroupListing, members: list[Row[Any]], ends_at: str) -> bool:
+        """An end is late if an alert began after it. A firing list is late if all its alerts have ended."""
+        if listing.group.status != "firing":
+            return listing.group.status == "resolved" and any(row.starts_at > ends_at for row in members)
+        ended_fingerprints = {key for key, row in self.earlier_rows.items() if row.status == "resolved"}
+        ended_fingerprints -= {row.fingerprint for row in members}
+        return ended_fingerprints.issuperset(map(compute_alert_fingerprint, listing.alerts))
+
+    def _count_unlisted(self, listing: GroupListing, members: list[Row[Any]]) -> set[str]:
         fingerprints = list(map(compute_alert_fingerprint, listing.alerts))
-        members = self._list_firing_members(listing)
         formerly_listed_count = len({row.fingerprint for row in members}.difference(fingerprints))
         count = max(listing.group.unlisted_count - formerly_listed_count, 0)
         annotations = {
             UNLISTED: count,
             "summary": f"Alerts of this group that the sender did not list: {count}",
+            "description": UNCONFIRMED_END_NOTE if listing.group.status == "unknown" else "",
         }
         if incident_ids := self._update_firing_rows(
             _COLUMNS.fingerprint == listing.id, annotations=annotations
@@ -83,34 +120,12 @@ class CutGroups:
             for name, value in members[0].labels.items()
             if name in _KEPT_LABELS or all(row.labels.get(name) == value for row in members)
         }
-        new_row = {**members[0]._mapping, "fingerprint": listing.id, "starts_at": self.now, "place": UNLISTED}
+        new_row = {**members[0]._mapping, "fingerprint": listing.id, "place": UNLISTED}
         new_row |= {"labels": labels, "annotations": annotations, "cause": {"roots": [], "signature": ""}}
-        self.connection.execute(delete(incident_alert).filter_by(fingerprint=listing.id, starts_at=self.now))
+        deletion = delete(incident_alert).filter_by(fingerprint=listing.id, starts_at=members[0].starts_at)
+        self.connection.execute(deletion)
         self.connection.execute(insert(incident_alert), new_row)
         return {members[0].incident}
-
-    def _end_group(self, listing: GroupListing) -> set[str]:
-        """A late copy of an end leaves alone the alerts that began after it."""
-        end_times = (format_stored_time(alert.ends_at) for alert in listing.alerts if alert.ends_at)
-        ends_at = max(end_times, default=self.now)
-        if any(row.starts_at > ends_at for row in self._list_firing_members(listing)):
-            return set()
-        is_in_group = _build_member_condition(listing) | (_COLUMNS.fingerprint == listing.id)
-        # A row without an end time fires again if the sender lists it again.
-        confirmed_end = ends_at if listing.group.status == "resolved" else None
-        incident_ids = self._update_firing_rows(is_in_group, status="resolved", ends_at=confirmed_end)
-        if (
-            listing.group.status == "unknown"
-        ):  # To wait would be for ever: a group that ended sends nothing more.
-            for incident_id in incident_ids:
-                self.incidents.add_timeline_event(
-                    self.connection, incident_id, "unconfirmed_end", UNCONFIRMED_END_NOTE
-                )
-        return incident_ids
-
-    def _list_firing_members(self, listing: GroupListing) -> list[Row[Any]]:
-        query = select(incident_alert).where(_IS_FIRING, _build_member_condition(listing))
-        return list(self.connection.execute(query.order_by(_COLUMNS.joined_at)))
 
     def _update_firing_rows(self, condition: ColumnElement[bool], **values: object) -> set[str]:
         incident_ids = set(self.connection.scalars(select(_COLUMNS.incident).where(_IS_FIRING, condition)))
@@ -118,6 +133,6 @@ class CutGroups:
         return incident_ids
 
 
-def _build_member_condition(listing: GroupListing) -> ColumnElement[bool]:
+def _build_member_condition(group_id: str) -> ColumnElement[bool]:
     """Search the text, because PostgreSQL reads no key of a document that has a null character."""
-    return cast(_COLUMNS.annotations, Text).contains(listing.id)
+    return cast(_COLUMNS.annotations, Text).contains(group_id)

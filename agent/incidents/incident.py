@@ -19,7 +19,11 @@ STORED_GROUP_KEY = "__group__"
 """The key of the id of an alert's group at its sender, in the same column."""
 UNLISTED = "unlisted"
 """The `place` of the row that stands for the alerts beyond a cut list, and the annotation that counts them."""
-UNCONFIRMED_END_NOTE = "the sender cut its list, so unlisted alerts may still fire"
+SILENCE_HOURS = 25
+"""A group that still fires repeats its webhook. This outlasts a daily repeat."""
+UNCONFIRMED_END_NOTE = (
+    f"unlisted alerts count as firing until their sender is silent for {SILENCE_HOURS} hours"
+)
 EventKind = Literal[
     "opened", "joined", "triaged", "revised", "not_triaged", "recalled", "resolved", "again", "fixed", "note",
     "new_names", "earlier_fix", "unconfirmed_end",

@@ -116,6 +116,13 @@ class AlertIntake:
             update_firing_alerts(connection, self._map_vouched_alerts(vouched_alerts), now)
         return summaries
 
+    def end_silent_group(self, connection: Connection, group_id: str) -> set[str]:
+        """Return the ids of the changed incidents. This needs the same lock as a delivery."""
+        incident_ids = CutGroups(self._incidents, connection, {}, self._jobs).end_group(group_id, None)
+        batch = _Batch(self._incidents, connection, self._settings, self._incidents.clock.now())
+        batch.save_and_schedule_incidents(self._jobs, incident_ids)
+        return incident_ids
+
     def _map_vouched_alerts(self, alerts: Sequence[Alert]) -> dict[str, tuple[Alert, str]]:
         vouched_alerts = {}
         for alert in alerts:
@@ -266,14 +273,12 @@ class _Batch:
                 alert, known_alert, starts_at or format_stored_time(self._now), cluster, ends_at
             )
 
-    def save_and_schedule_incidents(self, jobs: JobQueue) -> None:
+    def save_and_schedule_incidents(self, jobs: JobQueue, changed_ids: Iterable[str] = ()) -> None:
         """Insert the new alerts, update their incidents, and schedule a job for each changed incident."""
         if self._new_alert_rows:
             self._connection.execute(insert(incident_alert), self._new_alert_rows)
-        cut_groups = CutGroups(
-            self._incidents, self._connection, self._known_alerts, format_stored_time(self._now)
-        )
-        for incident_id in cut_groups.update_groups(self._group_listings):
+        cut_groups = CutGroups(self._incidents, self._connection, self._known_alerts, jobs)
+        for incident_id in cut_groups.update_groups(self._group_listings).union(changed_ids):
             self._updates_by_incident.setdefault(incident_id, _IncidentUpdate())
         for incident_id, incident_update in self._updates_by_incident.items():
             old_row = self._connection.execute(select(incident).where(incident.c.id == incident_id)).one()

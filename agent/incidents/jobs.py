@@ -1,4 +1,4 @@
-"""The three background jobs of an incident. Each has its own lease, so none waits for a slower one."""
+"""The background jobs of an incident. Each has its own lease, so none waits for a slower one."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ SPLIT_JOB_KIND = "split"
 """Moves the alerts of another cause out of an incident, even while its triage runs."""
 INCIDENT_JOB_KIND = "incident"
 """Merges the incident into one of the same cause, or triages it."""
+GROUP_END_JOB_KIND = "group_end"
+"""Ends a cut group of alerts whose sender stays silent; see `cut_groups`."""
 LEASE_DURATION = timedelta(seconds=30)
 THREAD_UPDATE_DELAY = timedelta(seconds=5)
 """How long an existing incident waits for more alerts before its thread is updated."""

@@ -12,7 +12,13 @@ from contextlib import nullcontext, suppress
 
 from interlock.agent.incidents.announcer import IncidentAnnouncer
 from interlock.agent.incidents.correlation import AlertCorrelator
-from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND, LEASE_DURATION, POST_JOB_KIND, SPLIT_JOB_KIND
+from interlock.agent.incidents.jobs import (
+    GROUP_END_JOB_KIND,
+    INCIDENT_JOB_KIND,
+    LEASE_DURATION,
+    POST_JOB_KIND,
+    SPLIT_JOB_KIND,
+)
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.triage import IncidentTriage, LeaseLost
 from interlock.core.cancellation import Stop, get_current_stop_signal
@@ -42,11 +48,14 @@ class IncidentWorker:
         announcer: IncidentAnnouncer | None,
         *,
         correlator: AlertCorrelator | None = None,
+        end_silent_group: Callable[[str, Job, JobQueue], None] = lambda *_: None,
     ) -> None:
         self._incidents = incidents
         self._triage = triage
         self._announcer = announcer
         self._correlator = correlator
+        self._end_silent_group = end_silent_group
+        self._end_loop = JobLoop("group-ends", self.run_next_group_end_job, thread_count=1, pause_seconds=60)
         self._post_loop = JobLoop(
             "posts", self.run_next_post_job, thread_count=2, pause_seconds=_POLL_SECONDS
         )
@@ -62,12 +71,14 @@ class IncidentWorker:
         queue.register_triage(TriageKind(INCIDENT_JOB_KIND, self.run_next_due_job, slots))
 
     def start(self) -> None:
-        """Start the threads for posts and splits, which never wait in the queue."""
+        """Start the threads for posts, splits and group ends, which never wait in the queue."""
         self._post_loop.start()
         self._split_loop.start()
+        self._end_loop.start()
 
     def stop(self) -> None:
         """Stop those threads. A job in progress is released for another process."""
+        self._end_loop.stop()
         self._split_loop.stop()
         self._post_loop.stop()
 
@@ -85,6 +96,10 @@ class IncidentWorker:
         return self._run_next_job(
             SPLIT_JOB_KIND, self._process_split_job, worker_name, self._split_loop.stop_signal
         )
+
+    def run_next_group_end_job(self, worker_name: str = "once") -> bool:
+        stop = self._end_loop.stop_signal
+        return self._run_next_job(GROUP_END_JOB_KIND, self._end_silent_group, worker_name, stop)
 
     def _run_next_job(
         self, kind: str, process_job: Callable[[str, Job, JobQueue], None], worker_name: str, stop: Stop

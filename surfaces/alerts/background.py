@@ -118,4 +118,6 @@ def create_incident_worker(
     )
     correlator = AlertCorrelator(runtime, client.incidents, client.settings, triage.principal)
     announcer = IncidentAnnouncer(client.incidents, thread, client.settings) if thread else None
-    return IncidentWorker(client.incidents, triage, announcer, correlator=correlator)
+    return IncidentWorker(
+        client.incidents, triage, announcer, correlator=correlator, end_silent_group=client.end_silent_group
+    )

@@ -1,11 +1,13 @@
 """A cut list keeps its true count and ends with its group. Each of Grafana's rules keeps its name."""
 
 import random
+from datetime import timedelta
 
 import pytest
 
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import UNCONFIRMED_END_NOTE
+from interlock.core.clock import FixedClock
 from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.alerts.payloads import parse_webhook_alerts
 from interlock.surfaces.incidents import format_incident_headline
@@ -50,16 +52,51 @@ def test_the_incident_outlasts_its_listed_alerts(client, fields):
     assert send_group(client, [3, 4], OVER).state == "resolved"
 
 
-def test_an_end_that_the_sender_cannot_confirm_says_so(client):
+def pass_hours(runtime, client, hours):
+    client.incidents.clock = FixedClock(client.incidents.clock.now() + timedelta(hours=hours))
+    create_incident_worker(runtime, client).run_next_group_end_job()
+    (summary,) = client.incidents.list()
+    return client.incidents.get(summary.id)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_cut_list_gives_no_better_news_and_no_other_start(client, seed):
+    generator = random.Random(seed)
+    hosts = list(range(13))
+    while len(hosts) > MAX_ALERTS:
+        generator.shuffle(hosts)
+        send_group(client, hosts)
+        generator.shuffle(hosts)
+        incident = send_group(client, hosts, OVER)
+        hosts = hosts[MAX_ALERTS:]
+        assert (incident.state, incident.firing, incident.ended_at) == ("firing", len(hosts), None)
+        assert "resolved" not in {event.kind for event in incident.events}
+        assert UNCONFIRMED_END_NOTE in format_incident_headline(incident)
+        assert len({member.starts_at for member in incident.alerts}) == 1
+    incident = send_group(client, hosts, OVER)
+    assert incident.state == "resolved"
+    assert UNCONFIRMED_END_NOTE not in format_incident_headline(incident)
+
+
+def test_a_repeated_webhook_cancels_an_unconfirmed_end(runtime, client):
     send_group(client, range(9))
-    assert UNCONFIRMED_END_NOTE in format_incident_headline(send_group(client, range(9), OVER))
-    assert send_group(client, range(3, 9)).firing == 6
+    send_group(client, range(9), OVER)
+    send_group(client, range(3, 9))
+    incident = pass_hours(runtime, client, 26)
+    assert (incident.state, incident.firing) == ("firing", 6)
+    assert UNCONFIRMED_END_NOTE not in format_incident_headline(incident)
 
 
-def test_an_alert_with_an_unconfirmed_end_fires_again_when_it_is_listed(client):
+def test_silence_ends_a_group_until_it_is_listed_again(runtime, client):
     send_group(client, [3, 4])
     send_group(client, range(5))
-    assert send_group(client, range(5), OVER).state == "resolved"
+    send_group(client, range(5), OVER)
+    send_group(client, range(5))  # a late copy
+    assert pass_hours(runtime, client, 24).state == "firing"
+    incident = pass_hours(runtime, client, 2)
+    assert (incident.state, incident.firing) == ("resolved", 0)
+    assert UNCONFIRMED_END_NOTE in format_incident_headline(incident)
+    assert "incident.expired" in {record.kind for record in runtime.audit.tail()}
     incident = send_group(client, [3, 4])
     assert (incident.state, incident.firing) == ("firing", 2)
     assert send_group(client, [3, 4], OVER).state == "resolved"
