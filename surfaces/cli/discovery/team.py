@@ -79,6 +79,7 @@ class TeamOptions:
     alert_channel: str = ""
     alert_audience: str = ""
     is_alert_channel_public: bool = False
+    shows_all_posts: bool = True
     followed_repositories: Sequence[str] = ()
     pilot_namespaces: Sequence[str] = ()
     is_leaving_pilot: bool = False
@@ -248,11 +249,12 @@ def _build_alert_settings(team: TeamOptions) -> dict[str, JsonValue]:
         return {}
     alerts: dict[str, JsonValue] = {"channel": team.alert_channel}
     if team.alert_audience:
-        audience: JsonValue = {
+        audience: dict[str, JsonValue] = {
             "group": team.alert_audience,
             "allow_public": team.is_alert_channel_public,
-            "all_posts": True,
         }
+        if team.shows_all_posts:
+            audience["all_posts"] = True
         alerts["audiences"] = {team.alert_channel: audience}
     if not team.followed_repositories:
         return {"alerts": alerts}

@@ -88,6 +88,9 @@ class TeamSetup:
             _print_lines(describe_helm_rollback(team.helm_rollback_namespaces, choices.sources))
         if old_values is None:  # Values that are written again gain no right.
             choices = _offer_silences(choices, is_interactive=is_interactive)
+        else:
+            old_audience = old_values.get_child("settings", "alerts", "audiences", team.alert_channel)
+            team = replace(team, shows_all_posts=bool(old_audience.get_bool("all_posts")))
         planner = PlannerSetup()
         if self.clones:
             planner = build_planner_setup(self.clones, build_knowledge_entries(team, choices.sources.forges))

@@ -182,7 +182,8 @@ def _build_slack_step(team: TeamOptions) -> _Step:
         readers = (
             "Whoever can open it" if team.is_alert_channel_public else "While it is private, every member"
         )
-        lines.append(f"{readers} sees the findings, answers and cards that {team.alert_audience} may read.")
+        posts = "findings, answers and cards" if team.shows_all_posts else "findings"
+        lines.append(f"{readers} sees the {posts} that {team.alert_audience} may read.")
     secrets = [
         TeamSecret("slack-app-token", "Slack app-level token, xapp-..."),
         TeamSecret("slack-bot-token", "Slack bot token, xoxb-..."),

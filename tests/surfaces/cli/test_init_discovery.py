@@ -525,6 +525,12 @@ def test_a_team_names_its_alert_channel_and_audience(interlock, tmp_path):
         "channel": "C1",
         "audiences": {"C1": {"group": "sre", "allow_public": False, "all_posts": True}},
     }
+    values = yaml.safe_load((tmp_path / "values.yaml").read_text())
+    del values["settings"]["alerts"]["audiences"]["C1"]["all_posts"]
+    (tmp_path / "values.yaml").write_text(yaml.safe_dump(values))
+    result = interlock(*command, "--force", "--alert-channel", "C1", "--alert-audience", "sre")
+    assert "the findings that sre may read" in " ".join(result.out.split())
+    assert yaml.safe_load((tmp_path / "values.yaml").read_text()) == values
 
 
 PILOT_OPTIONS = ("init", *TEAM_OPTIONS[:-1], "--pilot=shop", "--cert-manager=acme")
