@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from interlock.agent.follow_up.alert_series import measure_alert
 from interlock.agent.follow_up.credit import CreditCheck
-from interlock.agent.follow_up.harm_watch import record_harm_check
+from interlock.agent.follow_up.harm_watch import compute_watch_end, record_harm_check
 from interlock.agent.follow_up.helm_release import list_rolled_back_workloads
 from interlock.agent.follow_up.incident_link import describe_firing_alert, list_fix_alerts
 from interlock.agent.follow_up.lesson import propose_note_about_fix
@@ -263,9 +263,12 @@ class ChangeFollower:
             return StepResult(progress.copy_with_waiting_text(""), None)
         if not progress.changed_at:
             progress = _record_execution_result(change, progress, now)
-        observation = check_touched_workloads(tool_runner, [change], settings)
+        is_ending = now >= compute_watch_end(progress, self._timeouts, now)
+        restarts_since = progress.changed_at if is_ending else None
+        observation = check_touched_workloads(tool_runner, [change], settings, restarts_since=restarts_since)
         progress = record_harm_check(progress, observation, self._timeouts, now)
         pause = _compute_poll_interval(progress, now, _SYMPTOM_POLL_INTERVAL)
+        pause = min(pause, self._timeouts.max_check_gap / 3)
         return StepResult(progress, pause if progress.waiting else None)
 
     def _follow_declared_request(

@@ -9,6 +9,10 @@ from interlock.agent.follow_up.symptom import SymptomObservation
 from interlock.approvals.state.follow_ups import Progress
 
 
+def compute_watch_end(progress: Progress, timeouts: SymptomTimeouts, now: datetime) -> datetime:
+    return (progress.changed_at or now) + timeouts.grace_period + timeouts.watch_period
+
+
 def record_harm_check(
     progress: Progress, observation: SymptomObservation, timeouts: SymptomTimeouts, now: datetime
 ) -> Progress:
@@ -17,7 +21,11 @@ def record_harm_check(
     As after a fix, pods get the grace period to start. A failure then counts at its second check in a row.
     """
     grace_ends_at = (progress.changed_at or now) + timeouts.grace_period
-    ends_at = grace_ends_at + timeouts.watch_period
+    ends_at = compute_watch_end(progress, timeouts, now)
+    if observation.state != "unread":
+        has_gap = now - (progress.sampled_at or now) > timeouts.max_check_gap
+        clean_since = now if has_gap else progress.clean_since or now
+        progress = progress.model_copy(update={"sampled_at": now, "clean_since": clean_since})
     is_failing = observation.state == "there"
     if is_failing and progress.last_state == "there" and now >= grace_ends_at:
         progress = progress.copy_with_milestone("unknown", now, f"Possible harm: {observation.description}.")
@@ -30,4 +38,8 @@ def record_harm_check(
     text = observation.description or "The watch has ended, and its pods show no new failure."
     if observation.state == "unread":
         text = f"I cannot tell whether it did harm: {observation.description}."
+    elif (
+        not observation.description and (progress.clean_since or now) > grace_ends_at + timeouts.max_check_gap
+    ):
+        text = "I cannot tell whether it did harm: my watch had a gap. Its pods show no failure now."
     return progress.copy_with_milestone(progress.stage or "applied", now, text)

@@ -54,7 +54,7 @@ def find_pod_replacement(
             continue
         if any(_may_replace_pods(execution, workload) for execution in executions):
             continue
-        pods = _list_pods(tool_runner, workload)
+        pods = list_workload_pods(tool_runner, workload)
         old_pods = [pod for pod in pods if parse_time(pod.created) <= start]
         for pod in pods:
             created_at = parse_time(pod.created)
@@ -106,7 +106,7 @@ def _may_replace_pods(execution: Execution, workload: ObjectRef) -> bool:
     )
 
 
-def _list_pods(tool_runner: ToolRunner, workload: ObjectRef) -> list[QueryRow]:
+def list_workload_pods(tool_runner: ToolRunner, workload: ObjectRef) -> list[QueryRow]:
     query_args: dict[str, JsonValue] = {
         "kind": "pods",
         "namespace": workload.namespace,

@@ -10,6 +10,7 @@ from contextlib import suppress
 from datetime import datetime
 
 from interlock.agent.follow_up.helm_release import list_rolled_back_workloads
+from interlock.agent.follow_up.replaced_pods import list_workload_pods
 from interlock.agent.follow_up.symptom import (
     SymptomObservation,
     describe_symptom_kind,
@@ -20,6 +21,7 @@ from interlock.agent.follow_up.symptom import (
 from interlock.agent.follow_up.thread_fix import list_step_targets
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.changes import Change
+from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, NotFound, StoreFailed
 from interlock.core.formats.json_view import JsonView, view_json
@@ -44,7 +46,11 @@ _POD_FAILURES = (
 
 
 def check_touched_workloads(
-    tool_runner: ToolRunner, fix_changes: Sequence[Change], settings: ApprovalsSettings
+    tool_runner: ToolRunner,
+    fix_changes: Sequence[Change],
+    settings: ApprovalsSettings,
+    *,
+    restarts_since: datetime | None = None,
 ) -> SymptomObservation:
     """Report a new failure as `there`, and a workload that could not be checked as `unread`.
 
@@ -53,10 +59,12 @@ def check_touched_workloads(
     namespace = fix_changes[0].namespace
     requested_at = min(change.requested_at for change in fix_changes)
     try:
-        observations = [
-            _check_workload(tool_runner, workload, namespace, requested_at)
-            for workload in _list_touched_workloads(tool_runner, fix_changes, settings)
-        ]
+        observations = []
+        for workload in _list_touched_workloads(tool_runner, fix_changes, settings):
+            observation = _check_workload(tool_runner, workload, namespace, requested_at)
+            if restarts_since and not observation.description:
+                observation = _check_restarts(tool_runner, workload, namespace, restarts_since)
+            observations.append(observation)
     except StoreFailed:
         raise
     except InterlockError:
@@ -122,6 +130,22 @@ def _check_workload(
         )
     if not diagnosis.problems and not diagnosis.is_complete:
         return SymptomObservation("unread", f"{name} lacks ready pods and could not be diagnosed")
+    return SymptomObservation("gone")
+
+
+def _check_restarts(
+    tool_runner: ToolRunner, workload: ObjectRef, namespace: str, since: datetime
+) -> SymptomObservation:
+    """A pod that crashes can be ready at every check."""
+    for row in list_workload_pods(tool_runner, workload):
+        pod_ref = ObjectRef("Pod", row.namespace, row.name)
+        if row.cells.get("restarts") and (pod := _read_object(tool_runner, pod_ref)):
+            statuses = pod.get_children("status", "containerStatuses")
+            statuses = [*statuses, *pod.get_children("status", "initContainerStatuses")]
+            end_times = [status.get_time("lastState", "terminated", "finishedAt") for status in statuses]
+            if max([parse_time(row.created), *filter(None, end_times)]) >= since:
+                name = mask_name_outside_namespace(workload, namespace)
+                return SymptomObservation("there", f"a container of {name} has restarted since the change")
     return SymptomObservation("gone")
 
 
