@@ -17,7 +17,7 @@ from interlock.core.errors import PolicyDenied, UnknownName
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy, authorize
-from interlock.core.policy.groups import is_among_readers
+from interlock.core.policy.groups import applies_namespace_rules, is_among_readers
 
 SourceT = TypeVar("SourceT")
 
@@ -70,7 +70,7 @@ class NamedSources(ABC, Generic[SourceT]):
 
     @property
     def has_namespace_rules(self) -> bool:
-        return self._viewer is not None and self._viewer[0].by_namespace
+        return self._viewer is not None and applies_namespace_rules(*self._viewer)
 
     def list_names_for_cluster(self, cluster: str) -> tuple[str, ...]:
         """List the readable sources that belong to the cluster or to none, or all if `cluster` is empty."""

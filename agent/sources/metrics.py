@@ -30,7 +30,6 @@ from interlock.tools.metrics.access import (
     ALERTS_QUERY,
     LABELS_DETAIL_PREFIX,
     format_metric_source_label,
-    is_query_within_matchers,
     matches_all_label_matchers,
 )
 from interlock.tools.metrics.active_alerts import Alertmanagers
@@ -202,7 +201,8 @@ class MetricsSource(Source):
             and not alertmanagers.can_see_alerts(name, label_sets)
         ):
             return False
-        matchers = stores.select_source(name).matchers
+        store = stores.select_source(name)
+        matchers = store.matchers
         for read in reads if matchers else ():
             if read.detail == ALERTS_QUERY and not has_unknown_reads:
                 continue
@@ -213,7 +213,7 @@ class MetricsSource(Source):
                     matchers, json.loads(read.detail.removeprefix(LABELS_DETAIL_PREFIX))
                 ):
                     return False
-            elif read.detail and not is_query_within_matchers(matchers, read.detail):
+            elif read.detail and not store.can_see_query_result(read.detail):
                 return False
         return True
 

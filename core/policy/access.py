@@ -95,6 +95,8 @@ def _stays_in_namespaces(request: AuthzRequest, namespaces: Collection[str]) -> 
 class AccessPolicy:
     """The policy that enforces `policy.access`."""
 
+    has_full_readers = True
+
     def __init__(
         self,
         access: AccessSettings,

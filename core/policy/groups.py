@@ -27,6 +27,13 @@ def list_own_namespaces(policy: Policy, principal: Principal) -> frozenset[str]:
     return frozenset(list_namespaces(principal) if list_namespaces else ())
 
 
+def applies_namespace_rules(policy: Policy, principal: Principal) -> bool:
+    """A bundle's namespace rules apply to everybody, and those of `policy.access` only to whom they limit."""
+    if not getattr(policy, "has_full_readers", False):
+        return policy.by_namespace
+    return not is_among_readers(policy, principal, ())
+
+
 def is_among_readers(policy: Policy, principal: Principal, readers: Collection[str]) -> bool:
     """Check a `readers` setting. An empty one admits all whom `policy.access` does not limit to namespaces."""
     if principal.audience and not is_among_readers(policy, principal.audience, readers):

@@ -39,6 +39,10 @@ class HaltedPolicy:
         """Return the groups by which the wrapped policy decides on reads."""
         return resolve_groups(self._policy, principal)
 
+    @property
+    def has_full_readers(self) -> bool:
+        return getattr(self._policy, "has_full_readers", False)
+
     def list_own_namespaces(self, principal: Principal) -> frozenset[str]:
         """Return the namespaces to which the wrapped policy limits the principal."""
         return list_own_namespaces(self._policy, principal)

@@ -8,6 +8,7 @@ decides by namespace, it must also allow each line's namespace. Access is denied
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from interlock.core.authorization import EVERY_NAMESPACE
@@ -21,13 +22,18 @@ LOG_SOURCE_PREFIX = "logs:"
 """The prefix of a log store's source label."""
 
 
+def can_match_hidden_namespaces(query: LogQuery, may_see: MaySee | None) -> bool:
+    is_unscoped = bool(query.native_query) or not query.namespace
+    return is_unscoped and may_see is not None and not may_see(EVERY_NAMESPACE)
+
+
 def search_and_collect_namespaces(
     search: Callable[[MaySee | None], LogPage], query: LogQuery, may_see: MaySee | None
 ) -> tuple[LogPage, set[str]]:
     """Run a search and return its page with the namespaces of all lines that the page contains or counts.
 
-    A line without a namespace gives ''. If the page counts more lines than it contains and the query names no
-    namespace, add every namespace that `may_see` allowed, or `EVERY_NAMESPACE` if `may_see` is None.
+    A line without a namespace gives `EVERY_NAMESPACE`. If the page counts more lines than it contains and the query
+    names no namespace, add every namespace that `may_see` allowed, or `EVERY_NAMESPACE` if `may_see` is None.
     """
     from interlock.tools.logs.match import list_line_namespaces
 
@@ -40,7 +46,9 @@ def search_and_collect_namespaces(
         return False
 
     page = search(check_and_record_namespace if may_see else None)
-    namespaces = {namespace for line in page.lines for namespace in list_line_namespaces(line) or [""]}
+    if can_match_hidden_namespaces(query, may_see):
+        page = replace(page, withheld_count=1)  # The real count would tell whether a hidden line matches.
+    namespaces = {name for line in page.lines for name in list_line_namespaces(line) or [EVERY_NAMESPACE]}
     if page.total > len(page.lines) and not query.namespace:
         namespaces |= allowed_namespaces if may_see else {EVERY_NAMESPACE}
     if query.take_line and query.namespace:

@@ -29,6 +29,7 @@ from interlock.core.evidence.provenance import report_source_reads
 from interlock.core.formats.text_stream import wrap_as_utf8_stream
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy
+from interlock.core.policy.groups import applies_namespace_rules
 from interlock.tools.kubernetes.private_key_lines import PrivateKeyTracker
 from interlock.tools.logs.access import TOOL, search_and_collect_namespaces
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
@@ -74,7 +75,7 @@ class JsonLinesLogs:
 
     def seen_by(self, policy: Policy, principal: Principal) -> JsonLinesLogs:
         """Return a view with only the lines of the namespaces that the policy lets this principal read."""
-        if not policy.by_namespace:
+        if not applies_namespace_rules(policy, principal):
             return self
 
         def can_read_namespace(namespace: str) -> bool:

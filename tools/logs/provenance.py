@@ -119,6 +119,8 @@ def describe_empty_result(page: LogPage, query_description: str, query: LogQuery
 
 def describe_search_coverage(page: LogPage) -> str:
     """Describe which stores, or how many lines and pods, the search read, and how far back."""
+    if page.withheld_count:  # The amount and the oldest time include hidden lines.
+        return "searched only the lines that you may read"
     format_reach = format_cut_time if page.is_scan_cut or page.has_more else format_time
     reach = f"; oldest line read: {format_reach(page.oldest_read)}" if page.oldest_read else ""
     return _describe_read_amount(page) + reach
@@ -197,7 +199,7 @@ def describe_search_limitations(page: LogPage) -> Iterator[str]:
     if page.no_namespace_count:
         yield f"{page.no_namespace_count} lines match but do not say their namespace, and are not shown; ask by service"
     if page.withheld_count:
-        yield f"{page.withheld_count} lines match but the policy keeps their namespaces from you"
+        yield "other lines may match, but the policy keeps their namespaces from you"
     if page.unparsed_count:
         yield f"{page.unparsed_count} of {page.scanned} lines could not be read"
     if page.invalid_utf8_count:

@@ -325,7 +325,7 @@ def _serialise_log_page(page: LogPage, query_description: str, query: LogQuery) 
     text = "\n".join(escape_line_breaks(truncate_stack_trace(line).text) for line in page.lines)
     counts = {
         "total": page.total,
-        "scanned": page.scanned,
+        "scanned": page.total if page.withheld_count else page.scanned,
         "broken": page.unparsed_count,
         "outside": page.outside_window_count,
     }

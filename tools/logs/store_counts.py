@@ -17,7 +17,7 @@ from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.policy.unredacted_search import build_unredacted_search_refusal
-from interlock.tools.logs.access import LOG_SOURCE_PREFIX
+from interlock.tools.logs.access import LOG_SOURCE_PREFIX, can_match_hidden_namespaces
 from interlock.tools.logs.backend import LogQuery
 from interlock.tools.logs.match import MaySee
 from interlock.tools.logs.names import find_concept_labels, list_label_name_variants, read_concept_value
@@ -81,7 +81,7 @@ def count_visible_lines(
         raise BadInput(f"the count has more than {MAX_GROUPS:,} groups", hint=FEWER_GROUPS_HINT)
     counts = []
     read_namespaces = {request.query.namespace}
-    is_restricted = False
+    is_restricted = can_match_hidden_namespaces(request.query, may_see)
     for group in groups:
         if request.query.namespace not in ("", read_concept_value("namespace", group.labels, names)):
             continue

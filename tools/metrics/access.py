@@ -130,16 +130,28 @@ def omits_namespaces(sent_query: str) -> bool:
     )
 
 
-def is_query_within_matchers(matchers: Sequence[LabelMatcher], query: str) -> bool:
+def is_query_within_matchers(
+    matchers: Sequence[LabelMatcher],
+    query: str,
+    list_values: Callable[[str, str], Iterable[str]] | None = None,
+) -> bool:
     """Return whether every selector of a sent query implies all of a reader's matchers.
 
-    If so, the result contains only series that the reader may see.
+    If so, the result contains only series that the reader may see. Where a selector names an allowed
+    namespace, `list_values` gives the values that its series have in another namespace label.
     """
-    return all(
-        _is_implied_by_selector(matcher, selector.matchers)
-        for selector in parse_promql(query).selectors
-        for matcher in matchers
-    )
+    for selector in parse_promql(query).selectors:
+        implied = [matcher for matcher in matchers if _is_implied_by_selector(matcher, selector.matchers)]
+        names_namespace = any(matcher.name in NAMESPACE_LABELS for matcher in implied)
+        name_matchers = [LabelMatcher("__name__", "=", selector.metric)] if selector.metric else []
+        conditions = ",".join(map(str, [*name_matchers, *selector.matchers]))
+        for matcher in set(matchers).difference(implied):
+            if not (list_values and names_namespace and matcher.name in NAMESPACE_LABELS):
+                return False
+            values = ["", *list_values(matcher.name, f"{{{conditions}}}")]
+            if not all(_matches_label_value(matcher, value) for value in values):
+                return False
+    return True
 
 
 def report_label_reads(source: str, label_sets: Iterable[Mapping[str, str]]) -> None:

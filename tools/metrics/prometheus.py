@@ -123,13 +123,14 @@ class PrometheusApi:
         names, _ = self._send_api_request("GET", "/api/v1/labels", form)
         return sorted(JsonView({"names": names}).get_string_list("names"))
 
-    def fetch_historical_label_values(self, label: str) -> tuple[str, ...]:
+    def fetch_historical_label_values(self, label: str, selector: str = "") -> tuple[str, ...]:
         """Fetch every value that a label ever had.
 
         The request starts at time 1. Without a start, VictoriaMetrics returns only today's values, and it
         treats 0 as no start.
         """
-        return self._request_label_values(label, {"start": "1"})
+        selection = {"match[]": selector} if selector else {}
+        return self._request_label_values(label, {"start": "1", **selection})
 
     def fetch_endpoint_data(self, path: str, **params: str) -> JsonValue:
         """Fetch the `data` field of an API endpoint such as `rules`, `alerts`, `targets` or `metadata`.

@@ -20,6 +20,7 @@ from interlock.tools.metrics.access import (
     MetricServices,
     format_metric_source_label,
     is_alert_in_scope,
+    is_query_within_matchers,
     matches_all_label_matchers,
     report_label_reads,
 )
@@ -76,6 +77,9 @@ class MetricSource:
         Raises BadInput with the position of a syntax error.
         """
         return (parse_promql(query) if isinstance(query, str) else query).render_with_matchers(self.matchers)
+
+    def can_see_query_result(self, sent_query: str) -> bool:
+        return is_query_within_matchers(self.matchers, sent_query, self._api.fetch_historical_label_values)
 
     def query_instant(self, query: str, at: datetime) -> Answer:
         """Return the values of a query at one time."""

@@ -123,10 +123,8 @@ def _digest_source(
         return digest, []
     if isinstance(source.store, RecordedTraces):
         digest.not_read += source.store.gaps
-    if spans.withheld_count:
-        digest.not_read.append(
-            f"{format_count(spans.withheld_count, 'span')} of namespaces that you may not read"
-        )
+    if spans.is_restricted:
+        digest.not_read.append("any spans of namespaces that you may not read")
     digest.workloads = sorted(
         {span.workload or span.service for trace in traces for span in trace.spans.values()}
     )

@@ -14,13 +14,13 @@ from interlock.tools.traces.store import TraceSources
 
 
 class SpanFilter:
-    """Filters what one tool call read from one store. `withheld_count` counts the removed spans."""
+    """Filters what one tool call read from one store. It does not tell whether it removed a span."""
 
     def __init__(self, stores: TraceSources, store_name: str) -> None:
         self._stores = stores
         self._store_name = store_name
         self._visible_services: set[str] = set()
-        self.withheld_count = 0
+        self.is_restricted = not self._can_read_namespace(EVERY_NAMESPACE)
         stores.report_namespaces(store_name, ())
 
     def filter_traces(self, traces: Iterable[Trace]) -> list[Trace]:
@@ -29,13 +29,12 @@ class SpanFilter:
         namespaces = set(filter(self._can_read_namespace, set(map(_get_namespace, spans))))
         self._stores.report_namespaces(self._store_name, namespaces)
         visible_spans = [span for span in spans if _get_namespace(span) in namespaces]
-        self.withheld_count += len(spans) - len(visible_spans)
         self._visible_services.update(span.service for span in visible_spans)
         return group_into_traces(visible_spans)
 
     def filter_service_names(self, services: Sequence[str]) -> list[str]:
         """Return the services that may be named. One without a visible span so far may be in any namespace."""
-        if not self._can_read_namespace(EVERY_NAMESPACE):
+        if self.is_restricted:
             return [service for service in services if service in self._visible_services]
         if not self._visible_services.issuperset(services):
             self._stores.report_namespaces(self._store_name, [EVERY_NAMESPACE])

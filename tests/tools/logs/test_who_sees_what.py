@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_see_answer
+from interlock.agent.visibility.audience import can_all_see_call_results, can_see_answer
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.http.service_reader import MAX_RESPONSE_BYTES
 from interlock.core.identity import Principal
@@ -72,15 +72,13 @@ def test_the_policy_decides_on_each_store(url: str, product: Open, tmp_path: Pat
         search(runtime, ANA, source="payroll")
 
 
-def test_lines_of_a_namespace_that_is_kept_are_withheld_and_counted(
-    url: str, product: Open, tmp_path: Path
-) -> None:
+def test_lines_of_a_namespace_that_is_kept_are_withheld(url: str, product: Open, tmp_path: Path) -> None:
     runtime = product(
         {"all": {"kind": "loki", "url": url}}, policy=bundle(tmp_path / "policy", POLICY + BY_NAMESPACE)
     )
     found = search(runtime, ANA)
     assert found.text.endswith("from shop") and "\n" not in found.text
-    assert "2 lines match but the policy keeps their namespaces from you" in found.limits
+    assert "other lines may match, but the policy keeps their namespaces from you" in found.limits
     assert "from hr" in search(runtime, SRE).text
     with pytest.raises(PolicyDenied):
         search(runtime, ANA, namespace="hr")
@@ -130,3 +128,27 @@ def test_a_question_for_too_much_keeps_nobody_else_from_the_store(serve: Serve, 
     with pytest.raises(BadInput, match="the answer is larger than"):
         search(runtime, SRE, text="everything")
     assert "hello" in search(runtime, ANA).text
+
+
+ACCESS = {"ask": ["sre"], "namespaces": {"dev": ["shop"]}}
+ENGINEER = Principal("oidc:bo", groups=("dev",))
+
+
+@pytest.mark.parametrize("args", [{"text": "zircon"}, {"text": "zircon", "namespace": "shop"}, {}])
+def test_hidden_lines_change_nothing_in_a_search(serve: Serve, product: Open, args: dict[str, str]) -> None:
+    loki = Loki()
+    loki.push(nanoseconds(minutes_ago(5)), "paid", job="x", namespace="shop")
+    runtime = product({"all": {"kind": "loki", "url": serve(loki)}}, policy={"access": ACCESS})
+    before = search(runtime, ENGINEER, **args)
+    loki.push(nanoseconds(minutes_ago(9)), "zircon", job="x", namespace="hr")
+    after = search(runtime, ENGINEER, **args)
+    assert (after.text, after.limits, after.data) == (before.text, before.limits, before.data)
+
+
+def test_a_groups_namespace_takes_no_line_from_full_readers(url: str, product: Open) -> None:
+    runtime = product({"all": {"kind": "loki", "url": url}}, policy={"access": ACCESS})
+    for text, is_shared in (("from node", False), ("from shop", True)):
+        evidence = search(runtime, SRE, text=text)
+        assert evidence.text.endswith(text)
+        assert can_all_see_call_results(runtime, [ENGINEER], evidence.list_call_records()) == is_shared
+        assert (text in search(runtime, ENGINEER).text) == is_shared

@@ -126,3 +126,15 @@ def test_an_audience_adds_its_matchers_and_no_right(ask: Ask) -> None:
     for readers in (READERS, {triage.id: ""}):
         with pytest.raises(InterlockError):
             ask(triage, readers=readers).call_tool("metrics_query", {"query": "up"})
+
+
+@pytest.mark.parametrize("label", ["vault", "shop"])
+def test_the_series_decide_whether_another_readers_query_is_shared(label: str) -> None:
+    def list_values(path: str, *_: object) -> tuple[int, object]:
+        is_selected = "match" in path and "start=1" in path
+        return 200, {"status": "success", "data": [label] if is_selected else ["shop", "vault"]}
+
+    with served(list_values) as url:
+        section = MetricsSettings.model_validate({"sources": {"prod": {"url": url}}})
+        source = MetricSources(section, {}).seen_by(VaultIsShut(), ANA).select_source()
+        assert source.can_see_query_result('up{namespace="shop"}') == (label == "shop")

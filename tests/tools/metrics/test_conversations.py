@@ -54,3 +54,17 @@ def test_evidence_names_the_queries_that_it_was_made_of() -> None:
 )
 def test_a_query_for_one_allowed_value_is_covered_by_the_readers_matcher(query, is_covered):
     assert is_query_within_matchers(parse_label_matchers('namespace=~"shop|web"'), query) is is_covered
+
+
+@pytest.mark.parametrize("exported", ["shop", "vault"])
+def test_the_store_says_whether_a_namespaces_series_describe_another(exported: str) -> None:
+    matchers = parse_label_matchers('namespace=~"|shop",exported_namespace=~"|shop"')
+
+    def list_values(label: str, selector: str) -> list[str]:
+        assert (label, selector) == ("exported_namespace", '{__name__="up",namespace="shop"}')
+        return [exported]
+
+    assert is_query_within_matchers(matchers, 'sum(up{namespace="shop"})', list_values) == (
+        exported == "shop"
+    )
+    assert not is_query_within_matchers(matchers, 'up{namespace="shop"} / up', list_values)

@@ -66,7 +66,7 @@ def runtime(request, open_product, tmp_path):
 @pytest.mark.parametrize(
     ("tool", "args", "hidden_texts", "visible_texts"),
     [
-        ("trace_digest", {"service": "typo"}, ["prices", "/quote", "seal is"], ["checkout", "9 spans of"]),
+        ("trace_digest", {"service": "typo"}, ["prices", "/quote", "seal is"], ["checkout", "any spans of"]),
         (
             "database_status",
             {},
