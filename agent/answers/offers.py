@@ -32,6 +32,7 @@ _ACTION_TEMPLATES = {
     "restart-statefulset-pod": "replace the pod {name}-{ordinal}",
     "cronjob-resume": "resume {name}",
     "cronjob-suspend": "suspend {name}",
+    "silence-expire": "end a silence",
     "cronjob-run": "run {name} now",
 }
 
@@ -84,6 +85,8 @@ def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
         return ", then ".join(describe_change_request(*step) for step in list_request_steps(action, args))
     if action == "run-task":
         return describe_release_rollback(direct_args) or _describe_task(direct_args)
+    if action == "silence":
+        return f"silence {', '.join(map(_describe_matcher, direct_args.get_children('matchers')))}"
     if action == "set-resources":
         return _describe_resource_change(direct_args)
     min_replicas, max_replicas = direct_args.get_text("min_replicas"), direct_args.get_text("max_replicas")
@@ -106,6 +109,12 @@ def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
         if action in _ACTION_TEMPLATES
         else f"{action} {name}".rstrip()
     )
+
+
+def _describe_matcher(matcher: JsonView) -> str:
+    operators = ("=~", "!~") if matcher.get_bool("is_regex") else ("=", "!=")
+    is_negated = matcher.get_bool("is_equal") is False
+    return f"{matcher.get_text('name')}{operators[is_negated]}{matcher.get_text('value')}"
 
 
 def _describe_task(args: JsonView) -> str:

@@ -2,18 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain, product
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, unwrap_pull_request_action
+from interlock.agent.answers.offers import (
+    PULL_REQUEST_DRAFT,
+    Offer,
+    parse_answer_offers,
+    unwrap_pull_request_action,
+)
 from interlock.agent.follow_up.thread_fix import overwrites_change
+from interlock.agent.follow_up.written_fields import WrittenField, list_written_fields
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
+    from interlock.core.store.conversations import Turn
 
 
 def link_corrected_drafts(
@@ -56,6 +64,27 @@ def is_correction(change: Change, earlier_change: Change) -> bool:
     is_approved = earlier_change.is_running or earlier_change.state == "APPROVED"
     corrects_step = is_approved and set(actions) <= set(earlier_actions)
     return (actions == earlier_actions or corrects_step) and overwrites_change(change, earlier_change)
+
+
+def is_offer_replaced(offer: Offer, later_turns: Sequence[Turn]) -> bool:
+    """Return whether the newest answer that sets a field of this offer no longer has the offer."""
+    for turn in reversed(later_turns):
+        later_offers = parse_answer_offers(turn.answer)
+        if any((later.action, later.args) == (offer.action, offer.args) for later in later_offers):
+            return False
+        later_fields = chain.from_iterable(map(_iter_offered_fields, later_offers))
+        for (step, field), (later_step, later_field) in product(_iter_offered_fields(offer), later_fields):
+            if step == later_step and later_field.overwrites_field(field):
+                return True
+    return False
+
+
+def _iter_offered_fields(offer: Offer) -> Iterator[tuple[object, WrittenField]]:
+    for step in list_request_steps(offer.action, offer.args):
+        action, args = unwrap_pull_request_action(*step)
+        target = [args.get_text(key).lower() for key in ("kind", "namespace", "name")]
+        for field in list_written_fields(action, args) if args.get_text("name") else ():
+            yield (action, offer.args.get("cluster"), target), field
 
 
 def _list_actions(change: Change) -> list[str]:

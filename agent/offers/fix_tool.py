@@ -6,6 +6,7 @@ objects as the asker reads them, and the symptom is measured. Guarantee: nothing
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import cache
 
 from pydantic import Field, JsonValue
@@ -90,7 +91,9 @@ def build_fix_args_model(*, allows_steps: bool, has_forge: bool) -> type[FixArgs
     return AllowedFixArgs
 
 
-def build_fix_tool(ownership: GitOwnershipChecker, principal: Principal) -> OfferFix:
+def build_fix_tool(
+    ownership: GitOwnershipChecker, principal: Principal, withdraw_corrected: Withdrawal | None = None
+) -> OfferFix:
     """Build the `offer_fix` tool for one question."""
     settings = ownership.runtime.settings.get_section(ApprovalsSettings)
 
@@ -99,7 +102,7 @@ def build_fix_tool(ownership: GitOwnershipChecker, principal: Principal) -> Offe
 
         args = build_fix_args_model(allows_steps=settings.steps, has_forge=bool(settings.forges))
 
-    return OfferAllowedFix(ownership, principal)
+    return OfferAllowedFix(ownership, principal, withdraw_corrected)
 
 
 class FixReport(ToolData):
@@ -121,6 +124,10 @@ class FixReport(ToolData):
         return f"{capitalize_sentence(describe_value(self.measured.probe, self.measured.baseline.value))}."
 
 
+Withdrawal = Callable[[FixReport, str], list[str]]
+"""Withdraws the requests that a fix in a cluster corrects, and returns a notice for each."""
+
+
 class OfferFix(TypedTool[FixArgs, FixReport]):
     """The tool that checks a fix for one question."""
 
@@ -135,7 +142,10 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
     args = FixArgs
     data = FixReport
 
-    def __init__(self, ownership: GitOwnershipChecker, principal: Principal) -> None:
+    def __init__(
+        self, ownership: GitOwnershipChecker, principal: Principal, withdraw: Withdrawal | None
+    ) -> None:
+        self._withdraw = withdraw
         self._ownership = ownership
         self._principal = principal
         self._settings = ownership.runtime.settings.get_section(ApprovalsSettings)
@@ -189,6 +199,7 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         reads = ActionContext(context.clock, relations, context.get_cluster_reader(cluster), code=False)
         reads = reads.with_grants(self._settings)
         action, args = add_pod_replacements(action, args, reads)
+        notices = self._withdraw(FixReport(action=action, args=args), cluster) if self._withdraw else []
         try:
             if action == PULL_REQUEST:
                 require_editable_in_git(args, reads)
@@ -205,7 +216,7 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             args=args,
             risk=prediction.risk,
             differences=prediction.diff,
-            warnings=prediction.warnings,
+            warnings=(*prediction.warnings, *notices),
         )
 
     def _bind_helm_rollback(self, step: FixStep, context: Context) -> FixStep:

@@ -80,16 +80,23 @@ class ListRequests(TypedTool[RequestListArgs, RequestList]):
     args = RequestListArgs
     data = RequestList
 
-    def __init__(self, runtime: SourceServices, client: ChangeClient, principal: Principal) -> None:
+    def __init__(
+        self, runtime: SourceServices, client: ChangeClient, principal: Principal, group: Principal | None
+    ) -> None:
+        self._group = group
         self._runtime = runtime
         self._client = client
         self._principal = principal
 
     def read_data(self, args: RequestListArgs, context: Context) -> TypedResult[RequestList]:
         cluster = context.resolve_cluster_name(args.cluster)
-        search = _RequestSearch(self._runtime, self._client, self._principal, cluster, context)
+        search = _RequestSearch(
+            self._runtime, self._client, self._principal, cluster, context, group=self._group
+        )
         entries = (*search.iter_tasks(), *search.iter_drafts())
         namespaces, limits = search.list_namespaces()
+        if self._group:
+            limits.append("not listed: what this channel may not read; a direct message lists all")
         return TypedResult(
             kind="report",
             subject="",
@@ -121,6 +128,11 @@ class _RequestSearch:
     principal: Principal
     cluster: str
     context: Context
+    group: Principal | None
+
+    @property
+    def _readers(self) -> list[Principal]:
+        return [self.principal, self.group] if self.group else [self.principal]
 
     @property
     def _settings(self) -> ApprovalsSettings:
@@ -200,15 +212,17 @@ class _RequestSearch:
         )
 
     def _admit_entry(self, entry: RequestEntry) -> bool:
-        is_visible = can_see_request_entry(self.runtime, self.principal, f"{entry.kind}:{entry.name}")
+        entry_key = f"{entry.kind}:{entry.name}"
+        is_visible = all(can_see_request_entry(self.runtime, reader, entry_key) for reader in self._readers)
         return is_visible and self._admit_reads(list_read_requests(self.cluster, [entry.namespace]))
 
     def _admit_namespace(self, namespace: str) -> bool:
         return self._admit_reads([AuthzRequest("kubernetes_get", self.cluster, namespace=namespace)])
 
     def _admit_reads(self, requests: Sequence[AuthzRequest]) -> bool:
-        """Return whether the asker has these rights. If so, record them as what other readers need."""
-        if not all(authorize(self.runtime.policy, self.principal, request).allowed for request in requests):
+        """Return whether the asker and the channel have these rights. If so, other readers need them too."""
+        checks = [(reader, request) for reader in self._readers for request in requests]
+        if not all(authorize(self.runtime.policy, *check).allowed for check in checks):
             return False
         for request in requests:
             self.context.require_permission(request)

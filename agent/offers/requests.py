@@ -31,10 +31,10 @@ from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.offers.authors import list_offer_authors, list_wishing_ids
-from interlock.agent.offers.corrections import is_correction, link_corrected_drafts
+from interlock.agent.offers.corrections import is_correction, is_offer_replaced, link_corrected_drafts
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.question.speakers import is_service_id
-from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
+from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results, can_see_answer
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
 from interlock.approvals.sequences.request_steps import list_request_steps
@@ -80,6 +80,8 @@ def request_offered_change(
     turn_number: int,
     offer_index: int,
     alias_ids: Sequence[str] = (),
+    *,
+    audience: Sequence[Principal] = (),
 ) -> tuple[Change, bool]:
     """Request the change of one offer in a stored turn. Return the change and whether it is new.
 
@@ -91,7 +93,7 @@ def request_offered_change(
     are off.
     """
     client = _require_change_client(runtime)
-    turn, offer = load_offer(runtime, principal, turn_number, offer_index, alias_ids)
+    turn, offer = load_offer(runtime, principal, turn_number, offer_index, alias_ids, audience=audience)
     pending_change = _find_identical_pending_change(runtime, principal, offer.action, offer.args)
     if (
         pending_change
@@ -103,6 +105,10 @@ def request_offered_change(
     participant_ids = _list_conversation_participants(runtime, turn.conversation)
     wishing_ids = list_wishing_ids(record.turns, offer)
     if client.requires_press():
+        asker_ids = (turn.principal, principal.id, *alias_ids)
+        own_turns = [own_turn for own_turn in record.turns if own_turn.principal in asker_ids]
+        if is_offer_replaced(offer, [later for later in own_turns if later.number > turn.number]):
+            raise BadInput("a later answer replaced this offer", hint="press its button, or ask again")
         participant_ids = ()
         wishing_ids = frozenset()
         with runtime.store.read() as connection:  # After a press on a page, their Slack messages hold it too.
@@ -121,7 +127,7 @@ def request_offered_change(
         runtime,
         record,
         offer,
-        read_calls=[*read_call_records(turn.answer), *read_stored_question(turn).reason_calls],
+        read_calls=_list_offer_calls(turn),
         symptom=symptom,
         co_requester_ids=participant_ids,
         co_author_ids=sorted(wishing_ids),
@@ -136,21 +142,34 @@ def load_offer(
     turn_number: int,
     offer_index: int,
     alias_ids: Sequence[str],
+    *,
+    audience: Sequence[Principal] = (),
 ) -> tuple[Turn, Offer]:
-    """Return a stored offer and its turn. Raises NotFound, PolicyDenied or BadInput, as its press would."""
+    """Return a stored offer and its turn. Raises NotFound, PolicyDenied or BadInput, as its press would.
+
+    `audience` stands for the channel that showed the whole offer to the principal.
+    """
     turn = runtime.conversations.find_turn_by_number(turn_number)
     offers = parse_answer_offers(turn.answer) if turn else []
     if turn is None or not 0 <= offer_index < len(offers):
         raise NotFound("this answer is no longer stored", hint="ask again")
+    offer = offers[offer_index]
     if turn.principal not in (principal.id, *alias_ids) and not can_see_answer(
         runtime, principal, turn.answer
     ):
-        raise PolicyDenied("this rests on things that you may not see", rule="evidence")
+        if not (audience and can_all_see_call_results(runtime, audience, _list_offer_calls(turn))):
+            raise PolicyDenied("this rests on things that you may not see", rule="evidence")
+        # The follow-up reads with the presser's rights, under which a hidden symptom could seem gone.
+        offer = offer.model_copy(update={"symptom": "", "subjects": (), "measured": None})
     if SystemClock().now() - parse_time(turn.at) > OFFER_MAX_AGE:
         raise BadInput(
             "this answer is more than 12 hours old", hint="ask again, and press what is offered then"
         )
-    return turn, offers[offer_index]
+    return turn, offer
+
+
+def _list_offer_calls(turn: Turn) -> list[CallRecord]:
+    return [*read_call_records(turn.answer), *read_stored_question(turn).reason_calls]
 
 
 def find_offered_symptom(

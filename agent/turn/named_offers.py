@@ -60,7 +60,7 @@ class OfferChange(TypedTool[RequestArgs, FixReport]):
         try:
             report = self._check_request(request.action, request.args, context)
         finally:  # The old value is unwanted even if the new one is refused.
-            corrections = self._withdraw_corrected_requests(report, cluster)
+            corrections = withdraw_corrected_requests(self._requester, report, cluster)
         if context.redact_value(report.args) != report.args:
             raise BadInput(
                 "the change holds a secret or personal data", hint="a person has to set such a value"
@@ -94,25 +94,25 @@ class OfferChange(TypedTool[RequestArgs, FixReport]):
         ]
         return self._fix_tool.check_steps(steps, target.cluster, context)
 
-    def _withdraw_corrected_requests(self, request: FixReport, cluster: str) -> list[str]:
-        """Withdraw at once, because the old value could run before the new button is pressed."""
-        requester = self._requester
-        if not requester.has_request_scope:
-            return []
-        record = load_incident_record(requester.runtime, requester.principal, requester.conversation)
-        note = "a requester asked for another value"
-        notices = []
-        for change in record.changes:
-            new_change = replace(change, action=request.action, args=request.args, cluster=cluster)
-            if request.args.items() <= change.args.items() or not is_correction(new_change, change):
-                continue
-            if withdraw_own_request(
-                requester.runtime, record.reader, change, record.conversation, note=note, stops_run=True
-            ):
-                outcome = "is withdrawn" if change.is_open else "has started, and gets no further step"
-                notices.append(f"{change.id} {outcome}, because you asked for another value.")
-        requester.notices += tuple(notices)
-        return notices
+
+def withdraw_corrected_requests(requester: ChangeRequester, request: FixReport, cluster: str) -> list[str]:
+    """Withdraw at once, because the old value could run before the new button is pressed."""
+    if not (requester.has_request_scope and requester.can_request):
+        return []
+    record = load_incident_record(requester.runtime, requester.principal, requester.conversation)
+    note = "a requester asked for another value"
+    notices = []
+    for change in record.changes:
+        new_change = replace(change, action=request.action, args=request.args, cluster=cluster)
+        if request.args.items() <= change.args.items() or not is_correction(new_change, change):
+            continue
+        if withdraw_own_request(
+            requester.runtime, record.reader, change, record.conversation, note=note, stops_run=True
+        ):
+            outcome = "is withdrawn" if change.is_open else "has started, and gets no further step"
+            notices.append(f"{change.id} {outcome}, because you asked for another value.")
+    requester.notices += tuple(notices)
+    return notices
 
 
 def build_change_offer_tool(requester: ChangeRequester, catalogue: str, fix_tool: OfferFix) -> OfferChange:

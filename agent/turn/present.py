@@ -212,7 +212,11 @@ def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Off
         return _select_fix_offers(turn, reply, draft_offers)
     if "stopped" not in turn.step_marks:
         offers += build_checked_offers(turn.evidence, draft_offers)
-    return list({json.dumps([offer.action, offer.args], sort_keys=True): offer for offer in offers}.values())
+    offers = [*{json.dumps([offer.action, offer.args], sort_keys=True): offer for offer in offers}.values()]
+    if len({offer.label for offer in offers}) < len(offers):
+        for index, offer in enumerate(offers):
+            offers[index] = offer.model_copy(update={"label": f"({index + 1}) {offer.label}"})
+    return offers
 
 
 def _select_fix_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Offer]) -> list[Offer]:

@@ -20,12 +20,17 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.events import ProposalEvent
+from interlock.core.store.conversations import LAST_CONTEXT_TURNS
 from interlock.core.text.wording import shorten_with_ellipsis
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
 
 _CHANGES_SUBJECT = "Interlock's record of the changes of this conversation, as they stand now"
+_HIDDEN_ANSWER_NOTICE = (
+    "This conversation has an answer that you do not get. It may replace every offer that you see. "
+    "If the person may mean that answer, offer nothing, and refer them to it and its button."
+)
 _MAX_CHANGES = 10
 _MAX_LINE_LENGTH = 1_000
 
@@ -39,6 +44,7 @@ def format_incident_record(turn: ActiveTurn, change_events: Sequence[ProposalEve
     except InterlockError as error:
         turn.unread_notices.append(f"Not read: the changes of this conversation ({error.message}).")
         return turn.unread_notices[-1]
+    has_hidden_answer = _has_hidden_answer_since_offer(turn, record)
     record = replace(
         record, turns=turn.previous_turns
     )  # The policy for models knows only these turns' origins.
@@ -49,12 +55,30 @@ def format_incident_record(turn: ActiveTurn, change_events: Sequence[ProposalEve
         for event in change_events
         if event.change in change_ids
     ]
+    omitted_lines = [
+        f"{change.id} is {change.state}"
+        for change in record.changes
+        if change.id not in change_ids and (change.is_open or change.is_running)
+    ]
+    offer_block = _format_block("The fix that was last offered", _format_newest_offers(record))
     blocks = [
-        _format_block("The fix that was last offered", _format_newest_offers(record)),
+        _HIDDEN_ANSWER_NOTICE if has_hidden_answer else offer_block,
+        _format_block("Changes that can be withdrawn, newest first, without their details", omitted_lines),
         _format_block("What became of the changes since the last answer", event_lines),
         _add_change_evidence(turn, changes) if changes else "",
     ]
     return "\n\n".join(filter(None, blocks))
+
+
+def _has_hidden_answer_since_offer(turn: ActiveTurn, record: IncidentRecord) -> bool:
+    """It ignores what a hidden answer holds, so the reply cannot depend on that."""
+    shown_numbers = {earlier.number for earlier in turn.previous_turns}
+    for earlier in reversed(record.turns[-LAST_CONTEXT_TURNS:]):
+        if earlier.number not in shown_numbers:
+            return not turn.is_about_alert
+        if earlier.answer.get("offers"):
+            break
+    return False
 
 
 def _select_changes(turn: ActiveTurn, changes: Sequence[Change]) -> list[Change]:

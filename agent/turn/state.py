@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 from typing import TYPE_CHECKING, Any, Protocol
 
 from pydantic import JsonValue
@@ -45,7 +46,7 @@ from interlock.agent.turn.change_request import (
 )
 from interlock.agent.turn.cluster_coverage import has_read_other_clusters
 from interlock.agent.turn.drafts import TurnDrafts
-from interlock.agent.turn.named_offers import build_change_offer_tool
+from interlock.agent.turn.named_offers import build_change_offer_tool, withdraw_corrected_requests
 from interlock.agent.visibility.call_records import add_call_records, read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.watches.tool import WatchTool
@@ -229,13 +230,17 @@ class ActiveTurn:
         change_tool: Tool[Any]
         if self.requires_press:
             change_tool = build_change_offer_tool(requester, catalogue, fix_tool)
+            withdraw_corrected = partial(withdraw_corrected_requests, requester)
+            fix_tool = build_fix_tool(ownership, self.question.principal, withdraw_corrected)
         else:
             change_tool = build_change_request_tool(requester, catalogue, settings)
         return {
             CHANGE_TOOL_NAME: change_tool,
             WithdrawChange.name: WithdrawChange(requester),
             FIX_TOOL_NAME: fix_tool,
-            ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
+            ListRequests.name: ListRequests(
+                self.runtime, requester.change_client, requester.principal, self.question.group_reader
+            ),
         }
 
     def list_focused_evidence(self) -> list[Evidence]:

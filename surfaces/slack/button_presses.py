@@ -127,12 +127,10 @@ class ButtonPressHandler:
             and action.removeprefix(OFFER_ACTION_PREFIX).isdecimal()
         ):
             turn_and_offer_numbers = int(value), int(action.removeprefix(OFFER_ACTION_PREFIX))
-            self._request_change(
-                thread,
-                user,
-                person,
-                partial(request_shown_offer, self._runtime, person.principal, *turn_and_offer_numbers),
-            )
+            group_reader = self._channels.find_group_reader(thread.channel)
+            audience = self._channels.list_reader_principals(thread.channel) if group_reader else None
+            request = partial(request_shown_offer, self._runtime, person.principal, *turn_and_offer_numbers)
+            self._request_change(thread, user, person, partial(request, audience=audience or ()))
         elif action.startswith(RATE_ACTION_PREFIX):
             reply_thread, reply = store_rating_and_build_reply(
                 self._runtime, person.principal, thread, action, value

@@ -39,7 +39,7 @@ from interlock.core.messaging.inbox import Delivery
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import Turn, generate_conversation_id
 from interlock.core.text.wording import format_duration
-from interlock.surfaces.slack.answerer import build_answer_message
+from interlock.surfaces.slack.answerer import ANSWERED_PRIVATELY_MESSAGE, build_answer_message
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import Button, add_heading, build_text_message
 from interlock.surfaces.slack.channels import SlackChannels
@@ -173,6 +173,7 @@ class WatchRunner:
             thread = self._open_owner_direct_thread(watch)
         posted = self._poster.post_content_once(thread, content, key=f"watch:{watch.id}:end")
         self._threads.get_or_create_conversation(posted.thread, report.conversation)
+        self._announce_private_result(watch, thread)
         stop_watch(self._runtime, watch.id, watch.owner, "done")
 
     def _resolve_authorized_owner(self, watch: Watch) -> Principal:
@@ -215,13 +216,10 @@ class WatchRunner:
         records = [record for evidence in collected_evidence for record in evidence.list_call_records()]
         thread = Thread(watch.subscriber.channel, watch.subscriber.root)
         content = build_text_message(self._runtime.redactor.clean_text(f"{timeout_notice}{text}"))
-        self._poster.post_content_once(
-            thread
-            if collected_evidence and self._can_all_readers_see_calls(watch, records)
-            else self._open_owner_direct_thread(watch),
-            content,
-            key=f"watch:{watch.id}:end",
-        )
+        if not (collected_evidence and self._can_all_readers_see_calls(watch, records)):
+            thread = self._open_owner_direct_thread(watch)
+        self._poster.post_content_once(thread, content, key=f"watch:{watch.id}:end")
+        self._announce_private_result(watch, thread)
         stop_watch(self._runtime, watch.id, watch.owner, "done" if is_finished else "expired")
 
     def _run_scheduled_question(
@@ -249,9 +247,9 @@ class WatchRunner:
                 failure_message = build_text_message(
                     f"{heading}\nThis was not checked: {error.message}.", stop_buttons
                 )
-                self._poster.post_content_once(
-                    self._open_owner_direct_thread(watch), failure_message, key=key
-                )
+                thread = self._open_owner_direct_thread(watch)
+                self._poster.post_content_once(thread, failure_message, key=key)
+                self._announce_private_result(watch, thread)
             return digests
         if watch.posts_always or not set(digests) <= set(previous_digests):
             thread = (
@@ -274,7 +272,16 @@ class WatchRunner:
                 key=key,
             )
             self._threads.get_or_create_conversation(posted.thread, turn.conversation)
+            self._announce_private_result(watch, thread)
         return digests
+
+    def _announce_private_result(self, watch: Watch, result_thread: Thread) -> None:
+        """Tell the watch's thread once, in a channel that shows its group's view."""
+        thread = Thread(watch.subscriber.channel, watch.subscriber.root)
+        if result_thread.channel != thread.channel and self._channels.find_group_reader(thread.channel):
+            name = self._people.get_display_name(watch.subscriber.user)
+            notice = build_text_message(ANSWERED_PRIVATELY_MESSAGE.format(name=name), bold=False)
+            self._poster.post_content_once(thread, notice, key=f"watch:{watch.id}:private")
 
     def _ask_question_as_owner(self, watch: Watch, owner: Principal, question_text: str, key: str) -> Turn:
         channel_defaults, conversation = (

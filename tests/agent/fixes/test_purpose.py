@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.agent.answers.offers import Offer
+from interlock.agent.answers.offers import Offer, describe_change_request
 from interlock.agent.follow_up.second_look import investigate_again
 from interlock.agent.offers.requests import find_offered_symptom
 from interlock.approvals.state.follow_ups import SymptomToEnd
@@ -105,3 +105,28 @@ def test_the_audit_log_marks_only_an_automatic_question(open_thread):
     investigate_again(thread.runtime, Principal(ANA), thread.read(thread.request(SCALE)))
     records = thread.runtime.audit.of_kind("question.answered", after=0)
     assert [record.body.get("automatic") for record in records] == [None, True]
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("is_new", [True, False])
+def test_ready_pods_count_as_harmed_if_they_restarted_after_the_change(open_thread, is_new):
+    age = compute_age(1 if is_new else -86_400)
+    cluster = SmallCluster().node("node-a").workload("web", "shop", age=age, restarts=(9, 9))
+    thread = open_thread(cluster)
+    change = thread.clock.watch_change(6, follow_change(thread, SymptomToEnd()).id)
+    assert ("Possible harm" if is_new else "no new failure") in get_last_text(change)
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("watched_minutes", [0, 3])
+def test_a_watch_with_a_gap_gives_no_all_clear(open_thread, watched_minutes):
+    thread = open_thread(build_cluster())
+    thread.symptom = SymptomToEnd()
+    change_id = thread.execute(SCALE)
+    thread.clock.passes(watched_minutes, change_id)
+    assert "cannot tell whether it did harm" in get_last_text(thread.clock.passes(180, change_id))
+
+
+def test_a_silence_is_named_by_its_matchers():
+    matchers = [{"name": "alertname", "value": "WebDown"}, {"name": "pod", "value": "a", "is_equal": False}]
+    assert describe_change_request("silence", {"matchers": matchers}) == "silence alertname=WebDown, pod!=a"

@@ -152,3 +152,17 @@ def test_a_reason_from_a_direct_message_reaches_approvers_but_not_the_channel(te
     assert "web" in card and "zircon" not in card
     (change,) = team.runtime.approvals.change_client.list_visible_changes(Principal("person:bo"))
     assert "zircon" in change.reason
+
+
+@pytest.mark.parametrize(("namespace", "name"), [("shop", "web"), ("vault", "safe")])
+def test_a_correction_and_a_cancellation_also_count_after_a_private_answer(team, namespace, name):
+    team.say("ana", "@interlock mend it", calls=[build_offer(namespace, name)])
+    request_offer(team)
+    (change,) = team.list_changes()
+    team.say("ana", "@interlock no, look at the other one", calls=[READ_VAULT])
+    team.say("ana", "@interlock do it")
+    prompt = team.model.prompts[-1]
+    assert "last offered" not in prompt and "an answer that you do not get" in prompt
+    assert change.id in prompt and "vault" not in prompt
+    team.say("ana", "@interlock cancel that", calls=[("withdraw_change", {"change": change.id})])
+    assert team.list_changes()[0].state == "REVOKED"

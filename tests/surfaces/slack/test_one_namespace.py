@@ -63,3 +63,24 @@ def test_another_namespace_stays_out_of_his_requests_and_his_channel(team):
     assert "zircon" not in read_channel(team, "COPS")
     press_newest_offer(team, "bo")
     assert team.list_changes() == []
+
+
+def test_an_approvers_list_of_requests_stays_in_his_channel(team):
+    team.say("ana", "@interlock what can I request?", calls=[("may_request", {})], answer="These.")
+    assert "These." in read_channel(team, "COPS")
+    assert "vault" not in team.model.prompts[-1]
+
+
+@pytest.mark.parametrize(("namespace", "name"), [("shop", "web"), ("vault", "safe")])
+def test_he_presses_what_a_wider_channel_shows_with_his_own_rights(slack, tmp_path, namespace, name):
+    audiences = {"COPS": {"group": "sre", "all_posts": True, "allow_public": True}}
+    options = {"access": ACCESS | {"ask": ["sre"]}, "audiences": audiences, "switches": STARTING_SWITCHES}
+    with open_team(slack, tmp_path, tmp_path / "cache", **options) as team:
+        team.kube.add("vault", "safe", owner="zircon")
+        tool, request = build_note_request("value-1")
+        request["args"] |= {"namespace": namespace, "name": name}
+        team.say("ana", "@interlock what is wrong?", calls=[READ_VAULT, (tool, request)])
+        press_newest_offer(team, "bo")
+        assert len(team.list_changes()) == (namespace == "shop")
+        team.say("bo", "@interlock and?")
+        assert "zircon" not in team.model.prompts[-1]

@@ -16,6 +16,7 @@ from interlock.core.identity.tokens import Tokens
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
 from tests.fakes.slack_rules import shown
+from tests.surfaces.slack.group_channel import deliver_events
 from tests.surfaces.slack.scripted_threads import (
     NAMES,
     READ_WEB,
@@ -205,3 +206,19 @@ def test_an_offer_reads_its_target_anew(start_team, build_call):
 
     team.say("ana", "@interlock look", choose_reply=release_between_calls)
     assert len(read_last_answer(team)["offers"]) == 1
+
+
+@pytest.mark.parametrize("build_call", [build_note_fix, build_note_request])
+def test_a_correction_ends_the_old_request_and_the_old_button(start_team, build_call):
+    team = start_team()
+    team.say("ana", "@interlock what helps?", calls=[build_call("value-0")])
+    request_note(team, "ana", "value-1")
+    team.say("ana", "@interlock no, value-2", calls=[build_call("value-2")])
+    assert [change.state for change in team.list_changes()] == ["REVOKED"]
+    press_newest_offer(team, "ana")
+    press_button(team, "UANA", "Request")
+    deliver_events(team)
+    assert "replaced this offer" in str(team.slack.calls)
+    assert [change.state for change in team.list_changes()] == ["PROPOSED", "REVOKED"]
+    team.say("bo", "@interlock 3 or 4?", calls=[build_note_request("value-3"), build_call("value-4")])
+    assert len({offer["label"] for offer in read_last_answer(team)["offers"]}) == 2

@@ -209,3 +209,26 @@ def test_a_check_in_an_hour_runs_once_and_a_digest_posts_without_news(watching: 
             assert post["channel"] == "COPS"
             assert bool(post.get("thread_ts")) is not is_digest
             assert len(chat.after(days=366)) == is_digest
+
+
+def test_a_check_that_goes_privately_says_so_in_its_thread(watching: Any, tmp_path: Path) -> None:
+    def choose_reply(request: dict[str, Any]) -> openai_server.Reply:
+        tools = {tool["function"]["name"] for tool in request.get("tools", ())}
+        if not tools or request["messages"][-1]["role"] == "tool":
+            return openai_server.Reply("Note: done.")
+        call = openai_server.ToolCall.of("kubernetes_get", kind="deployment", namespace="shop", name="web")
+        if "watch" in tools:
+            call = openai_server.ToolCall.of("watch", do="schedule", questions=["is web up?"], in_minutes=60)
+        return openai_server.Reply(calls=(call,))
+
+    rule = """@id("no-shop") forbid(principal in Interlock::Group::"dev", action, resource)
+        when { context has namespace && context.namespace == "shop" };"""
+    policy = {"bundle": str(bundle(tmp_path / "no-shop", extra=rule))}
+    alerts = {"audiences": {"COPS": {"group": "dev", "all_posts": True, "allow_public": True}}}
+    with openai_server.serving(choose_reply) as model:
+        agent = {"model": "openai:m", "models": {"openai:m": {"url": model.url}}}
+        with watching(policy=policy, alerts=alerts, agent=agent) as chat:
+            chat.ask("tell us later: is web up?")
+            answer, notice = chat.after(hours=2)
+    assert (answer["channel"], notice["channel"]) == ("DUANA", "COPS")
+    assert notice["thread_ts"] and "went to Ana alone" in shown(notice)
