@@ -93,12 +93,12 @@ class Question:
     """What all attempts at a question without a `key` have in common."""
     recurred_at: datetime | None = None
     """When the alert's incident last fired again. Its triage does not continue the turns before that."""
+    has_request_scope: bool = True
+    """False if the user's token lacks the scope `request`. The answer can then only offer a change."""
     earlier_ended_at: datetime | None = None
     """When the occurrence before that one ended."""
     is_automatic: bool = False
     """Whether Interlock asks it with the principal's rights, and nobody has just written it."""
-    has_request_scope: bool = True
-    """False if the user's token lacks the scope `request`. The answer can then only offer a change."""
     group_reader: Principal | None = None
     """The group whose view the channel shows. The question continues only what that group may read."""
     on_read: Callable[[Sequence[CallRecord]], None] | None = None

@@ -42,7 +42,7 @@ KUBE, ISSUER = "http://kube.test", "http://id.test"
 HERE = Path(__file__).resolve().parent
 TEMPORARY_FIELDS = {"cap_delay"}
 """Present only while a cap counts the executions that the release stored. `test_surface.py` holds these names."""
-RELEASES = ("35b23e1", "10d21f2b", "82ca05ea", "140b97ea", "9d8add9e", "e134f64b", "493dcdc05")
+RELEASES = ("35b23e1", "10d21f2b", "82ca05ea", "140b97ea", "9d8add9e", "e134f64b", "493dcdc05", "83c85b85e")
 COMMANDS: Mapping[str, str] = yaml.safe_load((HERE / "commands.yaml").read_text())
 REQUESTS: Mapping[str, list[Any]] = yaml.safe_load((HERE / "requests.yaml").read_text())
 TEXT = "login with password=hunter2-hunter2 and card 4111 1111 1111 1111\n"

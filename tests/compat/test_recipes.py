@@ -7,7 +7,9 @@ import pytest
 from tests.compat.recipes import find_parse_error, open_recipe_runner
 from tests.compat.release import listed
 
-RECIPES = {release: listed(release, "recipes") for release in ("9d8add9e", "e134f64b", "493dcdc05")}
+RECIPES = {
+    release: listed(release, "recipes") for release in ("9d8add9e", "e134f64b", "493dcdc05", "83c85b85e")
+}
 RECORDED_RUNS = {
     (line, clone_kind, exit_code)
     for recipes in RECIPES.values()
