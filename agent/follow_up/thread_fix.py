@@ -18,7 +18,7 @@ from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import Progress
 from interlock.core.clusters.objects import ObjectRef
 
-_RESTART_ACTIONS = ("rollout-restart", "restart-statefulset-pod", "delete-pod", "evict-pod", "cronjob-run")
+RESTART_ACTIONS = ("rollout-restart", "restart-statefulset-pod", "delete-pod", "evict-pod", "cronjob-run")
 """These actions leave no setting behind that a later change could complete or overwrite."""
 
 
@@ -121,7 +121,7 @@ def _is_in_effect(change: Change) -> bool:
 
 
 def _is_restart(change: Change) -> bool:
-    return all(action in _RESTART_ACTIONS for action, _ in list_request_steps(change.action, change.args))
+    return all(action in RESTART_ACTIONS for action, _ in list_request_steps(change.action, change.args))
 
 
 def overwrites_change(later_change: Change, change: Change) -> bool:
@@ -138,6 +138,6 @@ def _list_written_parts(change: Change) -> list[tuple[ObjectRef, WrittenField]]:
     for step, target in zip(steps, list_step_targets(change), strict=True):
         action, args = unwrap_pull_request_action(*step)
         named_object = ObjectRef(args.get_text("kind"), args.get_text("namespace"), args.get_text("name"))
-        if named_object.name and action not in _RESTART_ACTIONS:
+        if named_object.name and action not in RESTART_ACTIONS:
             parts += [(target or named_object, field) for field in list_written_fields(action, args)]
     return parts

@@ -34,6 +34,7 @@ class WrittenField:
     path: str
     old_text: str = ""
     new_text: str = ""
+    value: JsonValue = None
 
     def overwrites_field(self, earlier: WrittenField) -> bool:
         if not (self.path.startswith(earlier.path) or earlier.path.startswith(self.path)):
@@ -47,41 +48,44 @@ class WrittenField:
 
 def list_written_fields(action: str, args: JsonView) -> list[WrittenField]:
     """Return the fields of its object that one action writes."""
-    fields = [WrittenField(path) for path in _list_written_paths(action, args)]
+    fields = [WrittenField(path, value=value) for path, value in _map_written_values(action, args).items()]
     for replacement in args.get_children("replace_text"):
         path = f"{replacement.get_text('field')}."
         fields.append(WrittenField(path, replacement.get_string("old"), replacement.get_string("new")))
-    return fields or [WrittenField(_WHOLE_OBJECT)]
+    options = {name: value for name, value in args.raw.items() if name not in ("cluster", "kind")}
+    return fields or [WrittenField(_PATH_BY_ACTION.get(action, _WHOLE_OBJECT), value=options)]
 
 
-def _list_written_paths(action: str, args: JsonView) -> list[str]:
+def _map_written_values(action: str, args: JsonView) -> dict[str, JsonValue]:
     container_path = f"spec.template.spec.containers.{args.get_text('container')}."
     if action == "patch-object" and args.get_value("fields"):
-        return list(_iter_leaf_paths(args.get_value("fields"), path=""))
+        return dict(_iter_leaves(args.get_value("fields"), path=""))
     if action == "set-image":
-        return [f"{container_path}image."]
+        return {f"{container_path}image.": args.get_value("image")}
     if action == "set-resources":
-        return [
-            f"{container_path}resources.{group}.{resource}."
+        return {
+            f"{container_path}resources.{group}.{resource}.": quantity
             for group in ("requests", "limits")
-            for resource in args.get_child(group).raw
-        ]
+            for resource, quantity in args.get_child(group).raw.items()
+        }
     if action == "hpa-limits":
-        return [path for name, path in _PATH_BY_SCALER_ARG.items() if args.get_int(name)]
-    if metadata_field := _METADATA_FIELD_BY_ACTION.get(action):
-        return [f"metadata.{metadata_field}.{key}." for key in args.get_child(metadata_field).raw]
-    return [_PATH_BY_ACTION[action]] if action in _PATH_BY_ACTION else []
+        return {path: args.get_int(name) for name, path in _PATH_BY_SCALER_ARG.items() if args.get_int(name)}
+    if map_name := _METADATA_FIELD_BY_ACTION.get(action):
+        return {f"metadata.{map_name}.{key}.": value for key, value in args.get_child(map_name).raw.items()}
+    return {}
 
 
-def _iter_leaf_paths(value: JsonValue, path: str, name: str = "") -> Iterator[str]:
-    """Yield the paths that a merge patch sets. An entry of a list is addressed by its key."""
+def _iter_leaves(value: JsonValue, path: str, name: str = "") -> Iterator[tuple[str, JsonValue]]:
+    """Yield the paths and values that a merge patch sets. An entry of a list is addressed by its key."""
     if isinstance(value, dict) and value and DIRECTIVE not in value:
         for child_name, child in value.items():
-            yield from _iter_leaf_paths(child, f"{path}{child_name}.", child_name)
+            yield from _iter_leaves(child, f"{path}{child_name}.", child_name)
     elif isinstance(value, list) and value and (key := find_entry_key(name, value)):
         for identity, entry in index_entries(value, key).items():
             entry_fields: JsonValue = {field: entry[field] for field in entry if field != key}
-            # A variable's value and its source replace each other.
-            yield from _iter_leaf_paths(None if name == "env" else entry_fields, f"{path}{identity}.")
+            if name == "env":  # A variable's value and its source replace each other.
+                yield f"{path}{identity}.", entry_fields
+            else:
+                yield from _iter_leaves(entry_fields, f"{path}{identity}.")
     else:
-        yield path
+        yield path, value

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import chain, product
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
@@ -14,7 +13,7 @@ from interlock.agent.answers.offers import (
     parse_answer_offers,
     unwrap_pull_request_action,
 )
-from interlock.agent.follow_up.thread_fix import overwrites_change
+from interlock.agent.follow_up.thread_fix import RESTART_ACTIONS
 from interlock.agent.follow_up.written_fields import WrittenField, list_written_fields
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
@@ -49,46 +48,49 @@ def link_corrected_drafts(
 
 
 def is_correction(change: Change, earlier_change: Change) -> bool:
-    """Return whether a change sets a field of an open or running one again, by the same actions.
-
-    Once that one is approved, correcting one of its steps is enough, because nobody would look at it again.
-    """
-    if (
-        change.args == earlier_change.args
-        or change.cluster != earlier_change.cluster
-        or not (earlier_change.is_open or earlier_change.is_running)
-    ):
-        return False
-    actions = _list_actions(change)
-    earlier_actions = _list_actions(earlier_change)
-    is_approved = earlier_change.is_running or earlier_change.state == "APPROVED"
-    corrects_step = is_approved and set(actions) <= set(earlier_actions)
-    return (actions == earlier_actions or corrects_step) and overwrites_change(change, earlier_change)
+    """Return whether a change gives another value to a field of an open or running one."""
+    is_pending = earlier_change.is_open or earlier_change.is_running
+    is_same_cluster = change.cluster == earlier_change.cluster
+    return is_pending and is_same_cluster and _sets_another_value(change, earlier_change)
 
 
 def is_offer_replaced(offer: Offer, later_turns: Sequence[Turn]) -> bool:
-    """Return whether the newest answer that sets a field of this offer no longer has the offer."""
+    """Return whether a later answer gives a field of this offer another value, and none has repeated it since."""
+    cluster = offer.args.get("cluster")
     for turn in reversed(later_turns):
-        later_offers = parse_answer_offers(turn.answer)
-        if any((later.action, later.args) == (offer.action, offer.args) for later in later_offers):
+        offers = [later for later in parse_answer_offers(turn.answer) if later.args.get("cluster") == cluster]
+        if any((later.action, later.args) == (offer.action, offer.args) for later in offers):
             return False
-        later_fields = chain.from_iterable(map(_iter_offered_fields, later_offers))
-        for (step, field), (later_step, later_field) in product(_iter_offered_fields(offer), later_fields):
-            if step == later_step and later_field.overwrites_field(field):
-                return True
+        if any(_sets_another_value(later, offer) for later in offers):
+            return True
     return False
 
 
-def _iter_offered_fields(offer: Offer) -> Iterator[tuple[object, WrittenField]]:
-    for step in list_request_steps(offer.action, offer.args):
-        action, args = unwrap_pull_request_action(*step)
-        target = [args.get_text(key).lower() for key in ("kind", "namespace", "name")]
-        for field in list_written_fields(action, args) if args.get_text("name") else ():
-            yield (action, offer.args.get("cluster"), target), field
+def _sets_another_value(request: Change | Offer, earlier_request: Change | Offer) -> bool:
+    """Compare all writes of each field, because a sequence can set one twice."""
+    for _, target, field in _iter_writes(earlier_request):
+        new_writes = _list_field_writes(request, target, field)
+        if new_writes and new_writes != _list_field_writes(earlier_request, target, field):
+            return True
+    return False
 
 
-def _list_actions(change: Change) -> list[str]:
-    return [unwrap_pull_request_action(*step)[0] for step in list_request_steps(change.action, change.args)]
+def _list_field_writes(request: Change | Offer, target: list[str], field: WrittenField) -> list[object]:
+    return [
+        (step_action, written_field)
+        for step_action, written_target, written_field in _iter_writes(request)
+        if written_target == target and written_field.overwrites_field(field)
+    ]
+
+
+def _iter_writes(request: Change | Offer) -> Iterator[tuple[str, list[str], WrittenField]]:
+    """A target includes its action. The step's action tells a pull request from a direct write."""
+    for step_action, step_args in list_request_steps(request.action, request.args):
+        action, args = unwrap_pull_request_action(step_action, step_args)
+        target = [action, *(args.get_text(key).lower() for key in ("kind", "namespace", "name"))]
+        if args.get_text("name") and action not in RESTART_ACTIONS:
+            for field in list_written_fields(action, args):
+                yield step_action, target, field
 
 
 def _is_unmerged(change: Change) -> bool:

@@ -9,6 +9,8 @@ import pytest
 from fastapi.testclient import TestClient
 
 from evals.scripted import Says
+from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.offers.corrections import is_offer_replaced
 from interlock.agent.offers.steps import format_offer_path
 from interlock.core.clock import SystemClock
 from interlock.core.errors import PolicyDenied
@@ -222,3 +224,32 @@ def test_a_correction_ends_the_old_request_and_the_old_button(start_team, build_
     assert [change.state for change in team.list_changes()] == ["PROPOSED", "REVOKED"]
     team.say("bo", "@interlock 3 or 4?", calls=[build_note_request("value-3"), build_call("value-4")])
     assert len({offer["label"] for offer in read_last_answer(team)["offers"]}) == 2
+
+
+def build_notes_fix(notes_by_name):
+    tool, fix = build_note_fix("")
+    [step] = fix["steps"]
+    steps = [
+        step | {"args": step["args"] | {"name": name, "annotations": notes}}
+        for name, notes in notes_by_name.items()
+    ]
+    return tool, fix | {"steps": steps}
+
+
+@pytest.mark.parametrize(
+    ("earlier", "later", "is_corrected"),
+    [
+        ({"web": {"a": "1"}}, {"web": {"a": "2"}, "api": {"a": "1"}}, True),
+        ({"web": {"a": "1"}, "api": {"a": "1"}}, {"web": {"a": "2"}}, True),
+        ({"web": {"a": "1"}}, {"web": {"a": "1", "b": "2"}, "api": {"a": "2"}}, False),
+    ],
+)
+def test_only_another_value_ends_a_request_and_its_button(start_team, earlier, later, is_corrected):
+    team = start_team(approvals={"steps": True})
+    team.kube.add("shop", "api", note="good")
+    team.say("ana", "@interlock what helps?", calls=[build_notes_fix(earlier)])
+    [offer] = parse_answer_offers(read_last_answer(team))
+    press_newest_offer(team, "ana")
+    team.say("ana", "@interlock or this", calls=[build_notes_fix(later)])
+    assert team.list_changes()[0].is_open != is_corrected
+    assert is_offer_replaced(offer, [read_last_turn(team)]) == is_corrected
