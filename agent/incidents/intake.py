@@ -156,6 +156,7 @@ class _IncidentUpdate:
 
     begun: list[Alert] = field(default_factory=list)
     rules: list[TriageRule] = field(default_factory=list)
+    end_note: str = "every alert is resolved"
 
     def find_worst_severity(self, old_severity: str) -> str:
         new_severities = [alert.labels.get(SEVERITY_LABEL, "")[:64] for alert in self.begun]
@@ -273,12 +274,15 @@ class _Batch:
                 alert, known_alert, starts_at or format_stored_time(self._now), cluster, ends_at
             )
 
-    def save_and_schedule_incidents(self, jobs: JobQueue, changed_ids: Iterable[str] = ()) -> None:
+    def save_and_schedule_incidents(self, jobs: JobQueue, silent_ids: Iterable[str] = ()) -> None:
         """Insert the new alerts, update their incidents, and schedule a job for each changed incident."""
         if self._new_alert_rows:
             self._connection.execute(insert(incident_alert), self._new_alert_rows)
         cut_groups = CutGroups(self._incidents, self._connection, self._known_alerts, jobs)
-        for incident_id in cut_groups.update_groups(self._group_listings).union(changed_ids):
+        for incident_id in silent_ids:
+            end_note = "closed because the sender is silent; the end is not confirmed"
+            self._updates_by_incident[incident_id] = _IncidentUpdate(end_note=end_note)
+        for incident_id in cut_groups.update_groups(self._group_listings):
             self._updates_by_incident.setdefault(incident_id, _IncidentUpdate())
         for incident_id, incident_update in self._updates_by_incident.items():
             old_row = self._connection.execute(select(incident).where(incident.c.id == incident_id)).one()
@@ -432,7 +436,7 @@ class _Batch:
                 self._connection, incident_id, state="resolved", resolved_at=resolved_at
             )
             self._incidents.add_timeline_event(
-                self._connection, incident_id, "resolved", "every alert is resolved"
+                self._connection, incident_id, "resolved", incident_update.end_note
             )
         return is_new or (firing_count > 0) == (str(row.state) == "resolved")
 

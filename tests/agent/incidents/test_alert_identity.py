@@ -96,6 +96,7 @@ def test_silence_ends_a_group_until_it_is_listed_again(runtime, client):
     incident = pass_hours(runtime, client, 2)
     assert (incident.state, incident.firing) == ("resolved", 0)
     assert UNCONFIRMED_END_NOTE in format_incident_headline(incident)
+    assert incident.events[-1].text == "closed because the sender is silent; the end is not confirmed"
     assert "incident.expired" in {record.kind for record in runtime.audit.tail()}
     incident = send_group(client, [3, 4])
     assert (incident.state, incident.firing) == ("firing", 2)
