@@ -25,6 +25,7 @@ from interlock.core.source_outages import OutageTracker
 from interlock.tools.logs.access import (
     LOG_SOURCE_PREFIX,
     TOOL,
+    can_match_hidden_namespaces,
     search_and_collect_namespaces,
 )
 from interlock.tools.logs.budget import ScanBudget
@@ -295,7 +296,9 @@ class LogSources(NamedSources[LogSourceSettings]):
             return search(query)
         capabilities = store.capabilities
         source_label = LOG_SOURCE_PREFIX + name
-        if not capabilities.is_local and redaction.can_search_unredacted(source_label):
+        # Hidden matches would count toward the scan limit. Only the store can run a native query.
+        can_send_text = bool(query.native_query) or not can_match_hidden_namespaces(query, may_see)
+        if can_send_text and not capabilities.is_local and redaction.can_search_unredacted(source_label):
             return redacted_search.search_with_store_filter(
                 search, query, redaction, supports_regex=capabilities.supports_regex
             )

@@ -40,7 +40,7 @@ def describe_unknown_origin(store: LogBackend, query: LogQuery) -> str:
     choices = {line.service or line.host for line in lines}
     if not name:
         choices = {namespace for line in lines for namespace in list_line_namespaces(line)}
-    note = "no line of this window has that origin at all, so check its name"
+    note = "no line that you may read in this window has that origin, so check its name"
     known_names = sorted(choices - {""})
     return f"{note}: the newest are from {format_name_list(known_names, _MAX_NAMES)}" if known_names else note
 

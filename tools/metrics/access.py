@@ -137,21 +137,30 @@ def is_query_within_matchers(
 ) -> bool:
     """Return whether every selector of a sent query implies all of a reader's matchers.
 
-    If so, the result contains only series that the reader may see. Where a selector names an allowed
-    namespace, `list_values` gives the values that its series have in another namespace label.
+    If so, the result contains only series that the reader may see. Where a selector names only allowed
+    namespaces, `list_values` gives the values that its metric has there in another namespace label.
+    The selector's other conditions are left out, because they could test for a hidden series.
     """
     for selector in parse_promql(query).selectors:
-        implied = [matcher for matcher in matchers if _is_implied_by_selector(matcher, selector.matchers)]
-        names_namespace = any(matcher.name in NAMESPACE_LABELS for matcher in implied)
+        scope = select_namespace_matchers(selector.matchers)
+        untested_labels = set(NAMESPACE_LABELS) - {matcher.name.strip('"') for matcher in selector.matchers}
         name_matchers = [LabelMatcher("__name__", "=", selector.metric)] if selector.metric else []
-        conditions = ",".join(map(str, [*name_matchers, *selector.matchers]))
-        for matcher in set(matchers).difference(implied):
-            if not (list_values and names_namespace and matcher.name in NAMESPACE_LABELS):
+        name_matchers += [matcher for matcher in selector.matchers if matcher.name == "__name__"]
+        conditions = ",".join(map(str, [*name_matchers, *scope]))
+        for matcher in matchers:
+            if _is_implied_by_selector(matcher, selector.matchers):
+                continue
+            if not (list_values and scope and matcher.name in untested_labels):
                 return False
             values = ["", *list_values(matcher.name, f"{{{conditions}}}")]
             if not all(_matches_label_value(matcher, value) for value in values):
                 return False
     return True
+
+
+def select_namespace_matchers(matchers: Iterable[LabelMatcher]) -> list[LabelMatcher]:
+    """Return the matchers that list namespaces by name."""
+    return [match for match in matchers if match.name in NAMESPACE_LABELS and any(_list_exact_values(match))]
 
 
 def report_label_reads(source: str, label_sets: Iterable[Mapping[str, str]]) -> None:
@@ -190,12 +199,16 @@ def is_alert_in_scope(labels: Mapping[str, str], namespaces: Collection[str]) ->
 
 
 def _is_implied_by_selector(matcher: LabelMatcher, selector: Sequence[LabelMatcher]) -> bool:
-    exact_values = (
-        selector_matcher.value
-        for selector_matcher in selector
-        if (selector_matcher.name, selector_matcher.operator) == (matcher.name, "=")
+    value_lists = (_list_exact_values(other) for other in selector if other.name == matcher.name)
+    return matcher in selector or any(
+        all(_matches_label_value(matcher, value) for value in values) for values in value_lists if values
     )
-    return matcher in selector or any(_matches_label_value(matcher, value) for value in exact_values)
+
+
+def _list_exact_values(matcher: LabelMatcher) -> list[str]:
+    if matcher.operator == "=~" and re.fullmatch(r"[\w|-]+", matcher.value):
+        return matcher.value.split("|")
+    return [matcher.value] if matcher.operator == "=" else []
 
 
 def _matches_label_value(matcher: LabelMatcher, value: str) -> bool:

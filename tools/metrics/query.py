@@ -10,6 +10,7 @@ from pydantic import Field
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.wording import format_name_list, parse_time_or_none
+from interlock.tools.metrics.access import select_namespace_matchers
 from interlock.tools.metrics.prometheus import choose_query_step
 from interlock.tools.metrics.promql.constants import iter_query_echoes
 from interlock.tools.metrics.promql.query import PromQuery, parse_promql
@@ -96,13 +97,15 @@ def _describe_unknown_names(query: PromQuery, source: MetricSource, window: Wind
     """Explain an empty result or a zero by the metrics and labels that the store does not have."""
     named_selectors = [selector for selector in query.selectors if selector.metric]
     for selector in named_selectors[:_MAX_EXPLAINED_SELECTORS]:
-        labels = source.fetch_label_names(selector.metric, window.start, window.end)
+        scope = select_namespace_matchers(selector.matchers)
+        subject = " with ".join([selector.metric, *map(str, scope)])
+        labels = source.fetch_label_names(selector.metric, window.start, window.end, scope)
         if labels is None:
             return
         if not labels:
-            yield f"no series of {selector.metric} was found at that time; metrics_find lists the names"
+            yield f"no series of {subject} was found at that time; metrics_find lists the names"
         elif unknown_labels := {matcher.name.strip('"') for matcher in selector.matchers} - {*labels}:
-            yield f"{selector.metric} has no label {min(unknown_labels)}, only {format_name_list(labels, 30)}"
+            yield f"{subject} has no label {min(unknown_labels)}, only {format_name_list(labels, 30)}"
 
 
 def resolve_end_time(at: str, context: Context) -> datetime:

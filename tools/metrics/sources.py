@@ -28,7 +28,6 @@ from interlock.tools.metrics.monitors import Monitor, list_label_tags
 from interlock.tools.metrics.prometheus import PrometheusApi
 from interlock.tools.metrics.promql.query import LabelMatcher, PromQuery, parse_promql
 from interlock.tools.metrics.promql.tested_labels import find_function_labels
-from interlock.tools.metrics.promql.tokens import quote_promql_string
 from interlock.tools.metrics.query_guard import QueryGuard
 from interlock.tools.metrics.redacted_records import (
     redact_document,
@@ -132,9 +131,12 @@ class MetricSource:
         )
         return self._redact_label_values("__name__", self._api.fetch_label_values("__name__", selector))
 
-    def fetch_label_names(self, metric: str, start: datetime, end: datetime) -> tuple[str, ...] | None:
+    def fetch_label_names(
+        self, metric: str, start: datetime, end: datetime, scope: Sequence[LabelMatcher] = ()
+    ) -> tuple[str, ...] | None:
         """Fetch the label names of a metric's series that satisfy the matchers, or None if the store fails."""
-        selector = self.add_access_matchers(f"{{__name__={quote_promql_string(metric)}}}")
+        conditions = ",".join(map(str, [LabelMatcher("__name__", "=", metric), *scope]))
+        selector = self.add_access_matchers(f"{{{conditions}}}")
         try:
             names = self._api.fetch_label_names(selector, start - timedelta(hours=1), end)
         except InterlockError as error:

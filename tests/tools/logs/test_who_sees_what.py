@@ -13,6 +13,7 @@ from interlock.agent.visibility.audience import can_all_see_call_results, can_se
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.http.service_reader import MAX_RESPONSE_BYTES
 from interlock.core.identity import Principal
+from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
 from tests.fakes.elastic_server import Elastic
 from tests.fakes.http_service import Reply, Request
 from tests.fakes.loki_server import Loki
@@ -152,3 +153,28 @@ def test_a_groups_namespace_takes_no_line_from_full_readers(url: str, product: O
         assert evidence.text.endswith(text)
         assert can_all_see_call_results(runtime, [ENGINEER], evidence.list_call_records()) == is_shared
         assert (text in search(runtime, ENGINEER).text) == is_shared
+
+
+@pytest.mark.parametrize("redaction", [{}, INITIAL_REDACTION_SETTINGS], ids=["default", "init"])
+@pytest.mark.parametrize("own_text", ["paid", "floodword"])
+def test_the_scan_limit_confirms_no_hidden_word(
+    serve: Serve, product: Open, redaction: dict[str, Any], own_text: str
+) -> None:
+    start = nanoseconds(minutes_ago(9))
+    results = []
+    for hidden_text in ("floodword", "otherword"):
+        loki = Loki()
+        for index in range(2200):
+            loki.push(start + index * 10**6, hidden_text, job="x", namespace="hr")
+        loki.push(start + 1100 * 10**6 + 1000, own_text, job="x", namespace="shop")
+        sources = {"all": {"kind": "loki", "url": serve(loki), "scan_lines": 1000}}
+        runtime = product(sources, policy={"access": ACCESS}, redaction=redaction)
+        evidence = search(runtime, ENGINEER, text="floodword")
+        results.append((evidence.text, evidence.limits))
+    assert results[0] == results[1]
+    assert search(runtime, ENGINEER, text=own_text, namespace="shop").text.endswith(own_text)
+
+
+def test_an_unknown_origin_is_claimed_only_of_readable_lines(url: str, product: Open) -> None:
+    runtime = product({"all": {"kind": "loki", "url": url}}, policy={"access": ACCESS})
+    assert "no line that you may read" in search(runtime, ENGINEER, service="sealer").limits[0]

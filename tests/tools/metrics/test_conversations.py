@@ -47,7 +47,9 @@ def test_evidence_names_the_queries_that_it_was_made_of() -> None:
     [
         ('up{namespace="shop"}', True),
         ('up{namespace="vault"}', False),
-        ('up{namespace=~"shop"}', False),
+        ('up{namespace=~"shop"}', True),
+        ('up{namespace=~"shop|vault"}', False),
+        ('up{namespace=~"shop.*"}', False),
         ('up{namespace="shop"} + up', False),
         ('up{namespace!="shop"}', False),
     ],
