@@ -51,7 +51,8 @@ def test_two_people_approve_by_keyboard_and_see_what_came_of_it(house: Any, pers
     said = until(cy, page, "Read back")
     assert "SUCCEEDED" in said and "interlock request annotate" in said
     assert house.kube.annotations("shop", "web")["note"] == "two people"
-    assert cy.script("document.querySelectorAll('main form').length") == 0
+    [button] = cy.script("[...document.querySelectorAll('main form button')].map(node => node.innerText)")
+    assert "undo" in button.lower()
 
 
 def test_one_deny_ends_it_by_keyboard(house: Any, person: Person) -> None:
