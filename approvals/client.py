@@ -39,6 +39,7 @@ from interlock.approvals.policy.change_readers import (
 )
 from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoader, authorize_change_request
 from interlock.approvals.policy.recent_bounds import add_recent_changes
+from interlock.approvals.policy.remaining_approvers import describe_expected_approvals
 from interlock.approvals.policy.source_readers import (
     SourceFinder,
     TargetReader,
@@ -290,7 +291,7 @@ class ChangeClient(ChangeViewer):
         target = known_action.resolve_target(typed_args)
         scope = ActionScope(action, known_action.assess_risk(typed_args), target.cluster, target.namespace)
         if isinstance(known_action, PullRequestAction) or target.kind == "silences":
-            return Prediction(target, scope.risk)
+            return Prediction(target, scope.risk, approvals=self._predict_approvals(principal, scope))
         find_version = self._open_history(principal) if self._open_history else _refuse_version_lookup
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         typed_args, target_sources = self._add_seen_target(principal, typed_args)
@@ -309,7 +310,14 @@ class ChangeClient(ChangeViewer):
         )
         if cap_violation := over_cap(effective_policy.changes, attributes, (), context.clock.now()):
             raise PolicyDenied(cap_violation, rule="cap")
-        return Prediction.from_preview(preview, scope.risk, self._redactor)
+        prediction = Prediction.from_preview(preview, scope.risk, self._redactor)
+        return replace(prediction, approvals=self._predict_approvals(principal, scope, attributes.pods))
+
+    def _predict_approvals(self, asker: Principal, scope: ActionScope, pods: int = 0) -> str:
+        try:
+            return describe_expected_approvals(scope, asker.id, self._get_policy(), pods)
+        except InterlockError:  # The offer stays, because the request is checked again.
+            return "the approvers were not read"
 
     def request_undo(
         self,

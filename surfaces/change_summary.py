@@ -169,8 +169,8 @@ def _describe_values(change: Change, differences: Sequence[Difference]) -> str:
             if not field.path.startswith(("Call", "Target."))
         ]
         return format_name_list(parameters)
-    if action == "silence":
-        return _describe_silence(differences)
+    if action == "silence" and change.card:
+        return _describe_silence(change.card)
     if action not in _ACTIONS_THAT_SET_VALUES or not differences or not differences[0].path:
         return ""
     first_difference = min(differences, key=lambda entry: not entry.path or is_routine_key(entry.path))
@@ -178,7 +178,8 @@ def _describe_values(change: Change, differences: Sequence[Difference]) -> str:
     return f"{first_difference} and {other_count} more" if other_count else str(first_difference)
 
 
-def _describe_silence(differences: Sequence[Difference]) -> str:
+def _describe_silence(card: Card) -> str:
+    differences = parse_card_differences(card)
     value_by_path = {difference.path: difference.brief_values[1] for difference in differences}
     matchers = []
     for entry in (path.removesuffix(".value") for path in value_by_path if path.endswith("].value")):
@@ -186,7 +187,7 @@ def _describe_silence(differences: Sequence[Difference]) -> str:
         if value_by_path.get(f"{entry}.isEqual") == "false":
             verb = f"never {verb}"
         matchers.append(f"{value_by_path.get(f'{entry}.name')} {verb} {value_by_path[f'{entry}.value']}")
-    return format_name_list(matchers)
+    return f"{format_name_list(matchers)}, until {value_by_path.get('endsAt')}"
 
 
 def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[Note] = ()) -> list[str]:

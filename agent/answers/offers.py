@@ -86,7 +86,7 @@ def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
     if action == "run-task":
         return describe_release_rollback(direct_args) or _describe_task(direct_args)
     if action == "silence":
-        return f"silence {', '.join(map(_describe_matcher, direct_args.get_children('matchers')))}"
+        return f"silence {', '.join(map(describe_matcher, direct_args.get_children('matchers')))}"
     if action == "set-resources":
         return _describe_resource_change(direct_args)
     min_replicas, max_replicas = direct_args.get_text("min_replicas"), direct_args.get_text("max_replicas")
@@ -111,7 +111,7 @@ def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
     )
 
 
-def _describe_matcher(matcher: JsonView) -> str:
+def describe_matcher(matcher: JsonView) -> str:
     operators = ("=~", "!~") if matcher.get_bool("is_regex") else ("=", "!=")
     is_negated = matcher.get_bool("is_equal") is False
     return f"{matcher.get_text('name')}{operators[is_negated]}{matcher.get_text('value')}"

@@ -198,6 +198,9 @@ class ChangeFollower:
                 ),
                 None,
             )
+        if symptom.measured and progress.alert_series:  # The offer's number arrived after the first check.
+            cleared_fields = {"alert_series": None, "samples": (), "sampled_at": None, "present_state": None}
+            progress = progress.model_copy(update=cleared_fields)
         if change.is_open or (is_known_as_made(change) and not progress.judged_since):
             progress = self._add_alert_series(change, progress, symptom)
         if progress.alert_series and symptom.seen_at and not symptom.is_checkable:

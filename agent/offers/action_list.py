@@ -63,8 +63,9 @@ def _describe_plain_actions(actions: Iterable[Action[Any]]) -> list[str]:
     """Return one line for all actions that have the same arguments."""
     names_by_arguments: dict[str, list[str]] = {}
     for action in actions:
-        names_by_arguments.setdefault(_format_arguments(action), []).append(action.name)
-    return [f"- {'|'.join(names)}({arguments})" for arguments, names in names_by_arguments.items()]
+        arguments = f"({_format_arguments(action)}) {action.risk_description}".rstrip()
+        names_by_arguments.setdefault(arguments, []).append(action.name)
+    return [f"- {'|'.join(names)}{arguments}" for arguments, names in names_by_arguments.items()]
 
 
 def _describe_task(task: Task) -> str:

@@ -10,6 +10,7 @@ from pydantic import JsonValue
 from interlock.agent.answers.offers import (
     PULL_REQUEST_DRAFT,
     Offer,
+    describe_matcher,
     parse_answer_offers,
     unwrap_pull_request_action,
 )
@@ -88,7 +89,11 @@ def _iter_writes(request: Change | Offer) -> Iterator[tuple[str, list[str], Writ
     for step_action, step_args in list_request_steps(request.action, request.args):
         action, args = unwrap_pull_request_action(step_action, step_args)
         target = [action, *(args.get_text(key).lower() for key in ("kind", "namespace", "name"))]
-        if args.get_text("name") and action not in RESTART_ACTIONS:
+        if action == "silence":
+            matchers = sorted(map(describe_matcher, args.get_children("matchers")))
+            duration = WrittenField("duration.", value=args.get_int("minutes") or args.get_text("ends_at"))
+            yield step_action, [action, args.get_text("starts_at"), *matchers], duration
+        elif args.get_text("name") and action not in RESTART_ACTIONS:
             for field in list_written_fields(action, args):
                 yield step_action, target, field
 

@@ -112,6 +112,7 @@ class FixReport(ToolData):
     args: dict[str, JsonValue] = Field(default_factory=dict)
     reason: str = ""
     risk: str = ""
+    approvals: str = ""
     differences: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
     measured: MeasuredSymptom | None = None
@@ -174,6 +175,7 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         lines = [
             f"The fix passed. The button will request: {label}",
             report.risk and f"risk: {report.risk}",
+            report.approvals,
             *report.differences,
             *(f"warning: {warning}" for warning in report.warnings),
             report.describe_symptom(),
@@ -215,6 +217,7 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             action=action,
             args=args,
             risk=prediction.risk,
+            approvals=prediction.approvals,
             differences=prediction.diff,
             warnings=(*prediction.warnings, *notices),
         )

@@ -119,6 +119,7 @@ class Silence(Action[SilenceArgs]):
     effect_description = "Alertmanager holds the silence"
     undo_description = "silence-expire"
     risks = ("medium", "high")
+    risk_description = f"high risk above {_MAX_MEDIUM_RISK_DURATION // timedelta(hours=1)} hours"
     can_be_gitops_managed = False
     args = SilenceArgs
 

@@ -102,6 +102,7 @@ class Action(ABC, Generic[ArgsT]):
     """The status between the write and its effect. `{}` is the change or its step."""
     undo_description: ClassVar[str]
     risks: ClassVar[tuple[Risk, ...]]
+    risk_description: ClassVar[str] = ""
     can_be_gitops_managed: ClassVar[bool] = True
     """False if no GitOps tool can manage the target.
 

@@ -10,12 +10,13 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
-from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
+from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, build_action_scope
 from interlock.approvals.policy.owners import is_owner
 from interlock.approvals.state.proposal import Proposal
 from interlock.approvals.state.remaining_approvers import RemainingApprovers
 from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import SIGNIN_TTL
+from interlock.core.policy.changes import need
 from interlock.core.text.wording import format_count
 
 MAX_NAMED_APPROVERS = 5
@@ -69,6 +70,24 @@ def find_remaining_approvers(
     )
 
 
+def describe_expected_approvals(scope: ActionScope, asker_id: str, policy: EffectivePolicy, pods: int) -> str:
+    """Say how many approvals a request would need, and whether the known people can give them. It names nobody."""
+    attributes = policy.build_change_attributes(scope, automated=False, break_glass=False, pods=pods)
+    requirements = need(policy.changes, attributes)
+    text = f"expected to need {format_count(requirements.quorum, 'approval')}"
+    if requirements.quorum > 1 and (policy.changes.one_approver_for_routine or policy.changes.urgent_fixes):
+        text += " (a routine edit or an exact undo may need fewer)"
+    people = policy.list_known_people()
+    if policy.solo or len(people) > MAX_CHECKED_PEOPLE:
+        return text
+    missing_groups = set(requirements.groups)
+    for count, person in enumerate(_iter_approvers(people, scope, [asker_id], policy), start=1):
+        missing_groups -= policy.get_groups(person.id)
+        if count >= requirements.quorum and not missing_groups:
+            return f"{text}; apart from the asker, enough approvers are known"
+    return f"{text}; apart from the asker, too few approvers are known, so it may be refused"
+
+
 def describe_missing_owner(
     proposal: Proposal,
     owner_groups: Sequence[str],
@@ -92,17 +111,21 @@ def _iter_eligible_people(
     voter_ids: Sequence[str],
     effective_policy: EffectivePolicy,
 ) -> Iterator[Principal]:
+    barred_ids = (*proposal.requesters, *proposal.earlier_authors, *voter_ids)
+    return _iter_approvers(people, build_action_scope(proposal), barred_ids, effective_policy)
+
+
+def _iter_approvers(
+    people: Sequence[Principal], scope: ActionScope, barred_ids: Sequence[str], policy: EffectivePolicy
+) -> Iterator[Principal]:
     """Yield each person once, under however many ids they are known."""
-    scope = build_action_scope(proposal)
-    excluded_ids = effective_policy.collect_linked_ids(
-        *proposal.requesters, *proposal.earlier_authors, *voter_ids
-    )
+    excluded_ids = policy.collect_linked_ids(*barred_ids)
     for person in people:
         if person.id in excluded_ids:
             continue
-        is_allowed = effective_policy.is_allowed(person.id, "decide", scope, groups=person.groups)
-        if is_allowed and not effective_policy.lacks_address(person.id):
-            excluded_ids |= effective_policy.collect_linked_ids(person.id)
+        is_allowed = policy.is_allowed(person.id, "decide", scope, groups=person.groups)
+        if is_allowed and not policy.lacks_address(person.id):
+            excluded_ids |= policy.collect_linked_ids(person.id)
             yield person
 
 

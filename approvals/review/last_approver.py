@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import islice
 
+from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
 from interlock.approvals.policy.remaining_approvers import (
     MAX_NAMED_APPROVERS,
@@ -18,6 +19,7 @@ from interlock.approvals.policy.remaining_approvers import (
 from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.core.errors import InterlockError
 from interlock.core.identity.display_names import DisplayNames
+from interlock.core.text.wording import format_count
 
 
 class TooFewApprovers(InterlockError):
@@ -25,10 +27,12 @@ class TooFewApprovers(InterlockError):
 
     def __init__(
         self,
+        quorum: int,
         other_requester_ids: list[str],
         hint: str = "have another approver sign in, and request it again",
     ) -> None:
-        super().__init__("too few approvers would be left, because a requester cannot approve", hint=hint)
+        cause = f"it needs {format_count(quorum, 'approval')} and a requester cannot approve"
+        super().__init__(f"too few approvers would be left, because {cause}", hint=hint)
         self.other_requester_ids = other_requester_ids
 
     def format_hint(self, names: DisplayNames) -> str | None:
@@ -54,9 +58,10 @@ def require_enough_approvers(request: ChangeRequest, proposal: Proposal, policy:
     all_approvers = find_remaining_approvers(unbarred_proposal, (), policy, can_read)
     if all_approvers.shortage:
         return
+    quorum = get_proposal_approval_requirements(proposal, policy).quorum
     if proposal.joiners:
         raise TooFewApprovers(
-            [], f"{proposal.id} asks for the same and is open: approve or deny it on its page"
+            quorum, [], f"{proposal.id} asks for the same and is open: approve or deny it on its page"
         )
     scope = build_action_scope(proposal)
     people = () if has_shortage() else filter(can_read, policy.list_known_people())
@@ -68,4 +73,4 @@ def require_enough_approvers(request: ChangeRequest, proposal: Proposal, policy:
     )
     other_requester_ids = list(islice(candidate_ids, MAX_NAMED_APPROVERS))
     if other_requester_ids or len(all_approvers.known_ids) > 1:
-        raise TooFewApprovers(other_requester_ids)
+        raise TooFewApprovers(quorum, other_requester_ids)

@@ -18,6 +18,7 @@ class Prediction:
     risk: Risk
     diff: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
+    approvals: str = ""
 
     @classmethod
     def from_preview(cls, preview: Preview, risk: Risk, redactor: Redactor) -> Prediction:

@@ -148,7 +148,10 @@ class SlackApprovers:
             self.add_advice(change)
 
     def _load_shown_change(self, change: Change) -> Change:
-        return self._client.add_waiting_details(self._client.get_redacted_change(change.id), shows_names=True)
+        """Leave out a hold, because its end does not update these messages."""
+        change = self._client.get_redacted_change(change.id)
+        change = self._client.add_waiting_details(change, shows_names=True)
+        return replace(change, is_held=False)
 
     def _build_request(self, change: Change, user: str) -> Mapping[str, JsonValue]:
         approver = self._people.resolve_person(user).principal

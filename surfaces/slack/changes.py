@@ -399,7 +399,9 @@ def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Butt
     return blocks, buttons
 
 
-def _describe_change(change: Change) -> str:
+def _describe_change(change: Change, names: DisplayNames) -> str:
+    if change.action == "silence" and change.card:
+        return f"silence alerts in {change.cluster}: {summarize_request(change, names).detail}"
     if change.action == "silence":  # Its target holds only the names of labels.
         return f"{describe_change_request(change.action, change.args)} in {change.cluster}"
     return f"{change.action} {change.target}"
@@ -407,7 +409,7 @@ def _describe_change(change: Change) -> str:
 
 def _format_change_status_lines(change: Change, names: DisplayNames) -> list[str]:
     is_card_shown = change.card and change.is_open
-    lines = [] if is_card_shown else [f"{change.id} is {change.state}: {_describe_change(change)}"]
+    lines = [] if is_card_shown else [f"{change.id} is {change.state}: {_describe_change(change, names)}"]
     # The waiting lines have the note of these states.
     if change.note and change.state not in ("APPROVED", "CLAIMED"):
         lines.append(change.note)

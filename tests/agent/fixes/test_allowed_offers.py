@@ -78,6 +78,7 @@ def test_a_pull_request_is_offered_only_if_it_replaces_values(tmp_path, cache, i
         assert "iac_draft" in shop.tool_results[-1]
         assert offer_limits({"memory": "1Gi"})["offers"][0]["action"] == "pull-request"
         assert "The fix passed" in shop.tool_results[-1]
+        assert "expected to need 1 approval" in shop.tool_results[-1]
 
 
 def test_actions_with_the_same_arguments_share_a_line():

@@ -12,12 +12,14 @@ from datetime import timedelta
 import pytest
 
 from interlock.agent.follow_up.alert_series import parse_threshold_rule
+from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.follow_up.present_state import load_present_state
 from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import infer_incident_fix
 from interlock.agent.incidents.incident import IncidentEvent
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.core.clock import FixedClock
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.store import tables
@@ -352,3 +354,19 @@ def test_a_record_is_retracted_when_the_series_shows_an_earlier_recovery(open_th
     judge_restart(thread)
     assert incidents.get(incident.id).fix is None
     assert incidents.get(incident.id).events[-1].text.startswith("not the fix")
+
+
+def test_samples_of_the_alert_are_dropped_when_the_offer_brings_its_own_number(open_thread):
+    thread = open_course(open_thread, (WEB, RECOVERY))
+    open_incident(thread)
+    follow_ups = FollowUpStore(thread.runtime.store, FixedClock(thread.clock.now))
+    _, offered_symptom = follow_ups.get(thread.request(EDIT_SETTINGS, conversation="cv_other"))
+    thread.symptom = SymptomToEnd(seen_at=thread.clock.now)
+    change_id = thread.request(RESTART)
+    run_checks(thread, change_id, -100)
+    assert follow_ups.get(change_id)[0].samples
+    start_change_follow_up(thread.runtime.store, change_id, offered_symptom, FixedClock(thread.clock.now))
+    run_checks(thread, change_id, -95)
+    progress, _ = follow_ups.get(change_id)
+    assert [sample.at for sample in progress.samples] == [convert_to_time(-95)]
+    assert progress.present_state.text.startswith("Waiting orders")

@@ -7,6 +7,7 @@ import pytest
 from interlock.agent.offers.requests import request_stale_change_again
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
+from interlock.surfaces.slack.approvers import SlackApprovers
 from interlock.surfaces.slack.change_status import HOLD_LINE
 from tests.surfaces.slack.scripted_threads import (
     Script,
@@ -51,6 +52,8 @@ def test_a_requesters_message_goes_first_and_holds_the_change_until_a_press(team
     team.send("cy", "@interlock who is on call?", answer="For Cy.")
     team.send("ana", "@interlock one more thing", answer="For Ana.")
     wait_for_text(team, HOLD_LINE)
+    approvers = SlackApprovers(team.runtime, team.runtime.approvals.change_client)
+    assert not approvers._load_shown_change(change).is_held
     execute_change(team, change)
     assert not team.kube.real_writes
     press_button(team, "UANA", "Release")
