@@ -333,13 +333,17 @@ class _InitialContextReader:
         return bool(self.alert) or any(map(self.scope.includes_object, involved_refs))
 
     def list_firing_alerts(self) -> list[Fact]:
-        call = self.reader.calls.call_tool("monitors_list")
+        """An unrelated namespace's alert would hide the answer from those who may not read that namespace."""
+        dependency_namespaces = (service.namespace for service in self.scope.remote_dependencies)
+        namespaces = sorted({*self.scope.namespaces, *dependency_namespaces}) if self.scope.namespaces else []
+        call = self.reader.calls.call_tool("monitors_list", namespaces=[*namespaces] or None)
         if call.evidence is None:
             return [Fact(f"not read: {call.refusal or call.error}", ())]
         firing_rows = (
             row for row in call.rows if row.get_text("state").lower() in ("alert", "warn", "firing")
         )
-        return [call.build_row_fact(row) for row in firing_rows][:_MAX_ALERTS]
+        gaps = [Fact(f"not read: namespaces other than {', '.join(namespaces)}", ())] if namespaces else []
+        return gaps + [call.build_row_fact(row) for row in firing_rows][:_MAX_ALERTS]
 
     def iter_pod_facts(self) -> Iterator[Fact]:
         for namespace in self.scope.namespaces:

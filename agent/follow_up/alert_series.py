@@ -30,7 +30,8 @@ def measure_alert(
 ) -> MeasuredSymptom | None:
     """Return the series behind the first alert, if it shows that alert and none but `alerts`."""
     alert = alerts[0]
-    listing = tool_runner.call_tool("monitors_list", {"contains": alert.name})
+    namespaces = [alert.namespace] if alert.namespace else []
+    listing = tool_runner.call_tool("monitors_list", {"contains": alert.name, "namespaces": [*namespaces]})
     rules = [
         rule for rule in view_json(listing.data).get_children("rows") if rule.get_text("name") == alert.name
     ]

@@ -24,7 +24,8 @@ from interlock.core.messaging.thread_store import ThreadStore
 
 MAX_REPLIES = 4
 HIDDEN_ANSWER_MESSAGE = "Not everybody who reads this channel may see what was found."
-_REPLY_EVENT_KINDS = ("resolved", "again", "new_names")
+_STATUS_EVENT_KINDS = ("resolved", "again")
+_REPLY_EVENT_KINDS = (*_STATUS_EVENT_KINDS, "new_names")
 
 
 @dataclass(frozen=True)
@@ -159,6 +160,25 @@ class IncidentThread:
                     posted.thread, reply_message, key=f"incident:{incident.id}:reply:{number}"
                 )
                 self._update_incident_fields(incident, replies=number)
+        self._update_last_status_reply(incident, visible_incident, posted.thread, digest)
+
+    def _update_last_status_reply(
+        self, incident: Incident, visible_incident: Incident, thread: Thread, digest: str
+    ) -> None:
+        """Once the replies are used up, the last one is edited to show the newest status."""
+        events = [event for event in incident.events if event.kind in _STATUS_EVENT_KINDS]
+        stored_message = incident.message or {}
+        if len(events) <= MAX_REPLIES or stored_message.get("status_count") == len(events):
+            return
+        number = _select_reply_events(incident).index(events[MAX_REPLIES - 1]) + 1
+        resolved_incident_id = incident.id if events[-1].kind == "resolved" else ""
+        message = ThreadMessage(
+            self.render_reply(visible_incident, events[-1]), incident=resolved_incident_id
+        )
+        posted = self.poster.post_message(thread, message, key=f"incident:{incident.id}:reply:{number}")
+        self.poster.update_message(posted, message)
+        updated_message = {**stored_message, "sha256": digest, "status_count": len(events)}
+        self._update_incident_fields(incident, message=updated_message)
 
     def _update_incident_fields(self, incident: Incident, **values: JsonValue) -> None:
         with self.incidents.store.write() as connection:

@@ -431,6 +431,9 @@ class Answerer:
         self._threads.record_speaker(conversation, person.ids)
         turn = self._runtime.conversations.find_turn_by_delivery_key(question.key)
         progress = ThreadProgress(self._poster, thread, question.key, is_direct=question.via == "direct")
+        if turn is None and self._interruptions.is_question_deleted(delivery):
+            self._finish_question(delivery, question, progress, is_read=False)
+            return
         progress.post_status_message()
         if question.via != "direct":
             question = replace(question, read_discussion=cache(partial(self._read_discussion, question)))
@@ -449,9 +452,14 @@ class Answerer:
             if is_summary and not turn.answer.get("requests") and len(self._list_joint_threads(thread)) == 1:
                 self._threads.restore_speakers(conversation, earlier_speaker_ids)
             self._post_answer(question, person, thread, turn, is_summary=is_summary)
+        self._finish_question(delivery, question, progress, is_read=self._is_read(turn))
+
+    def _finish_question(
+        self, delivery: Delivery, question: ThreadQuestion, progress: ThreadProgress, *, is_read: bool
+    ) -> None:
         give_up_slots()  # Slack may make a deletion wait for a minute.
         progress.delete_status_message()
-        if held_ids := self._settle_holds(delivery, is_read=self._is_read(turn)):
+        if held_ids := self._settle_holds(delivery, is_read=is_read):
             self._send_ephemeral_reply(question, STILL_HELD_MESSAGE.format(changes=", ".join(held_ids)))
 
     def _can_bystanders_approve(self) -> bool:
@@ -504,6 +512,9 @@ class Answerer:
         for author_ids in thread_context.author_ids:
             self._threads.record_speaker(conversation, author_ids)
         channel_defaults = self._channels.get_channel_settings(thread_question.thread.channel)
+        quotes = list(thread_context.quotes)
+        if self._runtime.has_language_model:
+            quotes += self._reader.quote_mentioned_names(thread_question.text)
         read_channel = None
         if thread_question.read_discussion:
             read_channel = partial(self._read_channel, thread_question.read_discussion, asker_ids)
@@ -511,7 +522,7 @@ class Answerer:
             thread_question.text or DEFAULT_QUESTION,
             requester,
             conversation,
-            quotes=tuple(thread_context.quotes),
+            quotes=tuple(quotes),
             read_channel=read_channel,
             linked_conversations=linked_conversations,
             list_audience=lambda: self._list_audience(thread_question),

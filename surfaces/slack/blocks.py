@@ -105,6 +105,14 @@ def add_heading(content: Mapping[str, JsonValue], text: str) -> dict[str, JsonVa
     return {**content, "blocks": [build_text_block(text), *blocks]}
 
 
+def add_mention(content: Mapping[str, JsonValue], user: str) -> dict[str, JsonValue]:
+    """Return a copy of the message that notifies a user. The id must come from Slack, never from a text."""
+    blocks = content["blocks"]
+    assert isinstance(blocks, list)
+    mention = _build_rich_text_block("rich_text_section", [{"type": "user", "user_id": user}])
+    return {**content, "text": f"<@{user}> {content['text']}", "blocks": [mention, *blocks]}
+
+
 def build_text_block(text: str, *, bold: bool = False) -> Block:
     return _build_rich_text_block(
         "rich_text_section", [_build_text_element(escape_invisible_chars(text), bold=bold)]

@@ -85,6 +85,8 @@ def parse_message_time(ts: str) -> datetime:
 
 def extract_message_pieces(message: JsonView, source: str) -> list[Piece]:
     """Return all visible content of a message as pieces. `source` is the label for the message's own text."""
+    if message.get_text("subtype") == "tombstone":  # what remains of a thread's deleted first message
+        return []
     author = message.get_text("user")  # An app may post with a person's token.
     # Slack's editor sends a person's message twice: as text and as rich text.
     is_typed_by_person = bool(author and message.get_text("text")) and not is_posted_by_app(message)

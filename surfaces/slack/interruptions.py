@@ -18,6 +18,7 @@ from interlock.core.messaging.inbox import Delivery, NewDelivery
 from interlock.core.messaging.work_queue import POLL_SECONDS, WorkQueue
 from interlock.surfaces.slack.deliveries import (
     QUESTION_KIND,
+    REWRITE_KIND,
     STOP_KIND,
     TYPED_VIAS,
     format_request_lane,
@@ -53,11 +54,20 @@ class Interruptions:
             self._absorb_later_messages(delivery, is_aside)
             raise Stopped
         with stop_when(
-            lambda: self._is_interrupted(delivery),
+            lambda: self._is_interrupted(delivery) or self.is_question_deleted(delivery),
             poll_seconds=POLL_SECONDS,
             is_poll_needed=lambda: self._queue.has_later_deliveries(delivery),
         ):
             yield
+
+    def is_question_deleted(self, delivery: Delivery) -> bool:
+        """A question that has absorbed a later message has another text, and still needs its answer."""
+        return any(
+            f"{delivery.key}:".startswith(f"{message.body['question_key']}:")
+            and _get_text(message) == _get_text(delivery)
+            for message in self._list_messages_of_author(delivery, delivery.lane)
+            if message.kind == REWRITE_KIND and not message.body["new_text"]
+        )
 
     def stop_earlier_work(self, stop_message: Delivery, threads: Sequence[Thread]) -> bool:
         """Stop the author's earlier questions in threads or a whole channel. Return whether there was one.

@@ -11,6 +11,7 @@ Guarantee: content that Slack refuses or that exceeds a limit is reported, and t
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -41,6 +42,7 @@ MAX_REPLIES, MAX_FILES = 50, 3
 _MAX_SNIPPET_BYTES = 1 << 20
 """People can edit a snippet, so a file up to this size is downloaded for each question."""
 _MAX_LAST_MESSAGES = 6
+_MAX_MENTIONS = 10
 FILES_SCOPE = "files:read"
 BYSTANDER_REASON = "by people who did not ask me, so that they can still approve"
 
@@ -104,6 +106,13 @@ class ThreadReader:
             byline = self._format_byline(piece, question_ts, is_by_person=bool(author_ids))
             quotes.append(replace(quote, byline=byline, author_ids=author_ids))
         return ThreadContext(tuple(quotes), tuple(ids_by_author.values()))
+
+    def quote_mentioned_names(self, text: str) -> list[Quote]:
+        """People choose their own names, so a name is outside text and never part of the question."""
+        users = re.findall(r"@([UW][A-Z0-9]+)\b", text)
+        accounts = self._people.accounts.get_accounts(dict.fromkeys(users[:_MAX_MENTIONS]))
+        lines = [f"@{user} is {self._people.get_display_name(user)}" for user in accounts]
+        return [Quote("thread", "the name to write for a mentioned person", line) for line in lines]
 
     def read_linked_thread(self, thread: Thread) -> list[Piece]:
         """Return another thread's messages as attachments. The caller must check who may read them."""

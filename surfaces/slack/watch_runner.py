@@ -41,7 +41,7 @@ from interlock.core.store.conversations import Turn, generate_conversation_id
 from interlock.core.text.wording import format_duration
 from interlock.surfaces.slack.answerer import ANSWERED_PRIVATELY_MESSAGE, build_answer_message
 from interlock.surfaces.slack.api import NotPosted
-from interlock.surfaces.slack.blocks import Button, add_heading, build_text_message
+from interlock.surfaces.slack.blocks import Button, add_heading, add_mention, build_text_message
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons
 from interlock.surfaces.slack.offers import build_offer_buttons
@@ -266,11 +266,10 @@ class WatchRunner:
                 ),
                 *stop_buttons,
             ]
-            posted = self._poster.post_content_once(
-                thread,
-                add_heading(build_answer_message(self._runtime, turn, buttons), heading),
-                key=key,
-            )
+            content = add_heading(build_answer_message(self._runtime, turn, buttons), heading)
+            if watch.once_at:
+                content = add_mention(content, watch.subscriber.user)
+            posted = self._poster.post_content_once(thread, content, key=key)
             self._threads.get_or_create_conversation(posted.thread, turn.conversation)
             self._announce_private_result(watch, thread)
         return digests

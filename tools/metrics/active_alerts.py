@@ -11,6 +11,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.tools.metrics.access import (
     MetricServices,
     matches_all_label_matchers,
+    read_namespace_label,
     report_label_reads,
 )
 from interlock.tools.metrics.alertmanager import Alertmanager
@@ -41,7 +42,7 @@ class Alertmanagers(MetricServices[ReadableService]):
         """Return whether another principal might see more of an Alertmanager's alerts than this one."""
         return bool(self.get_readers(name)) or self.has_namespace_rules
 
-    def fetch_active_alerts(self, cluster: str = "") -> list[ActiveAlert]:
+    def fetch_active_alerts(self, cluster: str = "", namespace: str = "") -> list[ActiveAlert]:
         """Fetch the alerts that the principal may see from the Alertmanagers for a cluster.
 
         Those are the Alertmanagers that watch the cluster or name no cluster, or all if `cluster` is empty.
@@ -50,7 +51,7 @@ class Alertmanagers(MetricServices[ReadableService]):
         return [
             alert
             for name in self.list_names_for_cluster(cluster)
-            for alert in self._iter_alerts_with_silences(name)
+            for alert in self._iter_alerts_with_silences(name, namespace)
         ]
 
     def check_alertmanager_health(self, name: str) -> str:
@@ -86,7 +87,7 @@ class Alertmanagers(MetricServices[ReadableService]):
         ]
         return sort_records(visible_alerts, self._redaction)
 
-    def _iter_alerts_with_silences(self, name: str) -> Iterable[ActiveAlert]:
+    def _iter_alerts_with_silences(self, name: str, namespace: str) -> Iterable[ActiveAlert]:
         alerts = self._fetch_unredacted_alerts(name)
         client = self._get_or_create_client(name)
         silences = {silence.get_text("id"): silence for silence in client.fetch_silences()}
@@ -96,8 +97,10 @@ class Alertmanagers(MetricServices[ReadableService]):
             alert_silences: JsonValue = [dict(silences[silence_id].raw) for silence_id in silence_ids]
             records.append(JsonView({**alert.raw, "silences": alert_silences}))
         for alert in redact_records(records, self._redaction):
-            report_label_reads(name, [alert.get_string_map("labels")])
-            yield ActiveAlert(name, alert, tuple(alert.get_children("silences")))
+            labels = alert.get_string_map("labels")
+            if namespace in ("", read_namespace_label(labels)):
+                report_label_reads(name, [labels])
+                yield ActiveAlert(name, alert, tuple(alert.get_children("silences")))
 
     def close(self) -> None:
         """Close the HTTP connections."""

@@ -10,7 +10,6 @@ from interlock.core.clock import reformat_time_as_utc
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.kubernetes.names import describe_unknown_name
 from interlock.tools.kubernetes.tables import Row, TableTool, build_table_data
 from interlock.tools.metrics.access import ALERTS_QUERY, format_metric_source_label, read_namespace_label
 from interlock.tools.metrics.active_alerts import ActiveAlert, Alertmanagers
@@ -55,7 +54,7 @@ class AlertsList(TableTool[AlertsArgs]):
             try:
                 rows = [
                     _build_alertmanager_alert_row(active_alert)
-                    for active_alert in alertmanagers.fetch_active_alerts(cluster)
+                    for active_alert in alertmanagers.fetch_active_alerts(cluster, args.namespace)
                 ]
                 systems = [format_metric_source_label(name) for name in alertmanager_names]
             except InterlockError as error:  # the metric store also has the alerts
@@ -65,7 +64,7 @@ class AlertsList(TableTool[AlertsArgs]):
             source = resolve_metric_source(args, context)
             store_rows = [
                 _build_prometheus_alert_row(store_alert)
-                for store_alert in source.fetch_visible_rows("alerts", "alerts")
+                for store_alert in source.fetch_visible_rows("alerts", "alerts", namespace=args.namespace)
             ]
             rows = [{**row, "value": _find_alert_value(row, store_rows)} for row in rows]
             rows += store_rows if not systems else [row for row in store_rows if row["state"] == "pending"]
@@ -74,10 +73,8 @@ class AlertsList(TableTool[AlertsArgs]):
             if not systems:
                 raise alertmanager_error or error from None
             limits.append(f"alerts that are pending were not looked at: {error.message}")
-        limits += describe_unknown_name(
-            "alert", "namespace", args.namespace, (str(row["namespace"]) for row in rows)
-        )
-        rows = [row for row in rows if args.namespace in ("", row["namespace"])]
+        if args.namespace and not rows:
+            limits.append(f"only alerts with the namespace {args.namespace} were looked at")
         matching_rows, search_limits = search_records(
             rows, _format_row_text, [args.contains], context.redaction
         )

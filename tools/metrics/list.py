@@ -23,6 +23,7 @@ class MonitorsArgs(Args):
 
     state: str = Field("", description="only those in this state: Alert, Warn, No Data, OK")
     contains: str = Field("", description="only those whose name, query, message or tags contain this text")
+    namespaces: list[str] = Field([], description="ignore alerts of other namespaces")
 
 
 class MonitorsList(TableTool[MonitorsArgs]):
@@ -38,7 +39,7 @@ class MonitorsList(TableTool[MonitorsArgs]):
     def run(self, args: MonitorsArgs, context: Context) -> Result:
         """List the matching monitors, with those in the OK state last."""
         backend = context.get_backend(MonitorBackend)  # type: ignore[type-abstract]
-        listing = collect_monitors(backend, context.get_backend(Alertmanagers))
+        listing = collect_monitors(backend, context.get_backend(Alertmanagers), namespaces=args.namespaces)
         all_monitors = listing.monitors
         state = args.state.casefold()
         monitors = [monitor for monitor in all_monitors if state in ("", monitor.state.casefold())]

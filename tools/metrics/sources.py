@@ -22,6 +22,7 @@ from interlock.tools.metrics.access import (
     is_alert_in_scope,
     is_query_within_matchers,
     matches_all_label_matchers,
+    read_namespace_label,
     report_label_reads,
 )
 from interlock.tools.metrics.monitors import Monitor, list_label_tags
@@ -90,13 +91,16 @@ class MetricSource:
             query, lambda text: self._api.query_range(text, start, end, step), start, end, step
         )
 
-    def fetch_visible_rows(self, path: str, key: str, **params: str) -> list[JsonView]:
+    def fetch_visible_rows(
+        self, path: str, key: str, *, namespace: str = "", **params: str
+    ) -> list[JsonView]:
         """Fetch a list from an API endpoint, such as alerts or targets, and keep only the rows that satisfy
         the principal's matchers.
         """
         response_data = self._api.fetch_endpoint_data(path, **params)
         visible_rows = self._select_visible_rows(view_json(response_data).get_children(key))
         rows = redact_records(visible_rows, self._redaction)
+        rows = [row for row in rows if namespace in ("", read_namespace_label(row.get_string_map("labels")))]
         report_label_reads(self.name, (row.get_string_map("labels") for row in rows))
         return rows
 

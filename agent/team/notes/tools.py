@@ -80,7 +80,9 @@ class TeamNotes(TypedTool[NoteSearchArgs, NoteLines]):
         return remove_counted_numbers(f"{heading}: {note.text}")
 
     def render_data(self, report: NoteLines) -> str:
-        lines = [*report.lines, *report.gaps] or ["no note has these words"]
+        lines = [*report.lines, *report.gaps] or [
+            "no note that may be shown here has these words; others were not searched"
+        ]
         if report.has_more:
             lines.append("more notes match; other words find them")
         return "\n".join(lines)

@@ -221,7 +221,7 @@ def test_a_note_stays_away_from_a_model_that_may_not_get_its_source(product):
     assert answer["mode"] != "built-in" and "Mondays" not in app.told
     assert any("team notes were left out" in limit for limit in answer["limits"])
     assert "team notes were left out" in app.told
-    assert "no note has these words" not in app.told
+    assert "has these words" not in app.told
 
 
 def test_notes_are_redacted_backed_up_held_expired_and_erased(product, tmp_path):

@@ -69,6 +69,8 @@ def delete_message(team, message, *, has_replies=False):
         event = {"subtype": "message_changed", "message": tombstone | {"ts": message["ts"]}}
     event |= {"type": "message", "channel": "COPS", "previous_message": message, "ts": team.slack.new_ts()}
     team.slack.deliver(event, key=f"Ev{event['ts']}")
+    team.slack.until(lambda: len(team.slack.waited) == team.slack.sent)
+    team.model.released.set()
     deliver_events(team)
 
 
@@ -177,3 +179,33 @@ def test_a_deleted_message_leaves_the_question_that_it_had_joined(company):
     )
     questions = run_query(company, "bo", QUESTIONS)
     assert "zircon" not in questions and "login" in questions
+
+
+def test_deleting_a_question_stops_its_run(team):
+    team.send("ana", "@interlock why zircon?", is_held=True)
+    delete_message(team, team.slack.messages[0], has_replies=True)
+    assert team.list_replies() == []
+
+
+def test_a_tombstone_is_no_unread_message(team):
+    team.say("ana", "@interlock why zircon?")
+    root = next(message for message in team.slack.messages if message["ts"] == team.root)
+    root.update(subtype="tombstone", user="USLACKBOT", text="This message was deleted.")
+    team.say("ana", "@interlock and now?")
+    assert "who wrote" not in read_channel(team, "COPS")
+
+
+def test_the_name_of_a_mentioned_colleague_is_outside_text(team):
+    team.say("ana", "@interlock write a handover for <@UDEE> and <@UGONE>")
+    question, _, evidence = team.model.prompts[-1].partition("BEGIN EVIDENCE")
+    assert "Dee" not in question
+    assert "@UDEE is Dee" in evidence
+
+
+def test_the_last_status_reply_of_a_flapping_alert_is_its_present_status(team):
+    for minute in range(4):
+        for status, wording in (("firing", "Firing"), ("resolved", "Resolved")):
+            fields = {"status": status, "startsAt": f"2026-11-19T03:0{minute}:00Z"}
+            post_alerts(team.runtime, alert("WebDown", labels={"namespace": "shop"}, **fields))
+            assert wording in team.slack.messages[-1]["text"]
+    assert len(team.slack.messages) == 5

@@ -198,7 +198,7 @@ def test_a_check_in_an_hour_runs_once_and_a_digest_posts_without_news(watching: 
         if "watch" in tools and request["messages"][-1]["role"] != "tool":
             call = openai_server.ToolCall.of("watch", do="schedule", questions=["is web up?"], **timing)
             return openai_server.Reply(calls=(call,))
-        return openai_server.Reply("Note: done.")
+        return openai_server.Reply("Note: done, <@UANA>.")
 
     with openai_server.serving(script) as model:
         agent = {"model": "openai:m", "models": {"openai:m": {"url": model.url}}}
@@ -208,6 +208,8 @@ def test_a_check_in_an_hour_runs_once_and_a_digest_posts_without_news(watching: 
             (post,) = chat.after(days=1)
             assert post["channel"] == "COPS"
             assert bool(post.get("thread_ts")) is not is_digest
+            assert json.dumps(post["blocks"]).count('"user_id": "UANA"') == (not is_digest)
+            assert post["text"].count("<@") == (not is_digest)
             assert len(chat.after(days=366)) == is_digest
 
 
