@@ -124,6 +124,7 @@ class QuestionCalls:
         self.call_id_prefix = "call"
         self.unavailable_tools: frozenset[str] = frozenset()
         self.unavailable_reason = "not read: nothing is configured for it"
+        self.has_namespace_rules = False
         self.skipped_tools: set[str] = set()
 
     @contextmanager

@@ -334,8 +334,10 @@ class _InitialContextReader:
 
     def list_firing_alerts(self) -> list[Fact]:
         """An unrelated namespace's alert would hide the answer from those who may not read that namespace."""
-        dependency_namespaces = (service.namespace for service in self.scope.remote_dependencies)
-        namespaces = sorted({*self.scope.namespaces, *dependency_namespaces}) if self.scope.namespaces else []
+        namespaces: list[str] = []
+        if self.scope.namespaces and self.reader.calls.has_namespace_rules:
+            dependency_namespaces = (service.namespace for service in self.scope.remote_dependencies)
+            namespaces = sorted({*self.scope.namespaces, *dependency_namespaces})
         call = self.reader.calls.call_tool("monitors_list", namespaces=[*namespaces] or None)
         if call.evidence is None:
             return [Fact(f"not read: {call.refusal or call.error}", ())]

@@ -117,6 +117,7 @@ def _open_reader(
     reader.calls.call_id_prefix = f"investigation_{len(turn.investigated_clusters)}"
     runner = turn.tool_runner.copy_for_cluster(cluster)
     reader.calls.unavailable_tools = list_unavailable_tools(turn.runtime.sources, runner)
+    reader.calls.has_namespace_rules = turn.runtime.policy.by_namespace
     return reader
 
 

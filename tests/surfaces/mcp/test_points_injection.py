@@ -10,7 +10,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-DESCRIPTIONS = "cbef492eb8a3"
+DESCRIPTIONS = "d84e29f553f7"
 ALL = {"toolsets": ["all"], "calls_per_minute": 100_000}
 HOSTILE = (
     "--server=https://evil.example", "-shttps://evil.example", "--kubeconfig=/etc/passwd", "--as=root", "-", "--",
