@@ -49,31 +49,45 @@ def link_corrected_drafts(
 
 
 def is_correction(change: Change, earlier_change: Change) -> bool:
-    """Return whether a change gives another value to a field of an open or running one."""
+    """Return whether a change replaces an open or running one."""
     is_pending = earlier_change.is_open or earlier_change.is_running
     is_same_cluster = change.cluster == earlier_change.cluster
-    return is_pending and is_same_cluster and _sets_another_value(change, earlier_change)
+    return is_pending and is_same_cluster and _replaces_request(change, earlier_change)
 
 
 def is_offer_replaced(offer: Offer, later_turns: Sequence[Turn]) -> bool:
-    """Return whether a later answer gives a field of this offer another value, and none has repeated it since."""
+    """Return whether a later answer replaces this offer, and none has repeated it since."""
     cluster = offer.args.get("cluster")
     for turn in reversed(later_turns):
         offers = [later for later in parse_answer_offers(turn.answer) if later.args.get("cluster") == cluster]
         if any((later.action, later.args) == (offer.action, offer.args) for later in offers):
             return False
-        if any(_sets_another_value(later, offer) for later in offers):
+        if any(_replaces_request(later, offer) for later in offers):
             return True
     return False
 
 
-def _sets_another_value(request: Change | Offer, earlier_request: Change | Offer) -> bool:
-    """Compare all writes of each field, because a sequence can set one twice."""
+def _replaces_request(request: Change | Offer, earlier_request: Change | Offer) -> bool:
+    """A request replaces an earlier one that sets the same field, unless it only repeats it or appends steps."""
+    shares_field = False
+    steps = _list_step_targets(request)
+    earlier_steps = _list_step_targets(earlier_request)
+    repeats_all = steps[: len(earlier_steps)] == earlier_steps
+    if steps == earlier_steps:
+        repeats_all = len([*_iter_writes(request)]) == len([*_iter_writes(earlier_request)])
     for _, target, field in _iter_writes(earlier_request):
         new_writes = _list_field_writes(request, target, field)
-        if new_writes and new_writes != _list_field_writes(earlier_request, target, field):
-            return True
-    return False
+        shares_field |= bool(new_writes)
+        repeats_all &= new_writes == _list_field_writes(earlier_request, target, field)
+    return shares_field and not repeats_all
+
+
+def _list_step_targets(request: Change | Offer) -> list[tuple[str, ...]]:
+    """Include the steps that set no field, such as a restart or a task."""
+    return [
+        (action, *(JsonView(args).get_text(key) for key in ("namespace", "name", "task")))
+        for action, args in list_request_steps(request.action, request.args)
+    ]
 
 
 def _list_field_writes(request: Change | Offer, target: list[str], field: WrittenField) -> list[object]:

@@ -11,6 +11,7 @@ from interlock.tools.metrics.active_alerts import Alertmanagers
 from interlock.tools.metrics.monitor_listing import collect_monitors
 from interlock.tools.metrics.monitors import Monitor, MonitorBackend
 from interlock.tools.metrics.redacted_records import search_records
+from interlock.tools.metrics.sources import MetricSources
 from interlock.tools.metrics.units import format_alert_value
 from interlock.tools.tool import Args, Context, Result
 
@@ -51,6 +52,10 @@ class MonitorsList(TableTool[MonitorsArgs]):
         monitors.sort(key=lambda monitor: (_is_monitor_ok(monitor), monitor.index))
         filter_text = " ".join(f"{key}={value}" for key, value in args.model_dump().items() if value)
         caption = f"monitors{f' with {filter_text}' if filter_text else ''}, among {len(all_monitors)}"
+        if args.namespaces:
+            search_limits += ("alerts of other namespaces were not read, so an inactive rule may fire there",)
+        if isinstance(backend, MetricSources) and backend.has_namespace_rules:
+            caption += "; a state counts only the alerts that the asker may read"
         omitted_count = len(monitors) - MAX_MONITORS
         omitted_notes = (f"{omitted_count} more monitors left out",) if omitted_count > 0 else ()
         source_text = ", ".join(listing.source_names)

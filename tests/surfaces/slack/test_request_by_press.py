@@ -241,10 +241,13 @@ def build_notes_fix(notes_by_name):
     [
         ({"web": {"a": "1"}}, {"web": {"a": "2"}, "api": {"a": "1"}}, True),
         ({"web": {"a": "1"}, "api": {"a": "1"}}, {"web": {"a": "2"}}, True),
+        ({"web": {"a": "1"}, "api": {"a": "1"}}, {"web": {"a": "1"}}, True),
+        ({"web": {"a": "1"}, "api": {"a": "1"}}, {"api": {"a": "1"}, "web": {"a": "1"}}, True),
+        ({"web": {"a": "1", "b": "2"}}, {"web": {"a": "1"}}, True),
         ({"web": {"a": "1"}}, {"web": {"a": "1", "b": "2"}, "api": {"a": "2"}}, False),
     ],
 )
-def test_only_another_value_ends_a_request_and_its_button(start_team, earlier, later, is_corrected):
+def test_another_or_an_omitted_value_ends_a_request_and_its_button(start_team, earlier, later, is_corrected):
     team = start_team(approvals={"steps": True})
     team.kube.add("shop", "api", note="good")
     team.say("ana", "@interlock what helps?", calls=[build_notes_fix(earlier)])

@@ -63,6 +63,7 @@ def test_alerts_of_an_unrecorded_namespace_change_nothing(calls, tool, arguments
             alerts[:] = generate_alerts(generator, "shop", count)
             outcome = read_world(arguments)
             assert not count or outcome[0] == {"shop"}
+            assert count or any("namespace" in limit for limit in outcome[3])
             alerts[:0] = generate_alerts(generator, "data", 3)
             assert read_world(arguments) == outcome
         assert read_world({})[0] == {"shop", "data"}
