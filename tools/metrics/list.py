@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pydantic import Field, JsonValue
 
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.evidence.model import QueryLocator
 from interlock.tools.kubernetes.names import describe_unknown_name
 from interlock.tools.kubernetes.tables import TableTool, build_table_data
@@ -52,10 +53,8 @@ class MonitorsList(TableTool[MonitorsArgs]):
         monitors.sort(key=lambda monitor: (_is_monitor_ok(monitor), monitor.index))
         filter_text = " ".join(f"{key}={value}" for key, value in args.model_dump().items() if value)
         caption = f"monitors{f' with {filter_text}' if filter_text else ''}, among {len(all_monitors)}"
-        if args.namespaces:
+        if args.namespaces or _hides_namespaces(backend):
             search_limits += ("alerts of other namespaces were not read, so an inactive rule may fire there",)
-        if isinstance(backend, MetricSources) and backend.has_namespace_rules:
-            caption += "; a state counts only the alerts that the asker may read"
         omitted_count = len(monitors) - MAX_MONITORS
         omitted_notes = (f"{omitted_count} more monitors left out",) if omitted_count > 0 else ()
         source_text = ", ".join(listing.source_names)
@@ -76,6 +75,12 @@ class MonitorsList(TableTool[MonitorsArgs]):
             summary=f"{len(monitors)} monitors",
             says_none_found=not monitors,
         )
+
+
+def _hides_namespaces(backend: MonitorBackend | None) -> bool:
+    if not (isinstance(backend, MetricSources) and backend.has_namespace_rules):
+        return False
+    return not all(backend.can_read_namespace(name, EVERY_NAMESPACE) for name in backend.names)
 
 
 def _format_monitor_text(monitor: Monitor) -> str:
