@@ -333,16 +333,19 @@ class PolicyReloader:
             return self._cached[1]
 
     def _load_effective_policy(self) -> EffectivePolicy:
-        from interlock.core.policy.cedar import CedarPolicy
-
         policy = load_active_policy(
             self._settings, self._store, self._audit, self._clock, load_all_actions
         ).policy
-        if isinstance(policy, CedarPolicy):
-            bundle_policy = self._build_effective_policy(
-                policy, policy.bundle.header, policy.bundle.digest, policy.get_groups_for_deciding
-            )
-            return replace(bundle_policy, decider_rules=policy.list_rule_digests("decide"))
+        if self._settings.get_section(
+            PolicySettings
+        ).bundle:  # Every question comes here, and Cedar loads slowly.
+            from interlock.core.policy.cedar import CedarPolicy
+
+            if isinstance(policy, CedarPolicy):
+                bundle_policy = self._build_effective_policy(
+                    policy, policy.bundle.header, policy.bundle.digest, policy.get_groups_for_deciding
+                )
+                return replace(bundle_policy, decider_rules=policy.list_rule_digests("decide"))
         if isinstance(policy, AccessPolicy):
             links = IdentityLinks(self._store, self._clock, self._people)
             return replace(
