@@ -137,6 +137,7 @@ class History:
     def start_replica(self, name):
         click.echo(f"  {name} starts with {self.deployment}")
         if name in self.replicas:
+            self.replicas[name].run_operation(Replica.end_index_lease)
             self.replicas[name].close()
         self.deployments[name] = self.deployment
         self.replicas[name] = ReplicaProcess(self.build_configuration(name))

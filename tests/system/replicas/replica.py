@@ -97,6 +97,11 @@ class Replica:
     def update_indexes(self):
         BackgroundEmbedding(self.runtime.knowledge).embed_pending_sections()
 
+    def end_index_lease(self):
+        """Stand for the 30 seconds after which a killed replica's lease expires."""
+        if shared_indexes := self.runtime.knowledge.means.team:
+            shared_indexes.close()
+
 
 class ReplicaProcess:
     """Forks from the caller, which must have imported Interlock without running it."""
