@@ -269,7 +269,13 @@ class Change:
 
 
 def list_shown_namespaces(namespace: str, args: Mapping[str, JsonValue]) -> list[str]:
-    """Return a change's own namespace and those of its steps. No rule about a namespace matches ''."""
-    steps = JsonView(args).get_children("steps")
-    step_namespaces = filter(None, (step.get_text("args", "namespace") for step in steps))
-    return list(dict.fromkeys((namespace, *step_namespaces)))
+    """Return a change's own namespace, and those that its steps or a silence name. No rule about a namespace matches ''."""
+    request_args = JsonView(args)
+    step_args = [step.get_child("args") for step in request_args.get_children("steps")]
+    named_namespaces = [step.get_text("namespace") for step in step_args]
+    for step in (request_args, *step_args):
+        for matcher in step.get_children("matchers"):
+            is_exact = matcher.get_value("is_equal") is not False and not matcher.get_bool("is_regex")
+            if is_exact and matcher.get_text("name") == "namespace":
+                named_namespaces.append(matcher.get_text("value"))
+    return list(dict.fromkeys((namespace, *filter(None, named_namespaces))))
