@@ -17,7 +17,6 @@ from datetime import datetime, timedelta
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import discard_gaps
 from interlock.core.text.regex_literals import find_required_words
-from interlock.tools.logs.access import can_match_hidden_namespaces
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.budget import ScanBudget
 from interlock.tools.logs.logql import list_required_texts
@@ -72,9 +71,7 @@ class WordSearch:
         capabilities = self.store.capabilities
         if capabilities.is_local or not (page.is_scan_cut and query.hides_criteria):
             return page
-        if can_match_hidden_namespaces(query, self.may_see):
-            remedy = "Name a namespace, because the store gets no words for lines that you may not read"
-        elif not (capabilities.finds_whole_words and page.oldest_read) or query.budget.shortens_window:
+        if not (capabilities.finds_whole_words and page.oldest_read) or query.budget.shortens_window:
             remedy = "The store searches by itself only for those under redaction.unredacted_search"
         elif not self.redaction.can_search_words:
             remedy = "With the setting redaction.word_search, the store finds whole words in the whole window"

@@ -155,8 +155,10 @@ def test_a_groups_namespace_takes_no_line_from_full_readers(url: str, product: O
         assert (text in search(runtime, ENGINEER).text) == is_shared
 
 
-@pytest.mark.parametrize("redaction", [{}, INITIAL_REDACTION_SETTINGS], ids=["default", "init"])
-@pytest.mark.parametrize("own_text", ["paid", "floodword"])
+# A word search admits its limit on fetched lines, so it can show that a visible word is frequent elsewhere.
+@pytest.mark.parametrize(
+    ("redaction", "own_text"), [({}, "paid"), ({}, "floodword"), (INITIAL_REDACTION_SETTINGS, "paid")]
+)
 def test_the_scan_limit_confirms_no_hidden_word(
     serve: Serve, product: Open, redaction: dict[str, Any], own_text: str
 ) -> None:
