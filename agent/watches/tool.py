@@ -158,7 +158,8 @@ class WatchTool(Tool[WatchArgs]):
         schedule = None
         once_at = None
         if args.in_minutes:
-            once_at = now.replace(second=0, microsecond=0) + timedelta(minutes=args.in_minutes)
+            latest_time = now + timedelta(minutes=args.in_minutes, seconds=59)
+            once_at = latest_time.replace(second=0, microsecond=0)
         else:
             schedule = parse_cron_schedule(args.cron, args.zone or self._subscriber.zone, now)
         cluster = context.resolve_cluster_name(args.cluster) if args.cluster else ""
