@@ -3,18 +3,9 @@
 import pytest
 
 from interlock.core.errors import PolicyDenied
-from tests.approvals.gate.night import NIGHT_RULE, activate_signed_bundle
-from tests.approvals.gate.world import RULES
+from tests.approvals.gate.night import NIGHT_RULE
+from tests.approvals.gate.small_team import limit_approvers
 from tests.support.night_rule import build_alert, deliver_alert
-
-
-def limit_approvers(world, *, barred_names=("cho", "dan"), **changes):
-    rules = "".join(
-        f'@id("no-{name}") forbid (principal == Interlock::Person::"oidc:{name}",'
-        ' action == Interlock::Action::"decide", resource);'
-        for name in barred_names
-    )
-    activate_signed_bundle(world, {"request_by_press": True, **changes}, RULES + rules)
 
 
 @pytest.mark.parametrize(("requester", "approver"), [("ana", "ben"), ("ben", "ana")])

@@ -12,7 +12,7 @@ from interlock.core.store import open_default_sqlite_store
 from interlock.surfaces.change_summary import format_request_lines
 from interlock.surfaces.slack.changes import build_change_message
 from tests.approvals.gate.action_cases import FurnishedGate
-from tests.approvals.gate.test_request_by_press import limit_approvers
+from tests.approvals.gate.small_team import limit_approvers
 from tests.support.database.migrated import migrated
 
 MATCHERS = [{"name": "alertname", "value": "Slow"}, {"name": "namespace", "value": "data"}]

@@ -1,0 +1,13 @@
+"""A policy under which a request is a press, for a team with few approvers."""
+
+from tests.approvals.gate.night import activate_signed_bundle
+from tests.approvals.gate.world import RULES
+
+
+def limit_approvers(world, *, barred_names=("cho", "dan"), **changes):
+    rules = "".join(
+        f'@id("no-{name}") forbid (principal == Interlock::Person::"oidc:{name}",'
+        ' action == Interlock::Action::"decide", resource);'
+        for name in barred_names
+    )
+    activate_signed_bundle(world, {"request_by_press": True, **changes}, RULES + rules)
