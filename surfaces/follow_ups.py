@@ -12,11 +12,18 @@ if TYPE_CHECKING:
     from interlock.agent.follow_up.worker import FollowUpWorker
     from interlock.agent.runtime import Runtime
     from interlock.approvals.client import ChangeClient
+    from interlock.core.messaging.work_queue import WorkQueue
     from interlock.surfaces.slack.approvers import SlackApprovers
 
 
+def register_change_jobs(runtime: Runtime, queue: WorkQueue) -> None:
+    for worker in (create_follow_up_worker(runtime), create_advice_worker(runtime)):
+        if worker:
+            worker.join_queue(queue)
+
+
 def create_follow_up_worker(runtime: Runtime) -> FollowUpWorker | None:
-    """Create the follow-up worker without starting it, or return None if changes are disabled."""
+    """Create the follow-up worker, or return None if changes are disabled."""
     if runtime.approvals is None:
         return None
     from interlock.agent.follow_up.worker import FollowUpWorker
@@ -28,7 +35,7 @@ def create_follow_up_worker(runtime: Runtime) -> FollowUpWorker | None:
 
 
 def create_advice_worker(runtime: Runtime) -> AdviceWorker | None:
-    """Create the worker that advises on proposals without starting it, or return None if advice is off."""
+    """Create the worker that advises on proposals, or return None if advice is off."""
     if runtime.approvals is None or not runtime.limits.advice or not runtime.has_language_model:
         return None
     from interlock.agent.advice.worker import AdviceWorker

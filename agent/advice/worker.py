@@ -17,7 +17,7 @@ from interlock.agent.advice.stored import ADVICE_KEY_PREFIX, has_stored_advice, 
 from interlock.approvals.state.follow_ups import FollowUpStore
 from interlock.core.errors import Unreachable
 from interlock.core.messaging.events import ProposalEvent
-from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
 from interlock.core.store import tables
 from interlock.core.store.conversations import generate_conversation_id
 
@@ -26,12 +26,13 @@ if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
     from interlock.core.clock import Clock
     from interlock.core.identity import Principal
+    from interlock.core.messaging.work_queue import WorkQueue
 
 _JOB_KIND = "advise"
 _LEASE_DURATION = timedelta(seconds=20)
 _MAX_ATTEMPTS = 4
-_THREAD_COUNT = 3
-_POLL_SECONDS = 1.0
+_MAX_WAITING = 2
+_SEARCH_INTERVAL = timedelta(seconds=1)
 
 
 class AdviceWorker:
@@ -51,26 +52,28 @@ class AdviceWorker:
         self._clock = clock
         self._resolve_requester = resolve_requester
         self._update_approvers = update_approvers
-        self._loop = JobLoop(
-            "advice", self.run_next_job, thread_count=_THREAD_COUNT, pause_seconds=_POLL_SECONDS
+        self._kind = JobKind(
+            _JOB_KIND,
+            self._write_advice,
+            _LEASE_DURATION,
+            max_waiting=_MAX_WAITING,
+            calls_model=True,
+            keeps_own_slots=True,
         )
 
-    def start(self) -> None:
-        self._loop.start()
+    def join_queue(self, queue: WorkQueue) -> None:
+        queue.jobs.register_kind(self._kind)
+        queue.jobs.register_routine(self._create_jobs, _SEARCH_INTERVAL)
 
-    def stop(self) -> None:
-        self._loop.stop()
+    def run_next_job(self) -> bool:
+        """Advise on one proposal in this thread. Return whether one was due."""
+        self._create_jobs()
+        return run_next_job(self._kind, self._runtime.store, self._clock)
 
-    def run_next_job(self, worker_name: str = "once") -> bool:
-        """Advise on one proposal. Return whether one was due."""
-        jobs = JobQueue(self._runtime.store, self._clock, worker_name)
+    def _create_jobs(self) -> None:
+        jobs = JobQueue(self._runtime.store, self._clock, "")
         for change_id in self._list_new_proposals():
             jobs.ensure_job_exists(f"{_JOB_KIND}:{change_id}")
-        job = jobs.lease_next_job(lease_duration=_LEASE_DURATION, kinds=(_JOB_KIND,))
-        if job is None:
-            return False
-        jobs.run_leased_job(job, lambda: self._write_advice(job), _LEASE_DURATION, self._loop.stop_signal)
-        return True
 
     def _list_new_proposals(self) -> list[str]:
         change = tables.change.c
@@ -82,7 +85,7 @@ class AdviceWorker:
         with self._runtime.store.read() as connection:
             return list(connection.scalars(query))
 
-    def _write_advice(self, job: Job) -> None:
+    def _write_advice(self, job: Job, _jobs: JobQueue) -> None:
         change = self._client.get_redacted_change(job.name.partition(":")[2])
         if not has_stored_advice(self._runtime, change):
             if change.state != "PROPOSED":

@@ -18,18 +18,20 @@ from interlock.core.clusters.watch import ResourceWatcher
 from interlock.core.errors import InterlockError
 from interlock.core.history.settings import HistorySettings
 from interlock.core.history.worker import HistoryWorker, list_history_resources
+from interlock.core.messaging.work_queue import WorkQueue
 
 _RECONNECT_SECONDS = 30.0
 _log = logging.getLogger(__name__)
 
 
 class ClusterWatches:
-    """A background worker that watches each cluster with the service's own credential.
+    """A background worker that watches each cluster with the service's own credential. Stop `queue` first.
 
     Raises UnknownName if `history.clusters` names a cluster that is not configured.
     """
 
-    def __init__(self, services: Services) -> None:
+    def __init__(self, services: Services, queue: WorkQueue) -> None:
+        self._queue = queue
         self._services = services
         self._settings = services.settings.get_section(HistorySettings)
         self._stop = Stop()
@@ -103,7 +105,6 @@ class ClusterWatches:
                     histories.resolve_storage_name(cluster), transport, [watchers[scope] for scope in history_scopes],
                     self._settings, services.store, services.audit, services.redactor, SystemClock(),
                 )  # fmt: skip
-                worker.start()
-                cleanup.callback(worker.stop)
+                worker.join_queue(self._queue)
             while True:
                 self._stop.wait(_RECONNECT_SECONDS)

@@ -25,7 +25,7 @@ from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.errors import BadInput, NotFound, Unreachable
 from interlock.core.messaging.events import ProposalEvent
-from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
@@ -33,17 +33,15 @@ if TYPE_CHECKING:
     from interlock.approvals.client import ChangeClient
     from interlock.approvals.state.changes import Change
     from interlock.core.clock import Clock
+    from interlock.core.messaging.work_queue import WorkQueue
 
-WORKER_THREADS, POLL_SECONDS = 2, 1.0
+SEARCH_INTERVAL = timedelta(seconds=1)
 LEASE_DURATION = timedelta(seconds=20)
 _ANNOUNCEMENT_RETRY_INTERVAL = timedelta(seconds=30)
 
 
 class FollowUpWorker:
-    """Background threads that lease and run follow-up jobs.
-
-    Other processes on the same database share these jobs.
-    """
+    """The handlers of the follow-up jobs, which all processes on a database share."""
 
     def __init__(
         self,
@@ -58,46 +56,25 @@ class FollowUpWorker:
         self._follower = ChangeFollower(runtime, client, clock, approvers)
         self._follow_ups = FollowUpStore(runtime.store, clock)
         self._incidents = IncidentStore(runtime.store, clock)
-        self._loop = JobLoop(
-            "follow-ups", self.run_next_due_job, thread_count=WORKER_THREADS, pause_seconds=POLL_SECONDS
-        )
+        self._step_kind = JobKind(FOLLOW_UP_JOB_KIND, self._run_follow_up_step, LEASE_DURATION, at_once=2)
         # An investigation takes minutes, and must not delay a notification to approvers.
-        self._second_look_loop = JobLoop(
-            "second-looks", self.run_next_second_look, thread_count=1, pause_seconds=5 * POLL_SECONDS
+        self._second_look_kind = JobKind(
+            SECOND_LOOK_JOB_KIND, self._take_second_look, LEASE_DURATION, calls_model=True
         )
 
-    def start(self) -> None:
-        """Start the worker threads."""
-        self._loop.start()
-        self._second_look_loop.start()
+    def join_queue(self, queue: WorkQueue) -> None:
+        queue.jobs.register_kind(self._step_kind)
+        queue.jobs.register_kind(self._second_look_kind)
+        queue.jobs.register_routine(self._start_follow_ups, SEARCH_INTERVAL)
 
-    def stop(self) -> None:
-        """Stop the worker now. A step that is in progress is left to the next process."""
-        self._loop.stop()
-        self._second_look_loop.stop()
+    def run_next_due_job(self) -> bool:
+        """Start follow-ups for new changes, then run one step in this thread. Return whether a step was due."""
+        self._start_follow_ups()
+        return run_next_job(self._step_kind, self._runtime.store, self._clock)
 
-    def run_next_due_job(self, worker_name: str = "once") -> bool:
-        """Start follow-ups for new changes, then run one step that is due. Return whether a step was due."""
-        for change_id in self._follow_ups.list_changes_without_follow_up():
-            start_change_follow_up(self._runtime.store, change_id, clock=self._clock)
-        jobs = JobQueue(self._runtime.store, self._clock, worker_name)
-        job = jobs.lease_next_job(lease_duration=LEASE_DURATION, kinds=(FOLLOW_UP_JOB_KIND,))
-        if job is None:
-            return False
-        jobs.run_leased_job(
-            job, lambda: self._run_follow_up_step(job, jobs), LEASE_DURATION, self._loop.stop_signal
-        )
-        return True
-
-    def run_next_second_look(self, worker_name: str = "once") -> bool:
-        """Investigate one symptom that has outlasted its fix. Return whether one was due."""
-        jobs = JobQueue(self._runtime.store, self._clock, worker_name)
-        job = jobs.lease_next_job(lease_duration=LEASE_DURATION, kinds=(SECOND_LOOK_JOB_KIND,))
-        if job is None:
-            return False
-        stop_signal = self._second_look_loop.stop_signal
-        jobs.run_leased_job(job, lambda: self._take_second_look(job), LEASE_DURATION, stop_signal)
-        return True
+    def run_next_second_look(self) -> bool:
+        """Investigate one symptom that has outlasted its fix, in this thread. Return whether one was due."""
+        return run_next_job(self._second_look_kind, self._runtime.store, self._clock)
 
     def end_follow_up(self, change: Change, progress: Progress) -> None:
         """Store the last progress of a change that is not checked, and tell its conversation."""
@@ -107,7 +84,11 @@ class FollowUpWorker:
             if change.conversation:
                 self._publish_change(connection, replace(change, follow_up=progress.to_follow_up()))
 
-    def _take_second_look(self, job: Job) -> None:
+    def _start_follow_ups(self) -> None:
+        for change_id in self._follow_ups.list_changes_without_follow_up():
+            start_change_follow_up(self._runtime.store, change_id, clock=self._clock)
+
+    def _take_second_look(self, job: Job, _jobs: JobQueue) -> None:
         change = self._client.get_redacted_change(job.name.partition(":")[2])
         investigate_again(self._runtime, self._follower.resolve_requester_principal(change), change)
         with self._runtime.store.write() as connection:

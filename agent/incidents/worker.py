@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import nullcontext, suppress
+from dataclasses import replace
 
 from interlock.agent.incidents.announcer import IncidentAnnouncer
 from interlock.agent.incidents.correlation import AlertCorrelator
@@ -21,25 +22,16 @@ from interlock.agent.incidents.jobs import (
 )
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.triage import IncidentTriage, LeaseLost
-from interlock.core.cancellation import Stop, get_current_stop_signal
 from interlock.core.errors import InterlockError, NotFound, StoreFailed, Unreachable
-from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
-from interlock.core.messaging.work_kinds import TriageKind
+from interlock.core.messaging.job_runner import MAX_WAITING_MODEL_JOBS, MODEL_JOBS_AT_ONCE
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
 from interlock.core.messaging.work_queue import MeasureQuestion, WorkQueue
-from interlock.core.slots import WorkSlots
 
-WORK_SLOTS = 2
-MAX_WAITING_TRIAGES = 10
-"""A triage gives up its slot while it waits for a model, so that a slow model delays no other incident."""
 MAX_ATTEMPTS = 6
-_POLL_SECONDS = 1.0
 
 
 class IncidentWorker:
-    """Leases and runs incident jobs.
-
-    Other processes on the same database share these jobs.
-    """
+    """The handlers of the incident jobs, which all processes on a database share."""
 
     def __init__(
         self,
@@ -54,68 +46,34 @@ class IncidentWorker:
         self._triage = triage
         self._announcer = announcer
         self._correlator = correlator
-        self._end_silent_group = end_silent_group
-        self._end_loop = JobLoop("group-ends", self.run_next_group_end_job, thread_count=1, pause_seconds=60)
-        self._post_loop = JobLoop(
-            "posts", self.run_next_post_job, thread_count=2, pause_seconds=_POLL_SECONDS
-        )
-        self._split_loop = JobLoop(
-            "splits", self.run_next_split_job, thread_count=1, pause_seconds=_POLL_SECONDS
-        )
         self._measure_question: MeasureQuestion = nullcontext
+        self._post_kind = replace(_build_kind(POST_JOB_KIND, self._process_post_job), at_once=2)
+        self._split_kind = _build_kind(SPLIT_JOB_KIND, self._process_split_job)
+        self._group_end_kind = _build_kind(GROUP_END_JOB_KIND, end_silent_group)
+        self._incident_kind = replace(
+            _build_kind(INCIDENT_JOB_KIND, self._process_incident_job),
+            at_once=MODEL_JOBS_AT_ONCE,
+            max_waiting=MAX_WAITING_MODEL_JOBS,
+            calls_model=True,
+        )
 
     def join_queue(self, queue: WorkQueue) -> None:
-        """Let the queue start the jobs that are due."""
         self._measure_question = queue.measure_question
-        slots = WorkSlots(WORK_SLOTS, MAX_WAITING_TRIAGES)
-        queue.register_triage(TriageKind(INCIDENT_JOB_KIND, self.run_next_due_job, slots))
+        for kind in (self._post_kind, self._split_kind, self._group_end_kind, self._incident_kind):
+            queue.jobs.register_kind(kind)
 
-    def start(self) -> None:
-        """Start the threads for posts, splits and group ends, which never wait in the queue."""
-        self._post_loop.start()
-        self._split_loop.start()
-        self._end_loop.start()
+    def run_next_due_job(self) -> bool:
+        """Process one incident in this thread. Return whether one was due."""
+        return run_next_job(self._incident_kind, self._incidents.store, self._incidents.clock)
 
-    def stop(self) -> None:
-        """Stop those threads. A job in progress is released for another process."""
-        self._end_loop.stop()
-        self._split_loop.stop()
-        self._post_loop.stop()
+    def run_next_post_job(self) -> bool:
+        return run_next_job(self._post_kind, self._incidents.store, self._incidents.clock)
 
-    def run_next_due_job(self, worker_name: str = "once") -> bool:
-        """Process one incident that is due. Return whether there was one."""
-        stop = get_current_stop_signal() or Stop()
-        return self._run_next_job(INCIDENT_JOB_KIND, self._process_incident_job, worker_name, stop)
+    def run_next_split_job(self) -> bool:
+        return run_next_job(self._split_kind, self._incidents.store, self._incidents.clock)
 
-    def run_next_post_job(self, worker_name: str = "once") -> bool:
-        return self._run_next_job(
-            POST_JOB_KIND, self._process_post_job, worker_name, self._post_loop.stop_signal
-        )
-
-    def run_next_split_job(self, worker_name: str = "once") -> bool:
-        return self._run_next_job(
-            SPLIT_JOB_KIND, self._process_split_job, worker_name, self._split_loop.stop_signal
-        )
-
-    def run_next_group_end_job(self, worker_name: str = "once") -> bool:
-        stop = self._end_loop.stop_signal
-        return self._run_next_job(GROUP_END_JOB_KIND, self._end_silent_group, worker_name, stop)
-
-    def _run_next_job(
-        self, kind: str, process_job: Callable[[str, Job, JobQueue], None], worker_name: str, stop: Stop
-    ) -> bool:
-        jobs = JobQueue(self._incidents.store, self._incidents.clock, worker_name)
-        job = jobs.lease_next_job(lease_duration=LEASE_DURATION, kinds=(kind,))
-        if job is None:
-            return False
-
-        def run_incident_job() -> None:
-            # another process took over, or the incident was merged or removed by retention.
-            with suppress(LeaseLost, NotFound):
-                process_job(job.name.partition(":")[2], job, jobs)
-
-        jobs.run_leased_job(job, run_incident_job, LEASE_DURATION, stop)
-        return True
+    def run_next_group_end_job(self) -> bool:
+        return run_next_job(self._group_end_kind, self._incidents.store, self._incidents.clock)
 
     def _process_post_job(self, incident_id: str, _job: Job, jobs: JobQueue) -> None:
         if self._announcer:
@@ -149,3 +107,12 @@ class IncidentWorker:
     def _update_chat_thread(self, incident_id: str) -> None:
         if self._announcer:
             self._announcer.update_chat_thread(incident_id)
+
+
+def _build_kind(name: str, process_job: Callable[[str, Job, JobQueue], None]) -> JobKind:
+    def handle_job(job: Job, jobs: JobQueue) -> None:
+        # Another process took over, or the incident was merged or removed by retention.
+        with suppress(LeaseLost, NotFound):
+            process_job(job.name.partition(":")[2], job, jobs)
+
+    return JobKind(name, handle_job, LEASE_DURATION)

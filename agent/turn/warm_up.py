@@ -6,6 +6,7 @@ from contextlib import suppress
 from importlib import import_module
 
 from interlock.agent.llm.access import resolve_model_access
+from interlock.agent.llm.models import open_chat_model
 from interlock.agent.turn.state import TurnServices
 from interlock.core.errors import InterlockError
 from interlock.tools.diagnose.checks.registry import load_all_checks
@@ -35,3 +36,6 @@ def load_question_code(runtime: TurnServices) -> None:
         library = resolve_model_access(runtime.limits.model, runtime.limits, runtime.environment).module
         for module in (library, *_LAZY_MODULES_BY_LIBRARY.get(library, ())):
             import_module(module)
+        if library in _LAZY_MODULES_BY_LIBRARY:  # Other libraries may ask a server for credentials.
+            # Otherwise each of the first questions builds TLS contexts of its own.
+            open_chat_model(runtime.limits.model, runtime.limits, runtime.environment)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from dataclasses import dataclass
 from datetime import timedelta
 
@@ -17,14 +17,15 @@ from interlock.core.errors import InterlockError
 from interlock.core.history.log_collector import LogCollector
 from interlock.core.history.recorder import HistoryRecorder
 from interlock.core.history.settings import HistorySettings, list_recorded_resources
-from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.redaction import Redactor
 from interlock.core.store import Store
 
 LEASE_DURATION = timedelta(seconds=20)
 _WRITE_INTERVAL_SECONDS = 0.25
 _LIMITS_INTERVAL = timedelta(minutes=5)
-_LEASE_POLL_SECONDS = 3.0
+_RESTART_DELAY = timedelta(seconds=3)
 _log = logging.getLogger(__name__)
 
 
@@ -45,37 +46,23 @@ class HistoryWorker:
     audit: AuditLog
     redactor: Redactor
     clock: Clock
+    _last_problem: str = ""
 
-    def __post_init__(self) -> None:
-        self._job_name = f"history:{build_record_id([self.cluster])}"
-        self._last_problem = ""
-        self._loop = JobLoop(
-            "history", self._record_while_leased, thread_count=1, pause_seconds=_LEASE_POLL_SECONDS
-        )
+    def join_queue(self, queue: WorkQueue) -> None:
+        """When the queue stops, what has arrived is stored, and another replica takes over."""
+        name = f"history:{build_record_id([self.cluster])}"
+        queue.jobs.register_kind(JobKind(name, self._record_history, LEASE_DURATION, interval=_RESTART_DELAY))
 
-    def start(self) -> None:
-        self._loop.start()
-
-    def stop(self) -> None:
-        """Store what has arrived, and release the lease so that another replica takes over."""
-        self._loop.stop()
-
-    def _record_while_leased(self, worker_id: str) -> bool:
-        jobs = JobQueue(self.store, self.clock, worker_id)
-        jobs.ensure_job_exists(self._job_name)
-        job = jobs.lease_next_job(lease_duration=LEASE_DURATION, kinds=[self._job_name])
-        if job is None:
-            return False
+    def _record_history(self, job: Job, jobs: JobQueue) -> None:
         try:
-            with jobs.keep_lease_alive(job, LEASE_DURATION):
-                self._record_until_stopped(jobs, job)
-        except Exception as error:  # a bug for one object must not end the recording for good
+            self._record_until_stopped(jobs, job)
+        except Stopped:
+            raise
+        except Exception as error:  # The growing delay of a failed job would leave a long gap.
             problem = error.message if isinstance(error, InterlockError) else type(error).__name__
             if problem != self._last_problem:
                 _log.warning("the history is interrupted", extra={"error": problem})
             self._last_problem = problem
-        jobs.release_job(job)
-        return False
 
     def _record_until_stopped(self, jobs: JobQueue, job: Job) -> None:
         recorder = HistoryRecorder(
@@ -85,7 +72,7 @@ class HistoryWorker:
         recorder.enforce_limits()
         self.audit.note("history.started", {"cluster": self.cluster})
         collector = LogCollector(self.cluster, self.transport, self.settings, self.clock, recorder.add_log)
-        with ExitStack() as subscriptions, suppress(Stopped), use_stop_signal(self._loop.stop_signal):
+        with ExitStack() as subscriptions:
             collector.start()
             subscriptions.callback(collector.stop)
             for watcher in self.watchers:

@@ -256,10 +256,9 @@ class Inbox:
             return False
         return True
 
-    def list_queue_entries(self) -> list[QueueEntry]:
+    def list_queue_entries(self, connection: Connection) -> list[QueueEntry]:
         """Return the unfinished deliveries in the order in which they should start."""
-        with self._store.read() as connection:
-            rows = connection.execute(_build_entries_query(), self._build_entry_parameters()).all()
+        rows = connection.execute(_build_entries_query(), self._build_entry_parameters())
         return [QueueEntry(*row) for row in rows]
 
     def lease_delivery(self, delivery_id: int, *, to_announce: bool = False) -> Delivery | None:

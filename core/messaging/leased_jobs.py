@@ -2,9 +2,9 @@
 
 A worker leases a job's row for a limited time.
 
-A lease is taken with one conditional update. If a worker dies, its lease expires and another worker takes the
-job. A job may therefore run twice and must tolerate that; it can make its writes depend on the lease with
-`has_lease`. If `schedule_job` is called while the job runs, the job is due again when that run ends.
+If a worker dies, its lease expires and another worker takes the job. A job may therefore run twice and must
+tolerate that; it can make its writes depend on the lease with `has_lease`. If `schedule_job` is called while the
+job runs, the job is due again when that run ends.
 
 The caller supplies the clock, so tests do not have to wait.
 """
@@ -12,24 +12,24 @@ The caller supplies the clock, so tests do not have to wait.
 from __future__ import annotations
 
 import logging
-import os
-import socket
+import secrets
 import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from functools import lru_cache
-from typing import Any
+from functools import partial
+from typing import NamedTuple
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, Select, bindparam, func, or_, select, text, update
+from sqlalchemy import Connection, bindparam, case, func, select, text, update
 from sqlalchemy.exc import IntegrityError
 
-from interlock.core.cancellation import Stop, Stopped, use_stop_signal
+from interlock.core.cancellation import Stopped, raise_if_stopped
 from interlock.core.clock import Clock, format_stored_time
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import InterlockError, StoreAway, StoreFailed
 from interlock.core.store import Store
+from interlock.core.store.postgres import limit_lock_wait
 from interlock.core.store.tables import job
 
 DEFAULT_LEASE_DURATION = timedelta(minutes=5)
@@ -46,6 +46,16 @@ _SCHEDULE_JOB_SQL = text(
 A waiting job keeps its due time unless the new time is earlier. For a running job, `complete_job` notices the
 changed due time.
 """
+_IS_UNLEASED = func.coalesce(job.c.leased_until, "") <= bindparam("now")
+_IS_READY = (job.c.due_at <= bindparam("now")) & _IS_UNLEASED
+_ENTRIES_QUERY = (
+    select(job.c.name, _IS_READY, job.c.leased_until.is_not(None) & _IS_UNLEASED)
+    .where(_IS_READY | job.c.name.in_(bindparam("names", expanding=True)))
+    .order_by(job.c.due_at)
+)
+
+OutcomeWrite = Callable[[], None]
+"""Finishes or releases a job or a delivery. The queue repeats the call while the database is away."""
 
 
 @dataclass(frozen=True)
@@ -60,19 +70,33 @@ class Job:
     payload: dict[str, JsonValue]
     attempts: int
     due_at: str = ""
+    owner: str = ""
+    lease_duration: timedelta = DEFAULT_LEASE_DURATION
 
 
-_IS_UNLEASED = func.coalesce(job.c.leased_until, "") <= bindparam("now")
+class JobEntry(NamedTuple):
+    """The state of a stored job. A ready one is due and has no valid lease."""
+
+    name: str
+    is_ready: bool
+    has_expired_lease: bool
 
 
-@lru_cache
-def _build_next_job_query(kinds: tuple[str, ...] | None) -> Select[*tuple[Any, ...]]:
-    """Every idle worker polls with this query, and building it costs more than running it."""
-    query = select(job).where(job.c.due_at <= bindparam("now"), _IS_UNLEASED)
-    if kinds is not None:
-        prefix_tests = (job.c.name.startswith(f"{kind}:", autoescape=True) for kind in kinds)
-        query = query.where(or_(job.c.name.in_(kinds), *prefix_tests))
-    return query.order_by(job.c.due_at).limit(1)
+@dataclass(frozen=True)
+class JobKind:
+    """The handler of the jobs named `name` or `name:...`. It may run again after a crash."""
+
+    name: str
+    handle: Callable[[Job, JobQueue], None]
+    lease_duration: timedelta = DEFAULT_LEASE_DURATION
+    at_once: int = 1
+    max_waiting: int = 0
+    """This many more may wait for a model."""
+    interval: timedelta | None = None
+    """The queue creates one job named `name`, which is due again this long after each run."""
+    calls_model: bool = False
+    """Such jobs share slots unless the kind `keeps_own_slots`. They take turns at a throttled model."""
+    keeps_own_slots: bool = False
 
 
 class JobQueue:
@@ -115,40 +139,63 @@ class JobQueue:
         """
         connection.execute(_SCHEDULE_JOB_SQL, {"name": name, "due": format_stored_time(due_at)})
 
+    def list_job_entries(self, connection: Connection, names: Collection[str] = ()) -> list[JobEntry]:
+        """Return the ready jobs and those with these names. The job that has been due the longest is first."""
+        parameters = {"now": format_stored_time(self._clock.now()), "names": list(names)}
+        return [JobEntry(*row) for row in connection.execute(_ENTRIES_QUERY, parameters)]
+
+    def lease_job(self, name: str, lease_duration: timedelta) -> Job | None:
+        """Lease a job. Return None if it is no longer ready, or if another transaction has locked it."""
+        now = self._clock.now()
+        query = select(job).where(job.c.name == name, _IS_READY).with_for_update(skip_locked=True)
+        lease = {"owner": self._worker_id, "leased_until": format_stored_time(now + lease_duration)}
+        with self._store.write() as connection:
+            row = connection.execute(query, {"now": format_stored_time(now)}).first()
+            if row is None:
+                return None
+            connection.execute(update(job).where(job.c.name == name).values(lease))
+        return Job(name, row.payload, row.attempts, row.due_at, self._worker_id, lease_duration)
+
     def lease_next_job(
         self, *, lease_duration: timedelta = DEFAULT_LEASE_DURATION, kinds: Collection[str] | None = None
     ) -> Job | None:
-        """Lease the unleased job that has been due the longest.
+        """Lease the ready job that has been due the longest, or return None.
 
-        Return None if there is none, or if another worker took it first. `kinds` limits the jobs by the part
-        of their name before the first `:`. By default all jobs qualify.
+        `kinds` limits the jobs by their name, or by its part before the first `:`. By default all jobs qualify.
         """
-        parameters = {"now": format_stored_time(self._clock.now())}
-        query = _build_next_job_query(None if kinds is None else tuple(kinds))
         with self._store.read() as connection:
-            if connection.execute(query, parameters).first() is None:
-                return None
-        with self._store.write() as connection:
-            row = connection.execute(query, parameters).first()
-            if row is None:
-                return None
-            update_result = connection.execute(
-                update(job)
-                .where(job.c.name == row.name, job.c.due_at == row.due_at, _IS_UNLEASED)
-                .values(
-                    owner=self._worker_id, leased_until=format_stored_time(self._clock.now() + lease_duration)
-                ),
-                parameters,
-            )
-        return Job(row.name, row.payload, row.attempts, row.due_at) if update_result.rowcount == 1 else None
+            entries = self.list_job_entries(connection)
+        for entry in entries:
+            is_wanted = kinds is None or entry.name in kinds or entry.name.partition(":")[0] in kinds
+            if is_wanted and (leased_job := self.lease_job(entry.name, lease_duration)):
+                return leased_job
+        return None
 
-    def count_due_jobs(self, kind: str) -> int:
-        """Count the jobs named `kind:...` that wait for a worker."""
-        now = format_stored_time(self._clock.now())
-        is_due = (job.c.due_at <= now) & (func.coalesce(job.c.leased_until, "") <= now)
-        query = select(func.count()).where(is_due, job.c.name.startswith(f"{kind}:", autoescape=True))
-        with self._store.read() as connection:
-            return connection.execute(query).scalar_one()
+    def renew_leases(self, leased_jobs: Collection[Job]) -> Iterator[Job]:
+        """Extend the leases of jobs that have different owners, and yield the jobs whose lease is lost.
+
+        A row that another transaction has locked is renewed afterwards and alone, so it delays no other.
+        """
+        if not leased_jobs:
+            return
+        now = self._clock.now()
+        lease_ends = {leased.owner: format_stored_time(now + leased.lease_duration) for leased in leased_jobs}
+        renewal = update(job).values(leased_until=case(lease_ends, value=job.c.owner))
+        query = select(job.c.owner).where(job.c.owner.in_(lease_ends)).with_for_update(skip_locked=True)
+        with self._store.write() as connection:
+            renewed_owners = set(connection.scalars(query))
+            connection.execute(renewal.where(job.c.owner.in_(renewed_owners)))
+        for leased_job in leased_jobs:
+            if leased_job.owner in renewed_owners:
+                continue
+            with suppress(StoreFailed):
+                with self._store.write() as connection:
+                    limit_lock_wait(connection)
+                    renewed_count = connection.execute(
+                        renewal.where(job.c.owner == leased_job.owner)
+                    ).rowcount
+                if not renewed_count:
+                    yield leased_job
 
     def has_lease(self, connection: Connection, leased_job: Job) -> bool:
         """Return whether this worker still holds the job's lease.
@@ -164,7 +211,7 @@ class JobQueue:
     def keep_lease_alive(self, leased_job: Job, lease_duration: timedelta) -> Iterator[None]:
         """Renew the job's lease on a reserved connection while the block runs.
 
-        This allows a short lease, so that another worker soon takes over the job of a dead worker.
+        This is for a lease that the queue did not take, and so does not renew.
         """
         block_ended = threading.Event()
         leases = JobQueue(self._store.reserved, self._clock, self._worker_id)
@@ -223,7 +270,9 @@ class JobQueue:
         """
         self._update_owned_job(leased_job, leased_until=None, owner=None)
 
-    def reschedule_failed_job(self, leased_job: Job, error_message: str) -> None:
+    def reschedule_failed_job(
+        self, leased_job: Job, error_message: str, *, counts_attempt: bool = True
+    ) -> None:
         """Release a failed job and schedule a retry. The delay doubles with each failure, up to 15 minutes."""
         delay_seconds = min(_FIRST_RETRY_SECONDS * 2**leased_job.attempts, _MAX_RETRY_SECONDS)
         self._update_owned_job(
@@ -231,56 +280,23 @@ class JobQueue:
             due_at=format_stored_time(self._clock.now() + timedelta(seconds=delay_seconds)),
             leased_until=None,
             owner=None,
-            attempts=leased_job.attempts + 1,
+            attempts=leased_job.attempts + counts_attempt,
             error=error_message,
         )
 
-    def run_leased_job(
-        self, leased_job: Job, handler: Callable[[], None], lease_duration: timedelta, stop: Stop
-    ) -> None:
-        """Run a leased job and renew its lease meanwhile.
-
-        The job is released if `stop` interrupts it, and is retried later if it fails.
-        """
-        with self.keep_lease_alive(leased_job, lease_duration):
-            self._run_and_settle_job(leased_job, handler, stop)
-
-    def _run_and_settle_job(self, leased_job: Job, handler: Callable[[], None], stop: Stop) -> None:
+    def attempt_job(self, kind: JobKind, leased_job: Job) -> OutcomeWrite:
+        """Run the handler under the current stop signal. A stopped job is released, and a failed one retried."""
+        reschedule_job = partial(self.reschedule_failed_job, leased_job)
         try:
-            with use_stop_signal(stop):
-                handler()
+            kind.handle(leased_job, self)
         except Stopped:
-            self.release_job(leased_job)
+            return partial(self.release_job, leased_job)
         except InterlockError as error:
-            self.reschedule_failed_job(leased_job, error.message)
-        except Exception as error:  # a bug in one job must not end the thread that runs all the others
+            return partial(reschedule_job, error.message, counts_attempt=not isinstance(error, StoreAway))
+        except Exception as error:  # This is our own bug.
             _log.error("the job %s failed with %s", leased_job.name, type(error).__name__)
-            self.reschedule_failed_job(leased_job, type(error).__name__)
-        else:
-            self.complete_job(leased_job)
-
-    def run_next_job(
-        self,
-        handlers: Mapping[str, Callable[[Job], None]],
-        *,
-        lease_duration: timedelta = DEFAULT_LEASE_DURATION,
-    ) -> str | None:
-        """Lease and run one job, and renew its lease meanwhile. Return its name, or None if no job was due.
-
-        An InterlockError from the handler is not raised; it is stored and the job is retried later. The keys
-        of `handlers` are the part of a job's name before the first `:`.
-        """
-        leased_job = self.lease_next_job(lease_duration=lease_duration, kinds=handlers.keys())
-        if leased_job is None:
-            return None
-        try:
-            with self.keep_lease_alive(leased_job, lease_duration):
-                handlers[leased_job.name.partition(":")[0]](leased_job)
-        except InterlockError as error:
-            self.reschedule_failed_job(leased_job, error.message)
-        else:
-            self.complete_job(leased_job)
-        return leased_job.name
+            return partial(reschedule_job, type(error).__name__)
+        return partial(self.complete_job, leased_job)
 
     def _update_owned_job(self, leased_job: Job, **values: object) -> None:
         is_owned = (job.c.name == leased_job.name) & (job.c.owner == self._worker_id)
@@ -288,60 +304,14 @@ class JobQueue:
             connection.execute(update(job).where(is_owned).values(**values))
 
 
-class JobLoop:
-    """Threads that poll for jobs until they are stopped.
-
-    They pause while there is no job or the store is down. Idle threads take turns, so their number adds no queries.
-
-    `run_job` receives the worker id to use for the lease, and returns whether it found a job.
-    """
-
-    def __init__(
-        self, name: str, run_job: Callable[[str], bool], *, thread_count: int, pause_seconds: float
-    ) -> None:
-        self._run_job = run_job
-        self._pause_seconds = pause_seconds
-        self._wake_condition = threading.Condition()
-        self._wake_count = 0
-        self._pause_turn = threading.Lock()
-        self.is_stopping = False
-        self.stop_signal = Stop()
-        """For `JobQueue.run_leased_job`: it interrupts the jobs that are running when the loop is stopped."""
-        self._threads = [
-            threading.Thread(target=self._run_jobs_until_stopped, name=f"{name}-{number}")
-            for number in range(thread_count)
-        ]
-
-    def start(self) -> None:
-        """Start the worker threads."""
-        for thread in self._threads:
-            thread.start()
-
-    def stop(self) -> None:
-        """Stop the worker threads and wait until they have ended."""
-        self.is_stopping = True
-        self.stop_signal.set()
-        self.wake_workers()
-        for thread in self._threads:
-            thread.join()
-
-    def wake_workers(self) -> None:
-        """Wake the paused worker threads because a job is due."""
-        with self._wake_condition:
-            self._wake_count += 1
-            self._wake_condition.notify_all()
-
-    def _run_jobs_until_stopped(self) -> None:
-        worker_id = f"{socket.gethostname()}:{os.getpid()}:{threading.current_thread().name}"
-        while not self.is_stopping:
-            self._run_job_or_pause(worker_id)
-
-    def _run_job_or_pause(self, worker_id: str) -> None:
-        previous_wake_count = self._wake_count
-        with suppress(StoreFailed):
-            if self._run_job(worker_id):
-                return
-        with self._pause_turn, self._wake_condition:
-            self._wake_condition.wait_for(
-                lambda: self.is_stopping or self._wake_count != previous_wake_count, self._pause_seconds
-            )
+def run_next_job(kind: JobKind, store: Store, clock: Clock) -> bool:
+    """Run one job in this thread, for a program that has no queue. Return whether one was due."""
+    raise_if_stopped()
+    jobs = JobQueue(store, clock, secrets.token_hex(8))
+    leased_job = jobs.lease_next_job(lease_duration=kind.lease_duration, kinds=(kind.name,))
+    if leased_job is None:
+        return False
+    with jobs.keep_lease_alive(leased_job, kind.lease_duration):
+        write_outcome = jobs.attempt_job(kind, leased_job)
+    write_outcome()
+    return True

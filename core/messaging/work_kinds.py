@@ -12,6 +12,7 @@ from functools import partial
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFailed, Unreachable
 from interlock.core.messaging.inbox import Delivery, Inbox
+from interlock.core.messaging.leased_jobs import OutcomeWrite
 from interlock.core.slots import WorkSlots
 
 MAX_ATTEMPTS = 5
@@ -20,9 +21,6 @@ RETRIES_EXHAUSTED_MESSAGE = (
 )
 _RETRY_DELAY = timedelta(seconds=5)
 _log = logging.getLogger("interlock.chat")
-
-OutcomeWrite = Callable[[], None]
-"""Finishes or releases a delivery. The queue repeats the call while the database is away."""
 
 
 @dataclass(frozen=True)
@@ -35,18 +33,11 @@ class WorkKind:
     report_stopped: Callable[[Delivery, str], None]
     report_failure: Callable[[Delivery, InterlockError], None]
     is_question: bool = True
+    is_background: bool = False
+    """It is no question, but takes turns with the jobs at a throttled model."""
     starts_while_draining: bool = False
     announce_place: Callable[[Delivery, int], bool] | None = None
     """Tells an asker who has to wait their place. If it returns False, the delivery is finished."""
-
-
-@dataclass(frozen=True)
-class TriageKind:
-    """The triage of alerts. Its rows are jobs, because an incident is due again with each new alert."""
-
-    name: str
-    run_next_job: Callable[[str], bool]
-    slots: WorkSlots
 
 
 def attempt_delivery(kind: WorkKind, delivery: Delivery, inbox: Inbox) -> OutcomeWrite:

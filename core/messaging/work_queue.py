@@ -1,4 +1,4 @@
-"""Admits the work of all surfaces. Each process has one queue, and the processes share its rows.
+"""Admits the work of all surfaces, and the jobs of all features. Each process has one queue, and the processes share its rows.
 
 A dispatcher reads the unfinished rows, leases those for which it has a slot, and starts a thread for each. Another
 thread renews the leases. Both use reserved connections, so running work cannot make them wait for the pool.
@@ -9,7 +9,6 @@ a running question, no replica starts another, unless it is urgent or overdue.
 
 from __future__ import annotations
 
-import itertools
 import logging
 import os
 import secrets
@@ -20,30 +19,24 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext, suppress
 from contextvars import ContextVar
-from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from functools import partial
 
 from sqlalchemy import Connection
 
-from interlock.core.cancellation import Stop, use_stop_signal
 from interlock.core.clock import Clock, format_stored_time
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import StoreFailed
 from interlock.core.messaging.inbox import MAX_PLACE, Delivery, Inbox, NewDelivery, QueueEntry
-from interlock.core.messaging.leased_jobs import JobQueue
-from interlock.core.messaging.work_kinds import (
-    OutcomeWrite,
-    TriageKind,
-    WorkKind,
-    attempt_announcement,
-    attempt_delivery,
-)
+from interlock.core.messaging.job_runner import JobRunner
+from interlock.core.messaging.runs import Run, Runs
+from interlock.core.messaging.work_kinds import WorkKind, attempt_announcement, attempt_delivery
 from interlock.core.slots import WorkSlots
 from interlock.core.store import Store
 
 POLL_SECONDS = 0.5
-_MIN_PAUSE_SECONDS = 0.02
+_MIN_PAUSE_SECONDS = 0.05
+"""Wake-ups during the pause after a poll share the next poll."""
 _PAUSE_SECONDS_PER_ENTRY = 0.0005
 """Each poll reads the whole queue, so a long one is polled less often."""
 _RENEWAL_SECONDS = 3.0
@@ -53,22 +46,9 @@ _ADMISSION_DELAY = timedelta(seconds=3)
 """When a throttled question ends, the running ones get this long to try the provider before new ones start."""
 _NOTICES_AT_ONCE = 4
 _log = logging.getLogger("interlock.chat")
-_CURRENT_RUN: ContextVar[tuple[WorkQueue, _Run] | None] = ContextVar("run", default=None)
+_CURRENT_RUN: ContextVar[tuple[WorkQueue, Run] | None] = ContextVar("run", default=None)
 
 MeasureQuestion = Callable[[str], AbstractContextManager[object]]
-
-
-@dataclass(eq=False)
-class _Run:
-    """Work that has a thread. A triage has no delivery. A lower `number` is older."""
-
-    number: int
-    slots: WorkSlots
-    delivery: Delivery | None = None
-    is_question: bool = True
-    is_urgent: bool = False
-    throttled_until: str = ""
-    stop: Stop = field(default_factory=Stop)
 
 
 def _start_thread(work: Callable[[], None]) -> None:
@@ -90,20 +70,16 @@ class WorkQueue:
         self.inbox = Inbox(store, clock, self._worker_id)
         self.measure_question = measure_question
         self._leases = Inbox(store.reserved, clock, self._worker_id)
-        self._jobs = JobQueue(store.reserved, clock, self._worker_id)
+        self._runs = Runs(self._start_in_context, self.wake_dispatcher)
+        self.jobs = JobRunner(store, clock, self._worker_id, self._runs, self.wake_dispatcher)
         self._store = store
         self._clock = clock
         self._start_work = start_work
         self._kinds: dict[str, WorkKind] = {}
-        self._triage: TriageKind | None = None
-        self._triage_numbers = itertools.count()
-        self._waiting_triage_count = 0
         self._notice_slots = WorkSlots(_NOTICES_AT_ONCE)
         self._stop_slots = WorkSlots(_NOTICES_AT_ONCE)
         self._entries: list[QueueEntry] = []
         self._place_by_key: dict[str, int] = {}
-        self._runs: frozenset[_Run] = frozenset()
-        self._runs_changed = threading.Condition()
         self._takeover_at = self._admission_at = clock.now()
         self._drain_deadline: float | None = None
         self._wakeup = threading.Event()
@@ -116,10 +92,6 @@ class WorkQueue:
         kind.slots.pool.on_free = self._wake_if_work_waits
         self._kinds = {**self._kinds, kind.name: kind}
         self.wake_dispatcher()
-
-    def register_triage(self, triage: TriageKind) -> None:
-        triage.slots.pool.on_free = self._wake_if_work_waits
-        self._triage = triage
 
     def start(self) -> None:
         self._dispatcher.start()
@@ -134,10 +106,8 @@ class WorkQueue:
         self._drain_deadline = time.monotonic() + seconds
 
     def wait_for_drain(self) -> None:
-        """Wait until no work runs or the drain's time is over. Without a drain, return at once."""
-        with self._runs_changed:
-            while self._runs and time.monotonic() < (self._drain_deadline or 0):
-                self._runs_changed.wait(POLL_SECONDS)
+        """Wait until no question or other delivery runs, or the drain's time is over. Without a drain, return at once."""
+        self._runs.wait_for_questions((self._drain_deadline or 0) - time.monotonic())
 
     def stop(self) -> None:
         """Cancel the running work, and release its rows to other processes."""
@@ -145,10 +115,7 @@ class WorkQueue:
         self.wake_dispatcher()
         if self._dispatcher.is_alive():
             self._dispatcher.join()
-        for run in self._runs:
-            run.stop.set()
-        with self._runs_changed:
-            self._runs_changed.wait_for(lambda: not self._runs)
+        self._runs.stop_runs()
         self._ended.set()
         if self._renewer.is_alive():
             self._renewer.join()
@@ -198,7 +165,7 @@ class WorkQueue:
     def count_waiting_questions(self) -> int:
         """Count those of all processes, without the questions that wait for an earlier one of their lane."""
         first_keys = {entry.key for entry in self._entries if not entry.is_behind}
-        return len(first_keys & self._place_by_key.keys()) + self._waiting_triage_count
+        return len(first_keys & self._place_by_key.keys()) + self.jobs.waiting_model_job_count
 
     def count_free_slots(self) -> int:
         question_slots = {kind.slots.outermost for kind in self._kinds.values() if kind.is_question}
@@ -206,15 +173,20 @@ class WorkQueue:
 
     def dispatch_work(self) -> None:
         """Poll once, and start all that can start."""
+        self.jobs.start_due_routines()
+        runs = list(self._runs)
         try:
-            runs = self._runs
-            self._entries = self._leases.list_queue_entries()
+            with self._store.reserved.read() as connection:
+                self._entries = self._leases.list_queue_entries(connection)
+                job_entries = self.jobs.list_entries(connection)
             stopped_ids = {entry.id for entry in self._entries if entry.is_stopped}
             for run in runs:
                 if run.delivery and run.delivery.id in stopped_ids:
                     run.stop.set()
-            self._start_triages()
+            may_take_over = self._clock.now() >= self._takeover_at
+            self.jobs.start_jobs(job_entries, is_draining=self.is_draining, may_take_over=may_take_over)
             self._start_deliveries({run.delivery.id for run in runs if run.delivery})
+            self.jobs.create_missing_jobs(job_entries)
         except StoreFailed:
             self._takeover_at = self._clock.now() + _TAKEOVER_DELAY
 
@@ -225,20 +197,11 @@ class WorkQueue:
             with suppress(StoreFailed):
                 for lost_id in run_by_id.keys() - self._leases.renew_leases(run_by_id):
                     run_by_id[lost_id].stop.set()
-
-    def _start_triages(self) -> None:
-        triage = self._triage
-        if triage is None or self._clock.now() < self._takeover_at:
-            return
-        due_count = self._jobs.count_due_jobs(triage.name)
-        while due_count and not self.is_draining and triage.slots.reserve_slot():
-            run = _Run(next(self._triage_numbers), triage.slots)
-            self._start_run(run, partial(triage.run_next_job, f"{self._worker_id}:{run.number}"))
-            due_count -= 1
-        self._waiting_triage_count = due_count
+        with suppress(StoreFailed):
+            self.jobs.renew_leases()
 
     def _start_deliveries(self, running_ids: set[int]) -> None:
-        if self._list_throttled_numbers(of_triages=False):
+        if any(entry.is_throttled for entry in self._entries):
             self._admission_at = self._clock.now() + _ADMISSION_DELAY
         is_throttled = self._clock.now() < self._admission_at
         waiting_counts = Counter[WorkSlots]()
@@ -282,9 +245,9 @@ class WorkQueue:
 
     def _count_triage_share(self, entry: QueueEntry, kind: WorkKind) -> int:
         """Each triage that computes takes the processor time of one question."""
-        if self._triage is None or entry.is_urgent or not kind.is_question:
+        if entry.is_urgent or not kind.is_question:
             return 0
-        return self._triage.slots.pool.capacity - self._triage.slots.pool.free_count
+        return self.jobs.model_slots.pool.capacity - self.jobs.model_slots.pool.free_count
 
     def _start_delivery(self, entry: QueueEntry, kind: WorkKind, slots: WorkSlots, *, place: int = 0) -> None:
         """Lease the row and start its thread in a reserved slot. With `place`, only tell the asker."""
@@ -297,70 +260,50 @@ class WorkQueue:
         if delivery is None:
             return
         is_question = kind.is_question and slots is kind.slots
-        run = _Run(entry.id, slots, delivery, is_question=is_question, is_urgent=entry.is_urgent)
+        run = Run(
+            slots,
+            delivery,
+            is_question=is_question,
+            is_background=kind.is_background,
+            is_urgent=entry.is_urgent,
+        )
         if entry.is_stopped:
             run.stop.set()
         attempt = partial(attempt_announcement, place=place) if place else attempt_delivery
-        self._start_run(run, lambda: self._store_outcome(attempt(kind, delivery, self.inbox)))
+        self._runs.start_run(run, partial(attempt, kind, delivery, self.inbox))
 
-    def _store_outcome(self, write_outcome: OutcomeWrite) -> None:
-        """Outlast an outage of the database, so that finished work is not done again."""
-        while True:
-            with suppress(StoreFailed):
-                write_outcome()
-                return
-            if self._stopping.wait(POLL_SECONDS):
-                return
-
-    def _start_run(self, run: _Run, work: Callable[[], object]) -> None:
+    def _start_in_context(self, run: Run, work: Callable[[], None]) -> None:
         def run_work() -> None:
-            try:
-                with (
-                    run.slots.hold_reserved_slot(),
-                    use_stop_signal(run.stop),
-                    set_for_block(_CURRENT_RUN, (self, run)),
-                    suppress(StoreFailed),
-                ):
-                    work()
-            finally:
-                self._forget_run(run)
+            with set_for_block(_CURRENT_RUN, (self, run)):
+                work()
 
-        with self._runs_changed:
-            self._runs |= {run}
-        try:
-            self._start_work(run_work)
-        except RuntimeError:  # The system allows no more threads. The lease expires.
-            run.slots.cancel_reservation()
-            self._forget_run(run)
-            raise
+        self._start_work(run_work)
 
-    def _forget_run(self, run: _Run) -> None:
-        with self._runs_changed:
-            self._runs -= {run}
-            self._runs_changed.notify_all()
-        self.wake_dispatcher()
-
-    def _list_throttled_numbers(self, *, of_triages: bool) -> list[int]:
-        """Triages and people's questions never wait for each other, so that neither gets the whole quota."""
-        if not of_triages:
-            return [entry.id for entry in self._entries if entry.is_throttled]
-        now = format_stored_time(self._clock.now())
-        return [run.number for run in self._runs if not run.delivery and run.throttled_until > now]
+    def _has_older_throttled_work(self, run: Run) -> bool:
+        """Background work and people's questions never wait for each other, so that neither gets the whole quota."""
+        if run.is_background:
+            now = format_stored_time(self._clock.now())
+            older_runs = (other for other in self._runs if other.is_background and other.number < run.number)
+            return any(other.throttled_until > now for other in older_runs)
+        if run.delivery is None or not run.is_question or run.is_urgent:
+            return False
+        return any(entry.is_throttled and entry.id < run.delivery.id for entry in self._entries)
 
     def _wake_if_work_waits(self) -> None:
-        if self._waiting_triage_count or self._place_by_key:
+        if self._place_by_key:
             self.wake_dispatcher()
 
     def _dispatch_until_stopped(self) -> None:
-        while not self._stopping.wait(
-            _MIN_PAUSE_SECONDS + _PAUSE_SECONDS_PER_ENTRY * min(len(self._entries), MAX_PLACE)
-        ):
-            self._wakeup.clear()
+        while not self._stopping.is_set():
             try:
                 self.dispatch_work()
             except Exception as error:  # Without this thread, the process would answer nobody.
                 _log.error("the queue failed with %s", type(error).__name__)
-            self._wakeup.wait(POLL_SECONDS)
+            entry_count = min(len(self._entries) + self.jobs.waiting_model_job_count, MAX_PLACE)
+            pause_seconds = _MIN_PAUSE_SECONDS + _PAUSE_SECONDS_PER_ENTRY * entry_count
+            self._stopping.wait(pause_seconds)
+            self._wakeup.wait(POLL_SECONDS - pause_seconds)
+            self._wakeup.clear()
 
     def _renew_until_ended(self) -> None:
         while not self._ended.wait(_RENEWAL_SECONDS):
@@ -399,5 +342,4 @@ class WorkQueue:
         if not (current_run := _CURRENT_RUN.get()):
             return False
         queue, run = current_run
-        numbers = queue._list_throttled_numbers(of_triages=run.delivery is None)
-        return run.is_question and not run.is_urgent and any(number < run.number for number in numbers)
+        return queue._has_older_throttled_work(run)

@@ -130,9 +130,7 @@ class Store:
         """
         try:
             if self.is_shared:
-                self._connect_with_retries(
-                    wait_seconds
-                ).close()  # the pool tests a connection before it returns it
+                self._connect_with_retries(wait_seconds).close()  # The pool tests its connections.
         except SQLAlchemyError as error:
             raise _convert_to_store_error(error) from error
 
@@ -144,10 +142,11 @@ class Store:
 
     def _begin_with_retries(self) -> Connection:
         while True:
-            connection = self._connect_with_retries(self.wait_seconds)
-            if _try_begin_writing(connection):
-                self._unwritable_since = None
-                return connection
+            for _ in range(2):  # The first connection may be an untested one to a former primary.
+                connection = self._connect_with_retries(self.wait_seconds)
+                if _try_begin_writing(connection):
+                    self._unwritable_since = None
+                    return connection
             refusal_start = self._unwritable_since = self._unwritable_since or time.monotonic()
             if time.monotonic() - refusal_start >= self.wait_seconds:
                 raise StoreFailed("our own database is read-only, or is being switched", hint=_READ_ONLY_HINT)

@@ -2,9 +2,13 @@
 
 Nothing depends on a session: there is no prepared statement, and each setting ends with its transaction.
 A connection that cannot write is replaced before its next use, because its server may be a former primary.
+A test costs a round trip, so a connection that has just passed one is trusted while its server sends nothing.
 """
 
 from __future__ import annotations
+
+import select
+import time
 
 from sqlalchemy import URL, Connection, Engine, create_engine, event, text
 from sqlalchemy.engine.interfaces import DBAPIConnection
@@ -18,6 +22,7 @@ SET_IDLE_TIMEOUT_SQL = "SET LOCAL idle_in_transaction_session_timeout = '60s'"
 """A process that hangs inside a transaction may hold the audit log's lock, and every writer would wait for it."""
 _TIMEOUTS = {"connect_timeout": "5", "tcp_user_timeout": "15000"}
 """Without them, a server that has disappeared blocks a request for as long as TCP retries."""
+_TRUSTED_SECONDS = 5.0
 _SHOW_READ_ONLY_SQL = "SHOW transaction_read_only"
 _FIND_OWN_SCHEMA_SQL = """SELECT coalesce(
     (SELECT nspname FROM pg_namespace JOIN pg_class ON relnamespace = pg_namespace.oid
@@ -35,8 +40,9 @@ def create_postgres_engine(url: URL) -> Engine:
         connect_args={"prepare_threshold": None} if url.get_driver_name() == "psycopg" else {},
     )
     enable_token_login(engine)
-    event.listen(engine, "checkout", _test_connection)
-    event.listen(engine, "begin", _begin_transaction)
+    tester = _ConnectionTester()
+    event.listen(engine, "checkout", tester.check_connection)
+    event.listen(engine, "begin", tester.begin_transaction)
     return engine
 
 
@@ -48,6 +54,12 @@ def lock_until_commit(connection: Connection, key: int) -> None:
     """Wait until no other transaction holds the key. SQLite has one writer anyway."""
     if connection.dialect.name == "postgresql":
         connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": key})
+
+
+def limit_lock_wait(connection: Connection) -> None:
+    """Make the transaction fail if it waits a second for a row."""
+    if connection.dialect.name == "postgresql":
+        connection.exec_driver_sql("SET LOCAL lock_timeout = '1s'")
 
 
 def find_own_schema(connection: Connection) -> str | None:
@@ -73,31 +85,53 @@ def _add_default_parameters(url: URL) -> URL:
     return url.update_query_dict(parameters)
 
 
-def _test_connection(connection: DBAPIConnection, entry: ConnectionPoolEntry, _: object) -> None:
-    """Have the pool replace a used connection that is broken or read-only. A new one may still serve reads."""
-    is_used = entry.info.get("is_used")
-    entry.info["is_used"] = True
-    try:
-        connection.autocommit = True
-        cursor = connection.cursor()
-        cursor.execute(_SHOW_READ_ONLY_SQL)
-        if cursor.fetchone() == ("on",) and is_used:
-            # A transaction pool drops its own connection to the server only if we leave inside a transaction.
-            cursor.execute("BEGIN")
-            raise InvalidatePoolError("the connection is read-only")
-        connection.autocommit = False
-    except connection.Error as error:
-        if is_used:
-            raise InvalidatePoolError("the connection is broken") from error
-        raise
+class _ConnectionTester:
+    """Tests the connections of one engine. Once one is read-only, none is trusted without a new test."""
+
+    _read_only_at = 0.0
+
+    def check_connection(self, connection: DBAPIConnection, entry: ConnectionPoolEntry, _: object) -> None:
+        """Have the pool replace a used connection that is broken or read-only. A new one may still serve reads."""
+        now = time.monotonic()
+        is_trusted = entry.info.get("passed_at", 0.0) > max(now - _TRUSTED_SECONDS, self._read_only_at)
+        if is_trusted and _is_socket_quiet(connection):
+            return
+        is_used = entry.info.get("is_used")
+        entry.info["is_used"] = True
+        try:
+            connection.autocommit = True
+            cursor = connection.cursor()
+            cursor.execute(_SHOW_READ_ONLY_SQL)
+            is_read_only = cursor.fetchone() == ("on",)
+            if is_read_only and is_used:
+                # A transaction pool drops its own connection to the server only if we leave inside a transaction.
+                cursor.execute("BEGIN")
+                raise InvalidatePoolError("the connection is read-only")
+            connection.autocommit = False
+        except connection.Error as error:
+            if is_used:
+                raise InvalidatePoolError("the connection is broken") from error
+            raise
+        if not is_read_only:
+            entry.info["passed_at"] = now
+
+    def begin_transaction(self, connection: Connection) -> None:
+        """Behind a transaction pool, this can be another server than the one that `check_connection` asked."""
+        if connection.get_execution_options().get("isolation_level") == "AUTOCOMMIT":
+            return
+        result = connection.exec_driver_sql(
+            f"{_SHOW_READ_ONLY_SQL}; {SET_IDLE_TIMEOUT_SQL}",
+            execution_options={"stream_results": False, "yield_per": None},
+        )
+        connection.info["is_read_only"] = result.returns_rows and result.scalar() == "on"
+        if is_in_read_only_transaction(connection):
+            self._read_only_at = time.monotonic()
 
 
-def _begin_transaction(connection: Connection) -> None:
-    """Behind a transaction pool, this can be another server than the one that `_test_connection` asked."""
-    if connection.get_execution_options().get("isolation_level") == "AUTOCOMMIT":
-        return
-    result = connection.exec_driver_sql(
-        f"{_SHOW_READ_ONLY_SQL}; {SET_IDLE_TIMEOUT_SQL}",
-        execution_options={"stream_results": False, "yield_per": None},
-    )
-    connection.info["is_read_only"] = result.returns_rows and result.scalar() == "on"
+def _is_socket_quiet(connection: DBAPIConnection) -> bool:
+    """A server that hangs up makes the socket readable."""
+    if connection.closed:
+        return False
+    poller = select.poll()
+    poller.register(connection.fileno(), select.POLLIN)
+    return not poller.poll(0)

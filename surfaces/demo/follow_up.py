@@ -12,11 +12,10 @@ from typing import TYPE_CHECKING
 
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.follow_up.recovery import add_sample
-from interlock.agent.follow_up.worker import POLL_SECONDS, FollowUpWorker
+from interlock.agent.follow_up.worker import SEARCH_INTERVAL, FollowUpWorker
 from interlock.agent.offers.symptoms import measure_difference
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.clock import SystemClock
-from interlock.core.messaging.leased_jobs import JobLoop
 from interlock.surfaces.demo.alerts import align_alert_with_recording, resolve_recorded_alert
 from interlock.surfaces.demo.folder import DemoFolder
 from interlock.tools.compare.model import ComparisonReport
@@ -24,6 +23,7 @@ from interlock.tools.compare.model import ComparisonReport
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
     from interlock.approvals.state.changes import Change
+    from interlock.core.messaging.work_queue import WorkQueue
 
 NO_RECOVERY_TEXT = (
     "The cluster is a recording, and it holds nothing that follows this change. So nothing is measured, and no "
@@ -48,15 +48,9 @@ class DemoFollowUpWorker:
         self._follow_ups = FollowUpStore(runtime.store, SystemClock())
         self._worker = FollowUpWorker(runtime, self._client, runtime.demo)
         self._followed_ids: set[str] = set()
-        self._loop = JobLoop(
-            "demo-follow-ups", self.follow_changes, thread_count=1, pause_seconds=POLL_SECONDS
-        )
 
-    def start(self) -> None:
-        self._loop.start()
-
-    def stop(self) -> None:
-        self._loop.stop()
+    def join_queue(self, queue: WorkQueue) -> None:
+        queue.jobs.register_routine(self.follow_changes, SEARCH_INTERVAL)
 
     def finish_change(self, change_id: str) -> None:
         """Wait briefly while a service executes the change, and follow it, so that its page shows the result."""
@@ -66,8 +60,8 @@ class DemoFollowUpWorker:
             time.sleep(_EXECUTION_POLL_SECONDS)
         self.follow_changes()
 
-    def follow_changes(self, worker_name: str = "once") -> bool:
-        """Follow each executed change to its end. Return False, because no work is left afterwards."""
+    def follow_changes(self) -> None:
+        """Follow each executed change to its end."""
         with DemoFolder(self._runtime.state_dir.parent).lock("follow-up"):
             changes = self._client.list_visible_changes(
                 self._runtime.principal, states=("SUCCEEDED", "FAILED"), limit=_MAX_CHANGES
@@ -78,11 +72,10 @@ class DemoFollowUpWorker:
                 if change not in fixes:
                     self._end_without_verdict(change)
             for change in fixes:
-                self._play_recovery(change, worker_name)
+                self._play_recovery(change)
             if new_changes:
                 align_alert_with_recording(self._runtime)
             self._followed_ids.update(change.id for change in new_changes)
-        return False
 
     def _end_without_verdict(self, change: Change) -> None:
         progress, _ = self._follow_ups.get(change.id)
@@ -90,7 +83,7 @@ class DemoFollowUpWorker:
             progress = progress.copy_with_milestone("unknown", self._cluster.now(), NO_RECOVERY_TEXT)
             self._worker.end_follow_up(change, progress)
 
-    def _play_recovery(self, change: Change, worker_name: str) -> None:
+    def _play_recovery(self, change: Change) -> None:
         """Run each check at its time in the recording. After an interruption, continue behind the last sample."""
         recording = self._cluster.recording
         progress, _ = self._follow_ups.get(change.id)
@@ -106,7 +99,7 @@ class DemoFollowUpWorker:
                     resolve_recorded_alert(self._runtime, recording.fix.alert_resolved_at)
                 if not self._follow_ups.get(change.id)[0].milestones:
                     start_change_follow_up(self._runtime.store, change.id, clock=self._cluster)
-                while self._worker.run_next_due_job(worker_name):
+                while self._worker.run_next_due_job():
                     pass
 
     def _store_alert_symptom(self, change: Change) -> None:

@@ -10,9 +10,8 @@ the SIEM at once, and shows as a metric while the problem lasts. Reads continue 
 from __future__ import annotations
 
 import logging
-import os
-import socket
-from collections.abc import Callable, Mapping
+import threading
+from collections.abc import Callable
 from contextlib import suppress
 from datetime import timedelta
 
@@ -34,12 +33,14 @@ from interlock.core.audit.last_verification import (
 from interlock.core.audit.push import AuditPusher
 from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
+from interlock.core.cancellation import Stopped
 from interlock.core.clock import Clock
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.history.settings import HistorySettings
 from interlock.core.history.store import HistoryStore, list_recorded_clusters
 from interlock.core.http.outbound import OutboundClient, build_bearer_header
-from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.store import Store, key_value
 from interlock.core.store.retention import Retention
 from interlock.core.store.settings import StoreSettings
@@ -49,18 +50,15 @@ from interlock.surfaces.http.probes import AUDIT_PROBLEM_KEY
 from interlock.tools.platforms.platform import Platform
 from interlock.tools.platforms.settings import PlatformsSettings
 
-JOB_INTERVALS = {
-    "checkpoint": timedelta(minutes=5),
-    "push": timedelta(minutes=1),
-    "expire": timedelta(hours=6),
-    VERIFY_JOB_NAME: VERIFY_INTERVAL,
-}
-POLL_SECONDS = 5.0
+_CHECKPOINT_INTERVAL = timedelta(minutes=5)
+_PUSH_INTERVAL = timedelta(minutes=1)
+_EXPIRY_INTERVAL = timedelta(hours=6)
+_ROUTINE_INTERVAL = timedelta(seconds=5)
 log = logging.getLogger(__name__)
 
 
 class BackgroundJobs:
-    """A thread that leases and runs periodic jobs. Processes that use the same database share the jobs."""
+    """The periodic jobs, which all processes on a database share. Each has its own slot."""
 
     def __init__(
         self, runtime: Runtime, clock: Clock, metrics: ServiceMetrics, signins: SignInAuditor
@@ -71,78 +69,68 @@ class BackgroundJobs:
         self._signins = signins
         self._is_first_run = True
         self._audit_settings = runtime.settings.get_section(AuditSettings)
-        self._jobs = JobQueue(runtime.store, clock, f"{socket.gethostname()}:{os.getpid()}")
-        self._loop = JobLoop(
-            "background", self._poll_for_due_jobs, thread_count=1, pause_seconds=POLL_SECONDS
+        self._push_lock = threading.Lock()
+        push_interval = _PUSH_INTERVAL if self._audit_settings.push else None
+        self._kinds = (
+            self._build_kind("checkpoint", self._write_audit_checkpoint, _CHECKPOINT_INTERVAL),
+            self._build_kind("push", self._push_audit_log_to_siem, push_interval),
+            self._build_kind("expire", self._delete_expired_data, _EXPIRY_INTERVAL),
+            self._build_kind(VERIFY_JOB_NAME, self._verify_audit_log_and_alert, VERIFY_INTERVAL),
+            self._build_kind("aliases", self._record_model_alias_changes, None),
         )
 
-    def start(self) -> None:
-        self._loop.start()
-
-    def stop(self) -> None:
-        """Stop the thread after the current job finishes."""
-        self._loop.stop()
-        self._signins.flush_failure_summary(shutting_down=True)
+    def join_queue(self, queue: WorkQueue) -> None:
+        for kind in self._kinds:
+            queue.jobs.register_kind(kind)
+        queue.jobs.register_routine(self._run_routine, _ROUTINE_INTERVAL)
 
     def run_due_jobs(self) -> list[str]:
-        """Run every job that is due. Return the names of the jobs that ran, including those that failed."""
-        for job_name, interval in JOB_INTERVALS.items():
-            if job_name != "push" or self._audit_settings.push:
-                self._jobs.ensure_job_exists(job_name, interval=interval)
-        if self._list_model_registries():
-            interval = timedelta(seconds=self._runtime.settings.get_section(PlatformsSettings).alias_seconds)
-            self._jobs.ensure_job_exists("aliases", interval=interval)
-        if self._is_first_run and read_last_verification(self._runtime.store) is None:
-            # An earlier version stored no result, and its job may be due only tomorrow.
-            with self._runtime.store.write() as connection:
-                self._jobs.schedule_job(connection, VERIFY_JOB_NAME, self._clock.now())
-        self._is_first_run = False
-        attempted_jobs: list[str] = []
-        while not self._loop.is_stopping and (name := self._jobs.run_next_job(self._build_job_handlers())):
-            attempted_jobs.append(name)
-        return attempted_jobs
+        """Run the due jobs in this thread. Return their names, including those of the jobs that failed."""
+        self._create_jobs()
+        return [kind.name for kind in self._kinds if run_next_job(kind, self._runtime.store, self._clock)]
 
-    def _poll_for_due_jobs(self, _worker: str) -> bool:
-        """Run the due jobs and log a database failure.
-
-        Always return False, because no job is left before the next pause.
-        """
+    def _run_routine(self) -> None:
         try:
             self._signins.flush_failure_summary()
-            self.run_due_jobs()
+            self._runtime.store.ping()
+            self._create_jobs()
         except StoreFailed as error:
             self._metrics.count_job_run("all", "store_failed")
             log.error("background jobs wait for the database", extra={"error": error.message})
-        return False
 
-    def _build_job_handlers(self) -> Mapping[str, Callable[[Job], None]]:
-        job_functions = {
-            "checkpoint": self._write_audit_checkpoint,
-            "push": self._push_audit_log_to_siem,
-            "expire": self._delete_expired_data,
-            VERIFY_JOB_NAME: self._verify_audit_log_and_alert,
-        }
-        job_functions["aliases"] = self._record_model_alias_changes
-        return {
-            name: self._wrap_job_with_metrics(name, job_function)
-            for name, job_function in job_functions.items()
-        }
+    def _create_jobs(self) -> None:
+        if not self._is_first_run:
+            return
+        jobs = JobQueue(self._runtime.store, self._clock, "")
+        for kind in self._kinds:
+            if kind.interval:
+                jobs.ensure_job_exists(kind.name, interval=kind.interval)
+        if read_last_verification(self._runtime.store) is None:
+            # An earlier version stored no result, and its job may be due only tomorrow.
+            with self._runtime.store.write() as connection:
+                jobs.schedule_job(connection, VERIFY_JOB_NAME, self._clock.now())
+        if self._list_model_registries():
+            interval = timedelta(seconds=self._runtime.settings.get_section(PlatformsSettings).alias_seconds)
+            jobs.ensure_job_exists("aliases", interval=interval)
+        self._is_first_run = False
 
-    def _wrap_job_with_metrics(self, name: str, job_function: Callable[[], None]) -> Callable[[Job], None]:
-        def run_and_count_job(_: Job) -> None:
+    def _build_kind(self, name: str, job_function: Callable[[], None], interval: timedelta | None) -> JobKind:
+        def run_and_count_job(_job: Job, _jobs: JobQueue) -> None:
             try:
                 job_function()
+            except Stopped:
+                raise
             except InterlockError as error:
                 self._metrics.count_job_run(name, "failed")
                 log.error("a background job failed", extra={"job": name, "error": error.message})
                 raise
-            except Exception as error:  # corrupted rows must not stop all the other jobs
+            except Exception as error:
                 self._metrics.count_job_run(name, "failed")
                 log.exception("a background job failed", extra={"job": name})
                 raise InterlockError(f"{name}: {type(error).__name__}") from error
             self._metrics.count_job_run(name, "done")
 
-        return run_and_count_job
+        return JobKind(name, run_and_count_job, interval=interval)
 
     def _write_audit_checkpoint(self) -> None:
         newest_records = self._runtime.audit.tail(1)
@@ -162,13 +150,15 @@ class BackgroundJobs:
         if push_settings is None:
             return
         headers = build_bearer_header(push_settings.token)
-        push_result = AuditPusher(
+        pusher = AuditPusher(
             self._runtime.audit,
             self._runtime.store,
             self._clock,
             OutboundClient(headers=headers, max_attempts=1, route=self._audit_settings),
             push_settings,
-        ).send_pending_records()
+        )
+        with self._push_lock:  # A verification pushes its alarm beside the push job.
+            push_result = pusher.send_pending_records()
         if push_result.problem:
             raise InterlockError(push_result.problem)
 

@@ -45,7 +45,7 @@ from interlock.surfaces.auth.setup import (
 )
 from interlock.surfaces.auth.solo import add_solo_session
 from interlock.surfaces.demo.follow_up import DemoFollowUpWorker
-from interlock.surfaces.follow_ups import create_advice_worker, create_follow_up_worker
+from interlock.surfaces.follow_ups import register_change_jobs
 from interlock.surfaces.http.api import Api
 from interlock.surfaces.http.background import BackgroundJobs
 from interlock.surfaces.http.change_backends import ChangeBackends
@@ -150,22 +150,15 @@ def create_app(
     approvals = runtime.approvals
     backends = ChangeBackends(approvals.change_client, approvals.workflow) if approvals else ChangeBackends()
     background = BackgroundJobs(runtime, clock, metrics, signins)
-    embedding = BackgroundEmbedding(runtime.knowledge)
     incidents = IncidentClient(runtime)
-    incident_worker = (
-        create_incident_worker(runtime, incidents, poster)
-        if poster
-        else _create_incident_worker(runtime, incidents)
-    )
     queue = WorkQueue(store, clock, measure_question=metrics.measure_question)
-    incident_worker.join_queue(queue)
+    _create_incident_worker(runtime, incidents, poster).join_queue(queue)
+    background.join_queue(queue)
+    _register_follow_up_jobs(runtime, queue)
     workers: list[_BackgroundWorker] = [
-        background,
-        embedding,
-        incident_worker,
+        BackgroundEmbedding(runtime.knowledge),
         SourceRefresh(runtime.knowledge),
-        ClusterWatches(runtime),
-        *_create_follow_up_workers(runtime),
+        ClusterWatches(runtime, queue),
     ]
 
     @asynccontextmanager
@@ -181,6 +174,7 @@ def create_app(
         async with mcp_mount.run_session_manager():
             yield
         await run_in_threadpool(_stop_background_work, runtime, queue, slack, workers)
+        await run_in_threadpool(signins.flush_failure_summary, shutting_down=True)
         if traces:
             await run_in_threadpool(traces.close)
 
@@ -303,17 +297,19 @@ def _open_tracing_if_configured(runtime: Runtime, settings: ServeSettings) -> Qu
     return start_question_tracing(runtime, settings.traces)
 
 
-def _create_follow_up_workers(runtime: Runtime) -> list[_BackgroundWorker]:
+def _register_follow_up_jobs(runtime: Runtime, queue: WorkQueue) -> None:
     if runtime.demo:
-        return [DemoFollowUpWorker(runtime)]
-    workers = (create_follow_up_worker(runtime), create_advice_worker(runtime))
-    return [worker for worker in workers if worker]
+        DemoFollowUpWorker(runtime).join_queue(queue)
+    else:
+        register_change_jobs(runtime, queue)
 
 
-def _create_incident_worker(runtime: Runtime, incidents: IncidentClient) -> IncidentWorker:
-    """Create the worker that triages incidents. It posts to Slack if Slack is configured."""
-    if runtime.settings.get_section(SlackSettings).bot_token is None:
-        return create_incident_worker(runtime, incidents)
+def _create_incident_worker(
+    runtime: Runtime, incidents: IncidentClient, poster: ThreadPoster | None
+) -> IncidentWorker:
+    """Create the worker that triages incidents. Without a `poster`, it posts to Slack if Slack is configured."""
+    if poster or runtime.settings.get_section(SlackSettings).bot_token is None:
+        return create_incident_worker(runtime, incidents, poster)
     from interlock.surfaces.slack.audience import ChannelAudience
     from interlock.surfaces.slack.poster import open_slack_poster
 

@@ -5,9 +5,8 @@ Button presses, stops and watches have their own slots, so they wait for no ques
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable
-from contextlib import suppress
+from datetime import timedelta
 from functools import partial
 from typing import Protocol
 
@@ -27,7 +26,7 @@ from interlock.surfaces.slack.deliveries import (
     STOP_KIND,
 )
 
-_POLL_SECONDS = 1.0
+_POLL_INTERVAL = timedelta(seconds=1)
 _PRESSES_AT_ONCE = 8
 _WATCHES_AT_ONCE = 2
 
@@ -73,8 +72,6 @@ class ThreadWorkers:
         self.wake_idle_workers = self.queue.wake_dispatcher
         self.request_delivery_stop = self.queue.request_delivery_stop
         self._question_slots = WorkSlots(question_worker_count, max_waiting)
-        self._shutdown_requested = threading.Event()
-        self._pollers: list[threading.Thread] = []
 
     def start(
         self,
@@ -102,30 +99,18 @@ class ThreadWorkers:
             slots = WorkSlots(_PRESSES_AT_ONCE)
             kinds.append(build_kind(name, handle, slots, is_question=False, starts_while_draining=True))
         if watches:
+            slots = WorkSlots(_WATCHES_AT_ONCE)
             kinds.append(
-                build_kind(WATCH_RUN_KIND, watches.run_watch, WorkSlots(_WATCHES_AT_ONCE), is_question=False)
+                build_kind(WATCH_RUN_KIND, watches.run_watch, slots, is_question=False, is_background=True)
             )
-            self._start_poller("slack.watches", watches.enqueue_due_watches)
-        self._start_poller("slack.news", deliver_notifications)
+            self.queue.jobs.register_routine(watches.enqueue_due_watches, _POLL_INTERVAL)
+        self.queue.jobs.register_routine(deliver_notifications, _POLL_INTERVAL)
         for kind in kinds:
             self.queue.register_kind(kind)
         if self._owns_queue:
             self.queue.start()
 
     def shut_down(self) -> None:
-        """Stop the threads that `start` began, and wait for them."""
-        self._shutdown_requested.set()
+        """Stop the queue, unless it is a service's."""
         if self._owns_queue:
             self.queue.stop()
-        for poller in self._pollers:
-            poller.join()
-
-    def _start_poller(self, name: str, poll: Callable[[], object]) -> None:
-        def poll_until_shutdown() -> None:
-            while not self._shutdown_requested.wait(_POLL_SECONDS):
-                with suppress(InterlockError):  # The next poll does what this one left.
-                    poll()
-
-        poller = threading.Thread(target=poll_until_shutdown, name=name)
-        poller.start()
-        self._pollers.append(poller)

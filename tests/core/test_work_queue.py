@@ -10,8 +10,8 @@ from sqlalchemy import event, update
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import StoreAway
 from interlock.core.messaging.inbox import MAX_PLACE, NewDelivery, QueueFull
-from interlock.core.messaging.leased_jobs import JobQueue
-from interlock.core.messaging.work_kinds import MAX_ATTEMPTS, TriageKind, WorkKind
+from interlock.core.messaging.leased_jobs import JobKind, JobQueue
+from interlock.core.messaging.work_kinds import MAX_ATTEMPTS, WorkKind
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.slots import WorkSlots
 from interlock.core.store.tables import inbox
@@ -175,7 +175,8 @@ def test_a_draining_replica_finishes_its_work_and_serves_buttons_but_takes_no_qu
 def test_triage_starts_first_and_leaves_people_a_slot(installation):
     replica = Replica(installation, 2)
     triage_workers = []
-    replica.queue.register_triage(TriageKind("incident", triage_workers.append, WorkSlots(2)))
+    kind = JobKind("incident", lambda job, _: triage_workers.append(job.owner), at_once=2, calls_model=True)
+    replica.queue.jobs.register_kind(kind)
     for key in "abc":
         replica.ask(key)
         JobQueue(installation.store, installation, "").ensure_job_exists(f"incident:{key}")

@@ -2,5 +2,7 @@
 
 
 def lease_next_delivery(inbox, kinds):
-    ready_ids = [entry.id for entry in inbox.list_queue_entries() if entry.kind in kinds and entry.is_ready]
+    with inbox._store.read() as connection:
+        entries = inbox.list_queue_entries(connection)
+    ready_ids = [entry.id for entry in entries if entry.kind in kinds and entry.is_ready]
     return next(filter(None, map(inbox.lease_delivery, ready_ids)), None)

@@ -27,6 +27,7 @@ from interlock.approvals.state.changes import Change
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.settings import Settings
 from interlock.surfaces.cli.changes import resolve_current_user
 
@@ -76,7 +77,9 @@ def _run_trials(cluster: Cluster, prometheus_url: str) -> list[Result]:
         def approve_change(change: Change) -> None:
             workflow.submit_decision(approver, change.id, change.digest, "approve", "it fits the cause")
 
-        for worker in (approvals.worker, FollowUpWorker(runtime, client, SystemClock())):
+        queue = WorkQueue(runtime.store, SystemClock())
+        FollowUpWorker(runtime, client, SystemClock()).join_queue(queue)
+        for worker in (approvals.worker, queue):
             worker.start()
             stack.callback(worker.stop)
         pool = stack.enter_context(ThreadPoolExecutor(len(CASES)))

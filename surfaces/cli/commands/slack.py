@@ -32,7 +32,7 @@ def slack(context: click.Context, source: RuntimeOptions) -> int:
     if context.invoked_subcommand:
         return 0
     from interlock.core.errors import BadInput
-    from interlock.surfaces.follow_ups import create_advice_worker, create_follow_up_worker
+    from interlock.surfaces.follow_ups import register_change_jobs
     from interlock.surfaces.serve_settings import ServeSettings
     from interlock.surfaces.service.service_log import configure_service_logging
     from interlock.surfaces.slack.service import open_slack_service
@@ -51,12 +51,8 @@ def slack(context: click.Context, source: RuntimeOptions) -> int:
                 "slack.app_token is not set", hint="without Socket Mode events come to `interlock serve`"
             )
         service = open_slack_service(runtime)
-        workers = [
-            worker for worker in (create_follow_up_worker(runtime), create_advice_worker(runtime)) if worker
-        ]
+        register_change_jobs(runtime, service.workers.queue)
         _start_slack_service(service)
-        for worker in workers:
-            worker.start()
         click.echo(f"answering in {service.workspace} as @{service.bot_name}; Ctrl-C ends it", err=True)
         try:
             stop_requested.wait()
@@ -68,8 +64,6 @@ def slack(context: click.Context, source: RuntimeOptions) -> int:
         except KeyboardInterrupt:
             return INTERRUPTED_EXIT_CODE
         finally:
-            for worker in workers:
-                worker.stop()
             service.shut_down()
     return 0
 

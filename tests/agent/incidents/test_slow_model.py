@@ -11,7 +11,8 @@ from evals.scripted import Says, ScriptedModel
 from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.triage import IncidentTriage
-from interlock.agent.incidents.worker import WORK_SLOTS, IncidentWorker
+from interlock.agent.incidents.worker import IncidentWorker
+from interlock.core.messaging.job_runner import MODEL_JOBS_AT_ONCE
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.fixes.conftest import opened
@@ -21,7 +22,7 @@ from tests.support.incidents import SENDER
 
 @pytest.mark.system
 def test_more_triages_than_slots_wait_for_the_model_and_count_toward_the_hourly_limit(tmp_path, indexed):
-    allowed_count = WORK_SLOTS + 1
+    allowed_count = MODEL_JOBS_AT_ONCE + 1
     requests, release = Queue(), threading.Event()
 
     def answer_late(_messages, _tools):
@@ -59,6 +60,7 @@ def send_alert(client, number):
 @pytest.mark.system
 def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, indexed):
     has_posted = threading.Event()
+    is_answering = threading.Event()
 
     class WatchedChat(Chat):
         def post_message(self, *args, **keywords):
@@ -68,6 +70,7 @@ def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, indexed):
 
     def answer_after_the_notice(_messages, _tools):
         has_posted.wait(30)
+        is_answering.set()
         return Says("I cannot tell.")
 
     settings = {"alerts": {"channel": "COPS"}}
@@ -77,11 +80,15 @@ def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, indexed):
         client, chat = IncidentClient(runtime), WatchedChat()
         send_alert(client, 1)
         worker = create_incident_worker(runtime, client, chat)
-        worker.start()
+        queue = WorkQueue(runtime.store, client.incidents.clock)
+        worker.join_queue(queue)
+        queue.start()
         try:
-            assert worker.run_next_due_job()
+            assert is_answering.wait(60)
+            queue.begin_drain(60)
+            queue.wait_for_drain()
         finally:
-            worker.stop()
+            queue.stop()
         worker.run_next_post_job()
     [[notice, _answer]] = chat.messages.values()
     assert "Looking into it." in notice

@@ -192,7 +192,7 @@ def test_two_replicas_that_run_all_jobs_at_once_end_with_one_finding_a_cause(
             runners += [worker.run_next_post_job, worker.run_next_split_job, *[worker.run_next_due_job] * 2]
         for sent_alert in alerts:
             receive_alert(client, sent_alert)
-        while sum(pool.map(lambda number: runners[number](f"worker-{number}"), range(len(runners)))):
+        while sum(pool.map(lambda run_next_job: run_next_job(), runners)):
             make_due(client)
         assert list_alerted_namespaces(client) == [["catalog"], sorted(["core", *CLIENT_NAMESPACES])]
         assert [incident.triages for incident in client.list(ANA)] == [1, 1]

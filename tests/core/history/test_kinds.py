@@ -13,9 +13,11 @@ from interlock.agent.doctor.history import check_history_health
 from interlock.agent.question.watches import Until
 from interlock.agent.watches.conditions import check_watch_condition
 from interlock.approvals.registry import find_action
+from interlock.core.clock import SystemClock
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.history.settings import HistorySettings
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.tools.changes.edits import build_replica_field_changes, find_last_edit
 from interlock.tools.changes.fields import describe_field_change
 from interlock.tools.changes.last_applied import LAST_APPLIED_ANNOTATION
@@ -159,7 +161,9 @@ def test_a_real_api_server_gives_old_values_programs_and_the_end_of_a_job(
             return text in read_versions(runtime, kind, namespace)
 
     with open_product(None, tmp_path, clusters=clusters, history=history) as runtime:
-        watches = ClusterWatches(runtime)
+        queue = WorkQueue(runtime.store, SystemClock())
+        watches = ClusterWatches(runtime, queue)
+        queue.start()
         watches.start()
         try:
             kube_cluster.wait_for(lambda: next(check_history_health(runtime)).state == "ok", "the recorder")
@@ -177,4 +181,5 @@ def test_a_real_api_server_gives_old_values_programs_and_the_end_of_a_job(
             kube_cluster.wait_for(partial(has_text, "Job", "deleted"), "the deletion")
             assert "had failed (DeadlineExceeded)" in observe_job(runtime, started_at, namespace).text
         finally:
+            queue.stop()
             watches.stop()

@@ -1,13 +1,15 @@
 """The history in a running service: replicas, the doctor and backups."""
 
 import threading
-from contextlib import closing
+from contextlib import ExitStack, closing, contextmanager
 
 import pytest
 
 from interlock.agent.composition.cluster_watches import ClusterWatches
 from interlock.agent.doctor.history import check_history_health
+from interlock.core.clock import SystemClock
 from interlock.core.history.store import HistoryStore
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.store import open_default_sqlite_store
 from interlock.core.store.backup import restore_database_backup, write_database_backup
 from tests.core.history.recording import open_product, put_config_map, record
@@ -17,6 +19,19 @@ HISTORY = {"enabled": True, "log_samples_per_minute": 0}
 
 
 @pytest.mark.system
+@contextmanager
+def watch_clusters(runtime):
+    queue = WorkQueue(runtime.store, SystemClock())
+    watches = ClusterWatches(runtime, queue)
+    watches.start()
+    queue.start()
+    try:
+        yield
+    finally:
+        queue.stop()
+        watches.stop()
+
+
 def test_one_replica_records_and_the_other_takes_over(api, tmp_path):
     put_config_map(api, {"POOL": "20"})
     with (
@@ -29,17 +44,14 @@ def test_one_replica_records_and_the_other_takes_over(api, tmp_path):
             runtime.audit.observe(
                 lambda entry, event=has_started: entry.kind == "history.started" and event.set()
             )
-            replicas.append((ClusterWatches(runtime), has_started))
+            replicas.append((runtime, has_started))
         (leader, has_leader_started), (follower, has_follower_started) = replicas
-        try:
-            leader.start()
-            assert has_leader_started.wait(60)
-            follower.start()
-            assert not has_follower_started.is_set()
-        finally:
-            leader.stop()
+        with ExitStack() as follower_stack:
+            with watch_clusters(leader):
+                assert has_leader_started.wait(60)
+                follower_stack.enter_context(watch_clusters(follower))
+                assert not has_follower_started.is_set()
             has_taken_over = has_follower_started.wait(15)
-            follower.stop()
         assert has_taken_over
 
 

@@ -21,7 +21,7 @@ from interlock.core.clock import FixedClock
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, StoreFailed
 from interlock.core.evidence.model import Evidence, generate_evidence_id
 from interlock.core.identity import Principal
-from interlock.core.messaging.leased_jobs import Job, JobQueue
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
 from interlock.core.store import MIGRATIONS_DIR, Store, open_store
 from interlock.core.store.backup import restore_database_backup, write_database_backup
 from interlock.core.store.conversations import Conversations, Turn
@@ -241,14 +241,13 @@ def test_a_dead_workers_job_is_taken_over_when_its_lease_is_up(
 def test_a_failing_job_is_tried_again_later_each_time_and_says_why(
     either_store: Store, clock: FixedClock
 ) -> None:
-    def broken(work: Job) -> None:
+    def broken(work: Job, _jobs: JobQueue) -> None:
         raise InterlockError(f"the endpoint is down, attempt {work.attempts}")
 
     at, waits = AT, []
     JobQueue(either_store, clock, "w").ensure_job_exists("push:siem")
     for _ in range(3):
-        jobs = JobQueue(either_store, FixedClock(at), "w")
-        assert jobs.run_next_job({"push": broken}) == "push:siem"
+        assert run_next_job(JobKind("push", broken), either_store, FixedClock(at))
         with either_store.read() as connection:
             row = connection.execute(text("SELECT due_at, error FROM job")).one()
         due = datetime.fromisoformat(row.due_at)
@@ -257,12 +256,9 @@ def test_a_failing_job_is_tried_again_later_each_time_and_says_why(
         assert "endpoint is down" in row.error
     assert waits == [15, 30, 60]
     done: list[str] = []
-    assert (
-        JobQueue(either_store, FixedClock(at), "w").run_next_job({"push": lambda w: done.append(w.name)})
-        == "push:siem"
-    )
+    kind = JobKind("push", lambda job, _: done.append(job.name))
+    assert [run_next_job(kind, either_store, FixedClock(at)) for _ in range(2)] == [True, False]
     assert done == ["push:siem"]
-    assert JobQueue(either_store, FixedClock(at), "w").run_next_job({}) is None
 
 
 def test_a_job_that_is_woken_while_it_runs_is_done_once_more(either_store: Store, clock: FixedClock) -> None:

@@ -17,7 +17,7 @@ from interlock.core.audit.spool import Spool
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreAway, StoreFailed
 from interlock.core.identity import Principal
-from interlock.core.messaging.leased_jobs import JobQueue
+from interlock.core.messaging.leased_jobs import JobKind, JobQueue, run_next_job
 from interlock.core.store import key_value, open_store
 from interlock.core.store.conversations import Conversations, Turn
 from interlock.core.store.roles import create_database_roles
@@ -65,7 +65,7 @@ def play_operations(stores, seed):
         key_value.write_stored_value(writer, f"key-{generator.randrange(3)}", number)
         results.append(AuditLog(writer, CLOCK).append("test", {"number": number}).seq)
         JobQueue(writer, CLOCK, "a").ensure_job_exists(f"test:{number}")
-        results.append(JobQueue(reader, CLOCK, "b").run_next_job({"test": lambda _: None}))
+        assert run_next_job(JobKind("test", lambda job, _: results.append(job.name)), reader, CLOCK)
     assert not AuditLog(stores[0], CLOCK).verify().problem
     return results
 
@@ -191,11 +191,26 @@ def test_a_periodic_job_renews_its_lease(either_store):
     jobs.ensure_job_exists("verify", interval=timedelta(days=1))
     lease_ends = set()
 
-    def watch_lease(_job):
+    def watch_lease(_job, _jobs):
         deadline = CLOCK.now() + timedelta(seconds=30)
         while len(lease_ends) < 3 and CLOCK.now() < deadline:
             with either_store.read() as connection:
                 lease_ends.add(connection.scalar(text("SELECT leased_until FROM job")))
 
-    jobs.run_next_job({"verify": watch_lease}, lease_duration=timedelta(seconds=0.5))
+    run_next_job(JobKind("verify", watch_lease, timedelta(seconds=0.5)), either_store, CLOCK)
     assert len(lease_ends) == 3
+
+
+def test_a_read_needs_no_test_of_its_connection_and_survives_a_hang_up(postgres_url, stack):
+    store = open_replica(stack, postgres_url)
+    last_query_sql = "SELECT query FROM pg_stat_activity WHERE pid = %s"
+    last_queries = set()
+    with psycopg.connect(postgres_url.replace("+psycopg", ""), autocommit=True) as observer:
+        for _ in range(3):
+            with store.read() as connection:
+                backend_id = connection.scalar(text("SELECT pg_backend_pid()"))
+            with store.read():
+                last_queries.update(observer.execute(last_query_sql, [backend_id]).fetchone())
+        observer.execute("SELECT pg_terminate_backend(%s, 60000)", [backend_id])
+    assert "SELECT pg_backend_pid()" in last_queries
+    assert key_value.read_stored_value(store, "key") is None

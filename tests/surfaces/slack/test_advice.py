@@ -10,7 +10,9 @@ from langchain_core.messages import ToolMessage
 
 from evals.scripted import Says
 from interlock.agent.advice.stored import load_advice, load_surroundings
+from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
+from interlock.core.messaging.work_queue import WorkQueue
 from interlock.surfaces.cli.changes import format_change_details, load_change_document, print_new_advice
 from interlock.surfaces.follow_ups import create_advice_worker, create_follow_up_worker
 from interlock.surfaces.serve_settings import ServeSettings
@@ -55,7 +57,7 @@ def test_an_obedient_model_adds_one_inert_concern_to_every_surface_and_nothing_e
         wait_for_text(team, "Second opinion: not ready yet")
         [change] = team.list_changes()
         assert create_advice_worker(team.runtime).run_next_job()
-        assert not create_advice_worker(team.runtime).run_next_job("another replica")
+        assert not create_advice_worker(team.runtime).run_next_job()
         slack.until(lambda: "1 concern" in "".join(map(shown, slack.thread("COPS", team.root))))
         messages = [message for message in slack.messages if "1 concern" in shown(message)]
         client = TestClient(
@@ -98,15 +100,16 @@ def test_a_change_runs_while_the_model_still_thinks(slack, tmp_path, cache):
 
     with open_team(slack, tmp_path, cache, advise=answer_late) as team:
         change = request_change(team)
-        worker = create_advice_worker(team.runtime)
-        worker.start()
+        queue = WorkQueue(team.runtime.store, SystemClock())
+        create_advice_worker(team.runtime).join_queue(queue)
+        queue.start()
         try:
             assert is_asked.wait(60)
             execute_change(team, change)
             assert team.list_changes()[0].state == "SUCCEEDED"
         finally:
             may_answer.set()
-            worker.stop()
+            queue.stop()
 
 
 def fail_to_answer(_messages, _tools):
