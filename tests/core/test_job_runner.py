@@ -25,7 +25,7 @@ from interlock.core.store import open_store
 from interlock.core.store.tables import job
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
-from tests.agent.fixes.conftest import opened
+from tests.agent.fixes.conftest import opened, settings_in
 from tests.support.database.front_ends import run_transaction_pool
 from tests.support.database.postgres import NotHere
 from tests.support.lanes import missing
@@ -94,7 +94,12 @@ class Replica:
 @pytest.fixture(scope="module")
 def kinds(tmp_path_factory):
     folder = tmp_path_factory.mktemp("service")
-    with opened(folder, folder / "cache", {}, model=lambda: ScriptedModel(script=[])) as runtime:
+    with opened(
+        folder,
+        folder / "cache",
+        settings_in(folder, agent={"advice": True}),
+        model=lambda: ScriptedModel(script=[]),
+    ) as runtime:
         queue = create_app(runtime, ServeSettings()).queue
         HistoryWorker("prod", *[None] * 7).join_queue(queue)
         return [kind for kind, _ in queue.jobs._kinds.values()]
