@@ -82,7 +82,11 @@ def build_initial_context(
     A section that raises an exception is marked as not read. The model can read the same data with its tools.
     """
     try:
+        if not alert:
+            reader.names.narrow_to_subject(question)
         scope = resolve_question_scope(reader, question, alert)
+        if not scope.namespaces:
+            reader.names.widen_to_cluster()
     except Stopped:
         raise
     except Exception as error:

@@ -10,10 +10,11 @@ from __future__ import annotations
 import difflib
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from copy import copy
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import product
 
 from pydantic import JsonValue
 
@@ -68,6 +69,7 @@ MAX_LISTED_OBJECTS = 2000
 
 Whole names beyond it are looked up on the server.
 """
+_FIRST_PAGE_OBJECTS, _MAX_NAMESPACE_LISTS = 500, 8
 _MAX_LOOKED_UP_WORDS = 6
 MIN_TYPO_SIMILARITY, MIN_FULL_NAME_SIMILARITY = 0.84, 0.9
 """Minimum similarity at which a word counts as a misspelling of a name.
@@ -194,10 +196,8 @@ def find_implied_namespace(mentions: Sequence[NameMention]) -> str:
     return namespaces.pop() if len(namespaces) == 1 else ""
 
 
-def _build_names_call(resource: str, **filters: JsonValue) -> ToolCall:
-    return ToolCall.from_arguments(
-        LIST_TOOL, kind=resource, limit=MAX_LISTED_OBJECTS, names_only=True, **filters
-    )
+def _build_names_call(resource: str, limit: int, **filters: JsonValue) -> ToolCall:
+    return ToolCall.from_arguments(LIST_TOOL, kind=resource, limit=limit, names_only=True, **filters)
 
 
 class NameDirectory:
@@ -208,6 +208,8 @@ class NameDirectory:
         self._includes_extra_kinds = False
         self._looked_up_names: set[tuple[str, str]] = set()
         self._looked_up_objects: list[ObjectRef] = []
+        self._first_page_resources: frozenset[str] = frozenset()
+        self._namespace_lists: frozenset[tuple[str, str]] = frozenset()
 
     def copy_with_calls(self, calls: QuestionCalls) -> NameDirectory:
         """Return a directory that knows the same names, for another thread."""
@@ -234,6 +236,43 @@ class NameDirectory:
             mentions = self._match_object_names(text)
         return mentions
 
+    def narrow_to_subject(self, text: str) -> None:
+        """Read only the first page of each kind and the subject's namespaces, if the text has only whole names."""
+        if "objects" in self.__dict__ or not list_possible_names(text):
+            return
+        self._first_page_resources = frozenset(PRIMARY_KINDS) - {"namespaces"}
+        mentions = [mention for mention in self.find_object_mentions(text) if mention.is_exact]
+        other_words = self._list_unmatched_words(text, mentions)
+        if list_possible_names(" ".join(other_words)):
+            self.widen_to_cluster()
+        refs = [ref for mention in mentions for ref in mention.objects]
+        self.include_namespaces({ref.name if ref.kind == "Namespace" else ref.namespace for ref in refs})
+
+    def include_namespaces(self, namespaces: Collection[str]) -> None:
+        """Add the names of these namespaces that `narrow_to_subject` left out. Unknown namespaces are skipped."""
+        resources = self._collect_narrowed_resources() - {"nodes"}
+        known_namespaces = {ref.name for ref in self.objects if ref.kind == "Namespace"}
+        lists = frozenset(product(resources, known_namespaces.intersection(namespaces)))
+        new_lists = sorted(lists - self._namespace_lists)
+        if len(self._namespace_lists) + len(new_lists) > _MAX_NAMESPACE_LISTS:
+            self.widen_to_cluster()
+            return
+        self._namespace_lists |= lists
+        for resource, namespace in new_lists:
+            listing = self._list_names(resource, namespace=namespace)
+            self._looked_up_objects += _parse_name_rows(PRIMARY_KINDS[resource], listing)
+            self._clear_cached_names()
+
+    def widen_to_cluster(self) -> None:
+        """Undo `narrow_to_subject`."""
+        if resources := self._collect_narrowed_resources():
+            self._first_page_resources -= resources
+            self._clear_cached_names()
+
+    def _collect_narrowed_resources(self) -> set[str]:
+        listings = self._list_names_of_all_kinds() if self._first_page_resources else {}
+        return {resource for resource in self._first_page_resources if _is_cut(listings[resource])}
+
     def _include_extra_kinds(self) -> None:
         """Drop the cached names, so that the next lookup also reads `EXTRA_KINDS`."""
         self._includes_extra_kinds = True
@@ -249,7 +288,7 @@ class NameDirectory:
         listings = self._list_names_of_all_kinds()
         for resource, kind in self._kinds_by_resource.items():
             names = [word for word in words if (resource, word) not in self._looked_up_names]
-            if names and listings[resource].data.get_bool("complete") is False:
+            if names and _is_cut(listings[resource]):
                 self._looked_up_names |= {(resource, name) for name in names}
                 self._looked_up_objects += _parse_name_rows(kind, self._list_names(resource, names=[*names]))
                 self._clear_cached_names()
@@ -259,11 +298,15 @@ class NameDirectory:
         return PRIMARY_KINDS | (EXTRA_KINDS if self._includes_extra_kinds else {})
 
     def _list_names(self, resource: str, **filters: JsonValue) -> CompletedCall:
-        return self._calls.run_cached_call(_build_names_call(resource, **filters))
+        return self._calls.run_cached_call(_build_names_call(resource, MAX_LISTED_OBJECTS, **filters))
 
     def _list_names_of_all_kinds(self) -> dict[str, CompletedCall]:
         resources = self._kinds_by_resource
-        listings = self._calls.run_calls_in_parallel([*map(_build_names_call, resources)])
+        limits = dict.fromkeys(self._first_page_resources, _FIRST_PAGE_OBJECTS)
+        calls = [
+            _build_names_call(resource, limits.get(resource, MAX_LISTED_OBJECTS)) for resource in resources
+        ]
+        listings = self._calls.run_calls_in_parallel(calls)
         return dict(zip(resources, listings, strict=True))
 
     def find_missing_namespace(self, text: str) -> CompletedCall | None:
@@ -312,7 +355,8 @@ class NameDirectory:
         ]
         refs += self._looked_up_objects
         # A user may be allowed to see the objects of a namespace but not to list namespaces.
-        refs += [ObjectRef("Namespace", "", ref.namespace) for ref in refs if ref.namespace]
+        namespaces = dict.fromkeys(ref.namespace for ref in refs if ref.namespace)
+        refs += [ObjectRef("Namespace", "", namespace) for namespace in namespaces]
         return tuple(dict.fromkeys(refs))
 
     @property
@@ -571,6 +615,10 @@ class NameDirectory:
             part for part in self._parts if part.startswith(prefix) and len(part) > len(prefix) + 2
         ]
         return self._parts[matching_parts[0]] if len(matching_parts) == 1 else []
+
+
+def _is_cut(listing: CompletedCall) -> bool:
+    return listing.data.get_bool("complete") is False
 
 
 def _parse_name_rows(kind: str, call: CompletedCall) -> list[ObjectRef]:

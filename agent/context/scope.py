@@ -126,10 +126,13 @@ def _find_transitive_dependencies(
 
     If no workloads are given, start from all workloads in the namespaces.
     """
+    settings_by_namespace = {namespace: read_workload_settings(reader, namespace) for namespace in namespaces}
+    values = "\n".join(setting.value for settings in settings_by_namespace.values() for setting in settings)
+    reader.names.include_namespaces({*namespaces, *(host[2] for host in _HOSTNAME_PATTERN.finditer(values))})
     services = {ref for ref in reader.names.objects if ref.kind == "Service"}
     services_by_caller: dict[tuple[str, str], list[ObjectRef]] = defaultdict(list)
-    for namespace in namespaces:
-        for setting in read_workload_settings(reader, namespace):
+    for namespace, settings in settings_by_namespace.items():
+        for setting in settings:
             services_by_caller[namespace, setting.owner.name] += _find_services_in_setting(setting, services)
     pending = [
         (ref.namespace, ref.name) for ref in workloads if ref.kind in (*CONTROLLER_KINDS, "Service")

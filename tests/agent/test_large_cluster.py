@@ -228,3 +228,49 @@ def test_a_cluster_that_never_responds_is_asked_once(tmp_path):
                 with pytest.raises(Unreachable, match="did not answer in time"):
                     runner.call_tool("kubernetes_list", {"kind": kind})
     assert len(server.requests) <= 1
+
+
+@pytest.fixture(scope="module")
+def api_with_many_names():
+    cluster = SmallCluster()
+    for number in range(MAX_LISTED_OBJECTS + 1):
+        cluster.service(f"filler-{number}", "aaa", {"app": "filler"})
+    for number in range(600):
+        cluster.deployment(f"filler-{number}", "aaa", 0)
+    cluster.workload("ledger-writer", "zzz", container={"env": [{"name": "DB", "value": "postgres.store"}]})
+    cluster.workload("postgres", "store", **crashing()).service("postgres", "store", {"app": "postgres"})
+    with MemoryKube(cluster) as server:
+        yield server
+
+
+def investigate_subject(folder, server, subject):
+    """Return what the model receives, and the limits of the lists of Deployments' names in all namespaces."""
+    prompts = []
+
+    def script(messages, tools):
+        prompts.append(str(messages[-1].content))
+        return Says("I do not know.")
+
+    settings = {"clusters": {"named": {"big": {"url": server.url}}}}
+    with open_runtime_with(
+        folder, settings, model=lambda: ScriptedModel(script=investigate_first(script))
+    ) as runtime:
+        ask(runtime, subject)
+        calls = [entry.body["args"] for entry in runtime.audit.tail(500) if entry.kind == "tool.intent"]
+    lists = [args for args in calls if args.get("kind") == "deployments" and args.get("names_only")]
+    return prompts[0], {args["limit"] for args in lists if args.keys().isdisjoint({"namespace", "names"})}
+
+
+@pytest.mark.system
+def test_a_whole_name_needs_one_page_of_names_and_finds_its_dependency(tmp_path, api_with_many_names):
+    prompt, limits = investigate_subject(tmp_path, api_with_many_names, "why is ledger-writer failing?")
+    assert limits == {500}
+    assert "namespace zzz has ledger-writer" in prompt
+    assert "CrashLoopBackOff" in prompt
+
+
+@pytest.mark.system
+def test_a_word_that_is_no_whole_name_is_compared_with_the_longer_list(tmp_path, api_with_many_names):
+    prompt, limits = investigate_subject(tmp_path, api_with_many_names, "why is the ledger writer failing?")
+    assert MAX_LISTED_OBJECTS in limits
+    assert "namespace zzz has ledger-writer" in prompt
