@@ -17,6 +17,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from interlock.core.cancellation import raise_if_stopped
+from interlock.core.clusters.objects import SharedDocument
+from interlock.core.clusters.reader import MENTIONS_PARAM
 from interlock.core.clusters.tables import METADATA_MEDIA_TYPE
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Expired, ParsedReply, Reply, Transport
 from interlock.core.clusters.watch import ResourceWatcher, WatchedObject
@@ -39,7 +41,7 @@ CACHED_RESOURCES = (
     "ingresses.networking.k8s.io", "networkpolicies.networking.k8s.io",
 )  # fmt: skip
 _TOKEN_PREFIX = "cache:"  # noqa: S105 - not a credential
-_SUPPORTED_PARAMS = frozenset({"limit", "continue", "labelSelector", "fieldSelector"})
+_SUPPORTED_PARAMS = frozenset({"limit", "continue", "labelSelector", "fieldSelector", MENTIONS_PARAM})
 _COLLECTION_PATH_PATTERN = re.compile(
     r"(?P<base>/api/[^/]+|/apis/(?P<group>[^/]+)/[^/]+)(?:/namespaces/(?P<namespace>[^/]+))?/(?P<plural>[^/]+)"
 )
@@ -68,7 +70,8 @@ class CacheTransport:
             return reply
         if (params or {}).get("continue", "").startswith(_TOKEN_PREFIX):
             raise Expired("the list changed while it was read")
-        return self._inner.get(path, params, accept=accept)
+        server_params = {key: value for key, value in (params or {}).items() if key != MENTIONS_PARAM}
+        return self._inner.get(path, server_params, accept=accept)
 
     def close(self) -> None:
         self._inner.close()
@@ -105,12 +108,10 @@ class CacheTransport:
         candidates = watcher.iter_objects_in_order(namespace, after=token.removeprefix(_TOKEN_PREFIX))
         metadata: dict[str, Any] = {"resourceVersion": watcher.resource_version}
         documents = []
-        document: dict[str, Any] = {}
+        document = SharedDocument({})
         for watched_object in _collect_page(candidates, selection, int(params.get("limit") or 0), metadata):
             document = watched_object.read_document(neighbour=document)
-            documents.append(
-                {"metadata": document["metadata"]} if accept == METADATA_MEDIA_TYPE else document
-            )
+            documents.append(document.select_metadata() if accept == METADATA_MEDIA_TYPE else document)
         page: dict[str, Any] = {
             "kind": f"{kind.kind}List",
             "apiVersion": kind.group_version,
@@ -129,6 +130,7 @@ class _Selection:
     label_requirements: tuple[Requirement, ...]
     required_texts: tuple[bytes, ...]
     """Strings that the JSON of every matching object contains. Searching for them is cheaper than parsing."""
+    mentions: tuple[str, ...]
 
     @classmethod
     def from_params(cls, params: Mapping[str, str], kind: Kind) -> _Selection:
@@ -150,13 +152,16 @@ class _Selection:
             content_terms,
             requirements,
             tuple(f'"{value}"'.encode() for value in values if _PLAIN_VALUE_PATTERN.fullmatch(value)),
+            mentions=tuple(filter(None, params.get(MENTIONS_PARAM, "").split(","))),
         )
 
     @property
     def is_empty(self) -> bool:
-        return not (self.identity_terms or self.content_terms or self.label_requirements)
+        return not (self.identity_terms or self.content_terms or self.label_requirements or self.mentions)
 
     def matches_object(self, watched_object: WatchedObject) -> bool:
+        if self.mentions and not watched_object.may_mention(self.mentions):
+            return False
         for term in self.identity_terms:
             value = watched_object.name if term.field_name == "metadata.name" else watched_object.namespace
             if (value == term.value) == term.negated:

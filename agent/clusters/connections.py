@@ -160,9 +160,12 @@ class LazySnapshots(Mapping[str, ClusterReads]):
         if snapshot := self._snapshots.get(name):
             return snapshot
         reader = self._clusters.get_reader(name, self._principal)
-        if self._clusters.histories:
-            reader = self._clusters.histories.attach_history(reader, self._principal)
-        return self._snapshots.setdefault(name, SnapshotReader(reader))
+        histories = self._clusters.histories
+        if histories is None:
+            return self._snapshots.setdefault(name, SnapshotReader(reader))
+        reader = histories.attach_history(reader, self._principal)
+        snapshot = SnapshotReader(reader, has_cache=partial(histories.has_current_cache, name))
+        return self._snapshots.setdefault(name, snapshot)
 
     def release_snapshot(self, name: str) -> None:
         """Forget what was read of a cluster, so that a question about many clusters does not hold them all."""

@@ -116,6 +116,11 @@ class ClusterHistories:
             rights.can_read if rights else lambda _resource, _namespace: True,
         )
 
+    def has_current_cache(self, cluster: str) -> bool:
+        """Return whether the cluster's cache follows its Deployments. The other kinds fall back one by one."""
+        watcher = self.cache_watchers.get(cluster, {}).get("deployments.apps")
+        return self._clusters_settings.cache and watcher is not None and watcher.is_current
+
     def close(self) -> None:
         for transport, _ in self._rights.values():
             transport.close()

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import cached_property
+from functools import cached_property, wraps
+from typing import Any, TypeVar
 
 from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView
+
+_Derived = TypeVar("_Derived")
 
 
 @dataclass(frozen=True, order=True)
@@ -76,6 +79,38 @@ class KubeObject(JsonView):
         return str(ObjectRef(self.kind, self.namespace, self.name))
 
 
+class SharedDocument(dict[str, Any]):
+    """The JSON of a watched object. All questions that may list it get the same `kube_object`."""
+
+    __slots__ = ("_metadata_document", "kube_object")
+
+    def __init__(self, document: Mapping[str, Any]) -> None:
+        super().__init__(document)
+        self.kube_object: KubeObject | None = None
+        self._metadata_document: SharedDocument | None = None
+
+    def select_metadata(self) -> SharedDocument:
+        """Return the entry of a list that has only metadata."""
+        if self._metadata_document is None:
+            self._metadata_document = SharedDocument({"metadata": self["metadata"]})
+        return self._metadata_document
+
+
+def cache_on_object(derive: Callable[[KubeObject], _Derived]) -> Callable[[KubeObject], _Derived]:
+    """Keep the result of a pure function for as long as its object lives. The result must not be modified."""
+    key = f"{derive.__module__}.{derive.__qualname__}"
+
+    @wraps(derive)
+    def derive_once(kube_object: KubeObject) -> _Derived:
+        results: dict[str, _Derived] = vars(kube_object)
+        if key not in results:
+            results[key] = derive(kube_object)
+        return results[key]
+
+    return derive_once
+
+
+@cache_on_object
 def build_ref(kube_object: KubeObject) -> ObjectRef:
     return ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name)
 

@@ -15,7 +15,7 @@ from typing import Any, Unpack
 from urllib.parse import unquote
 
 from interlock.core.clusters.log_redaction import redact_log
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, cache_on_object
 from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions, RedactedLog, count_log_bytes
 from interlock.core.errors import Forbidden, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView
@@ -53,7 +53,7 @@ def hide_pod_secrets(log_text: str, pod_spec: JsonView, redactor: Redactor) -> s
 
 def hide_secrets_in_status(pod: KubeObject, redactor: Redactor) -> KubeObject:
     """Return the pod without its secrets in its termination messages. Other objects stay as they are."""
-    if pod.resource != "pods" or not any(_iter_terminations_with_message(pod)):
+    if pod.resource != "pods" or not _has_termination_message(pod):
         return pod
     status = deepcopy(pod.raw["status"])
     redacted_pod = replace(pod, raw={**pod.raw, "status": status})
@@ -61,6 +61,11 @@ def hide_secrets_in_status(pod: KubeObject, redactor: Redactor) -> KubeObject:
         message = hide_pod_secrets(termination["message"], pod.get_child("spec"), redactor)
         termination["message"] = str(message)
     return redacted_pod
+
+
+@cache_on_object
+def _has_termination_message(pod: KubeObject) -> bool:
+    return any(_iter_terminations_with_message(pod))
 
 
 def _iter_terminations_with_message(pod: KubeObject) -> Iterator[dict[str, Any]]:

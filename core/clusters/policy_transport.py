@@ -227,7 +227,7 @@ def _drop_refused_entries(
         if is_allowed(namespace):
             if object_path and isinstance(row_metadata := entry.get_value("object", "metadata"), dict):
                 row_metadata.pop("managedFields", None)  # most of a row's bytes, and no table shows them
-            allowed_entries.append(dict(entry.raw))
+            allowed_entries.append(entry.raw if isinstance(entry.raw, dict) else dict(entry.raw))
         else:
             dropped_namespaces.add(namespace)
     metadata = dict(page.get_child("metadata").raw)

@@ -16,6 +16,12 @@ from interlock.core.errors import InterlockError
 _MAX_PARALLEL_LISTS = 16
 
 
+def has_address_index(cluster: ClusterReads) -> bool:
+    """Return whether a list may be given `mentions`. Otherwise, one whole list for each question is cheaper."""
+    prefetcher: ListPrefetcher | None = getattr(cluster, "prefetcher", None)
+    return prefetcher is not None and prefetcher.has_cache()
+
+
 def prefetch_lists(
     cluster: ClusterReads,
     namespaces: Sequence[str | None],

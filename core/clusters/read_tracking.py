@@ -10,12 +10,12 @@ import threading
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
-from typing import Any, cast
+from typing import Any, Unpack, cast
 
 from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.clusters.history_records import POD_LOGS, HistoryPage
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.reader import ClusterReads, Listing
+from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions
 from interlock.core.clusters.tables import Table
 from interlock.core.clusters.transport import Expired
 from interlock.core.errors import Forbidden, Unreachable
@@ -72,9 +72,9 @@ class _TrackingReader:
         )
 
     def list_and_report_matches(
-        self, resource: str, is_match: Callable[[KubeObject], bool], limit: int | None
+        self, resource: str, is_match: Callable[[KubeObject], bool], options: ListOptions
     ) -> Listing:
-        list_matches = partial(_list_matching_objects, self._reader, is_match=is_match, limit=limit)
+        list_matches = partial(_list_matching_objects, self._reader, is_match=is_match, options=options)
         return cast(Listing, self._wrap_with_read_tracking("list_objects", list_matches)(resource))
 
     def _wrap_with_read_tracking(self, method_name: str, read: Callable[..., Any]) -> Callable[..., Any]:
@@ -139,7 +139,10 @@ class _TrackingReader:
 
 
 def search_cluster_objects(
-    reader: ClusterReads, resource: str, is_match: Callable[[KubeObject], bool], limit: int | None = None
+    reader: ClusterReads,
+    resource: str,
+    is_match: Callable[[KubeObject], bool],
+    **options: Unpack[ListOptions],
 ) -> Listing:
     """Return the matching objects among the first `limit` of all namespaces.
 
@@ -147,14 +150,14 @@ def search_cluster_objects(
     what it sees.
     """
     if isinstance(reader, _TrackingReader):
-        return reader.list_and_report_matches(resource, is_match, limit)
-    return _list_matching_objects(reader, resource, is_match, limit)
+        return reader.list_and_report_matches(resource, is_match, options)
+    return _list_matching_objects(reader, resource, is_match, options)
 
 
 def _list_matching_objects(
-    reader: ClusterReads, resource: str, is_match: Callable[[KubeObject], bool], limit: int | None
+    reader: ClusterReads, resource: str, is_match: Callable[[KubeObject], bool], options: ListOptions
 ) -> Listing:
-    listing = reader.list_objects(resource, limit=limit)
+    listing = reader.list_objects(resource, **options)
     return replace(listing, objects=tuple(filter(is_match, listing.objects)), remaining_count=None)
 
 

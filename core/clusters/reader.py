@@ -18,7 +18,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.discovery import Discovery, ResourceType
 from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, HistoryPage
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, SharedDocument
 from interlock.core.clusters.sanitize import sanitize_object
 from interlock.core.clusters.tables import (
     METADATA_MEDIA_TYPE,
@@ -60,6 +60,8 @@ MAX_PAGE_SIZE, _TARGET_PAGE_BYTES = 5000, 4_000_000
 """After the first page, a list of small objects is read in larger pages of about `_TARGET_PAGE_BYTES`."""
 WITHHELD_NAMESPACES_HEADER = "interlock-withheld-namespaces"
 """Our own transports name in this header all the namespaces that they left out of a page."""
+MENTIONS_PARAM = "interlock-mentions"
+"""Carries `ListOptions.mentions` to the service's cache, which never sends it on."""
 _WARNING_HEADER_PATTERN = re.compile(r'299 \S+ "((?:[^"\\]|\\.)*)"')
 _Read = TypeVar("_Read")
 
@@ -100,6 +102,8 @@ class ListOptions(Selectors, total=False):
 
     limit: int | None
     columns: Literal["", "default", "wide"]
+    mentions: tuple[str, ...]
+    """Addresses, or `NAMESPACE/`. The list may leave out the objects that have none. See `has_address_index`."""
 
 
 class TableOptions(Selectors, total=False):
@@ -252,6 +256,7 @@ class ClusterReader:
         self, resource_type: ResourceType, namespace: str | None, options: ListOptions, accept: str
     ) -> Listing:
         limit = options.get("limit")
+        mentions = options.get("mentions")
         objects: list[KubeObject] = []
         warnings: dict[str, None] = {}
         withheld_namespaces: frozenset[str] | None = frozenset()
@@ -262,6 +267,7 @@ class ClusterReader:
                 **_build_selector_params(options),
                 "limit": str(page_size if limit is None else min(page_size, limit - len(objects))),
                 **({"includeObject": "Object"} if accept == TABLE_MEDIA_TYPE else {}),
+                **({MENTIONS_PARAM: ",".join(mentions)} if mentions else {}),
             }
 
         page = JsonView({})
@@ -279,7 +285,7 @@ class ClusterReader:
             is_shared = isinstance(reply, ParsedReply) and reply.is_shared
             for raw_object in raw_objects:
                 if is_shared:
-                    objects.append(_build_sanitized_object(resource_type, raw_object.raw))
+                    objects.append(_get_shared_object(resource_type, raw_object.raw))
                     continue
                 previous_object = share_equal_subtrees(previous_object, dict(raw_object.raw))
                 objects.append(_build_sanitized_object(resource_type, previous_object))
@@ -446,6 +452,14 @@ def _build_sanitized_object(resource_type: ResourceType, raw: Mapping[str, JsonV
     return KubeObject(
         sanitize_object(type_fields | dict(raw) | type_fields, resource_type), resource_type.full_name
     )
+
+
+def _get_shared_object(resource_type: ResourceType, raw: Mapping[str, JsonValue]) -> KubeObject:
+    if not isinstance(raw, SharedDocument):
+        return _build_sanitized_object(resource_type, raw)
+    if raw.kube_object is None:
+        raw.kube_object = _build_sanitized_object(resource_type, raw)
+    return raw.kube_object
 
 
 def _parse_table_row_object(resource_type: ResourceType, row: JsonView) -> KubeObject | None:

@@ -17,7 +17,7 @@ from typing import Any, TypeAlias
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, cache_on_object
 from interlock.core.clusters.sanitize import SECRET_PLACEHOLDER
 from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.formats.large_json import encode_compact_json
@@ -85,8 +85,36 @@ def get_text_fields(resource: str) -> TextFields:
 
 def redact_records(records: Sequence[Record], text_fields: TextFields, redactor: Redactor) -> list[Record]:
     """Return the redacted records, which share their unchanged parts with the given ones."""
+    return _redact_keyed_records(records, map(_compute_record_key, records), text_fields, redactor)
+
+
+def redact_objects(objects: Sequence[KubeObject], redactor: Redactor) -> list[KubeObject]:
+    """Return the redacted objects, which must be of one resource. An object without a secret is returned itself."""
+    records = [kube_object.raw for kube_object in objects]
+    text_fields = get_text_fields(objects[0].resource)
+    redacted_records = _redact_keyed_records(
+        records, map(_compute_object_key, objects), text_fields, redactor
+    )
+    return [
+        kube_object if record is kube_object.raw else KubeObject(record, kube_object.resource)
+        for kube_object, record in zip(objects, redacted_records, strict=True)
+    ]
+
+
+def _compute_record_key(record: Record) -> bytes:
+    return compute_content_key(encode_compact_json(dict(record)))
+
+
+@cache_on_object
+def _compute_object_key(kube_object: KubeObject) -> bytes:
+    return _compute_record_key(kube_object.raw)
+
+
+def _redact_keyed_records(
+    records: Sequence[Record], record_keys: Iterable[bytes], text_fields: TextFields, redactor: Redactor
+) -> list[Record]:
     detection_key = redactor.detection_key
-    keys = [detection_key + compute_content_key(encode_compact_json(dict(record))) for record in records]
+    keys = [detection_key + record_key for record_key in record_keys]
     new_indexes = [index for index, key in enumerate(keys) if not _CLEAN_RECORDS.get_value(key)]
     new_records = _redact_by_template([records[index] for index in new_indexes], text_fields, redactor)
     redacted_records = list(records)

@@ -17,7 +17,7 @@ from typing import Unpack
 
 from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, POD_LOGS, HistoryPage, HistoryRecord
 from interlock.core.clusters.log_redaction import redact_limited_log, redact_log
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, cache_on_object
 from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions, TableOptions
 from interlock.core.clusters.record_redaction import (
     Record,
@@ -25,6 +25,7 @@ from interlock.core.clusters.record_redaction import (
     get_text_fields,
     hide_copied_cells,
     may_be_custom_resource,
+    redact_objects,
     redact_records,
 )
 from interlock.core.clusters.sanitize import LAST_APPLIED_ANNOTATION
@@ -189,14 +190,13 @@ class RedactingReader:
         if not objects:
             return []
         resource = objects[0].resource
-        documents = [_omit_bulky_metadata(kube_object) for kube_object in objects]
-        redacted_documents = redact_records(documents, get_text_fields(resource), self._redactor)
+        redacted_objects = redact_objects([*map(_omit_bulky_metadata, objects)], self._redactor)
         if not any(kube_object.cells for kube_object in objects):
-            return [KubeObject(document, resource) for document in redacted_documents]
+            return redacted_objects
         all_cells = self._redact_cells([kube_object.cells for kube_object in objects], resource)
         return [
-            KubeObject(document, resource, hide_copied_cells(kube_object, document, cells))
-            for kube_object, document, cells in zip(objects, redacted_documents, all_cells, strict=True)
+            KubeObject(redacted.raw, resource, hide_copied_cells(kube_object, redacted.raw, cells))
+            for kube_object, redacted, cells in zip(objects, redacted_objects, all_cells, strict=True)
         ]
 
     def _redact_cells(self, cells: Sequence[Record], resource: str) -> list[Record]:
@@ -231,7 +231,8 @@ class _RedactedRecord(HistoryRecord):
         return self.read_body()
 
 
-def _omit_bulky_metadata(kube_object: KubeObject) -> Record:
+@cache_on_object
+def _omit_bulky_metadata(kube_object: KubeObject) -> KubeObject:
     """Leave out what no tool shows of a listed object, and what would cost most to redact."""
     metadata = dict(kube_object.get_child("metadata").raw)
     if kube_object.resource == "pods":
@@ -241,7 +242,7 @@ def _omit_bulky_metadata(kube_object: KubeObject) -> Record:
         metadata["annotations"] = {
             key: value for key, value in annotations.items() if key != LAST_APPLIED_ANNOTATION
         }
-    return {**kube_object.raw, "metadata": metadata}
+    return KubeObject({**kube_object.raw, "metadata": metadata}, kube_object.resource)
 
 
 def _build_field_filter(

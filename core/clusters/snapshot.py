@@ -40,10 +40,14 @@ class _IndexedListing:
 
 
 class SnapshotReader:
-    """A cluster reader that caches results and refusals. Parallel calls for the same data share one read."""
+    """A cluster reader that caches results and refusals. Parallel calls for the same data share one read.
 
-    def __init__(self, reader: ClusterReads) -> None:
+    `has_cache` says whether the service's cache, which has an index of addresses, lies beneath the reader.
+    """
+
+    def __init__(self, reader: ClusterReads, *, has_cache: Callable[[], bool] = lambda: False) -> None:
         self._reader = reader
+        self.has_cache = has_cache
         self.name = reader.name
         self.discovery = reader.discovery
         # Logs, the history and the version are not cached.
@@ -87,10 +91,10 @@ class SnapshotReader:
         self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List the objects of a kind, from the cache if this list or a broader one was read completely
-        before. Only the server can print `columns`.
+        before. Only the server can print `columns`, and a list for `mentions` serves no other read.
         """
         key = self._build_cache_key(resource, namespace, options)
-        if options.get("columns"):
+        if options.get("columns") or options.get("mentions"):
             return self._read_unless_refused_before(
                 key, lambda: self._reader.list_objects(key[0], key[1], **options)
             )
@@ -185,6 +189,7 @@ class ListPrefetcher:
 
     def __init__(self, snapshot: SnapshotReader) -> None:
         self._snapshot = snapshot
+        self.has_cache = snapshot.has_cache
 
     def has_listed(self, resource: str, namespace: str | None) -> bool:
         return self._snapshot.has_listed(resource, namespace)

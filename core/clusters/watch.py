@@ -1,7 +1,8 @@
 """Keeps the objects of one resource up to date in memory, by a list followed by a watch.
 
 A watch that ends is resumed from the last resource version, which bookmarks keep recent. If that version has
-expired (410), the resource is listed again. Objects are stored trimmed and compressed.
+expired (410), the resource is listed again. Objects are stored trimmed and compressed, beside the words that may be
+addresses.
 
 Source: Kubernetes API concepts, "Efficient detection of changes".
 """
@@ -9,10 +10,11 @@ Source: Kubernetes API concepts, "Efficient detection of changes".
 from __future__ import annotations
 
 import logging
+import re
 import sys
 import threading
 import zlib
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -21,7 +23,7 @@ from typing import Any, Protocol
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.discovery import Discovery, ResourceType
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, SharedDocument
 from interlock.core.clusters.revisions import list_replica_writes
 from interlock.core.clusters.transport import GONE, Expired, Transport, encode_path_segment
 from interlock.core.errors import Forbidden, InterlockError, NotServed, Unreachable
@@ -38,12 +40,18 @@ _RESOURCES_WITHOUT_MANAGED_FIELDS = frozenset(
     {"pods", "events", "replicasets.apps", "endpoints", "endpointslices.discovery.k8s.io"}
 )
 """Only controllers write these, so their `managedFields` name nobody. The field is half of such an object."""
-_INDEXED_RESOURCES = frozenset({
-    "namespaces", "nodes", "services", "configmaps", "deployments.apps", "statefulsets.apps", "daemonsets.apps",
-    "cronjobs.batch", "jobs.batch",
-})  # fmt: skip
-"""Every question searches these in all namespaces, for names and callers, so they stay parsed once read."""
-_MAX_INDEXED_BYTES = 32_000
+INDEXED_RESOURCES = frozenset(
+    {"configmaps", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch", "jobs.batch"}
+)
+"""These hold the addresses that a workload calls."""
+_PARSED_RESOURCES = INDEXED_RESOURCES | {
+    "namespaces", "nodes", "services", "pods", "endpoints", "endpointslices.discovery.k8s.io", "serviceaccounts",
+    "horizontalpodautoscalers.autoscaling", "poddisruptionbudgets.policy",
+}  # fmt: skip
+"""Most questions list these, so they stay parsed once read."""
+_MAX_PARSED_BYTES = 32_000
+_MAX_INDEX_BYTES = 4_000
+_WORD_PATTERN = re.compile(rb"[a-z0-9.-]+")
 _PARSING_LOCK = threading.Lock()
 """A parsed page is ten times its JSON, so the watchers of a process parse one page at a time."""
 _log = logging.getLogger(__name__)
@@ -66,23 +74,29 @@ class WatchedObject:
     uid: str
     resource_version: str
     compressed_json: bytes
-    _document: dict[str, Any] | None = field(default=None, init=False, repr=False, compare=False)
+    index_text: str | None = None
+    """The `key` and the words with a dot. None for a resource that is not indexed, or for too many words."""
+    _document: SharedDocument | None = field(default=None, init=False, repr=False, compare=False)
 
     @property
     def key(self) -> str:
         """The key by which the API server orders a list."""
         return f"{self.namespace}/{self.name}"
 
+    def may_mention(self, texts: Iterable[str]) -> bool:
+        """Return whether one of the texts may be a part of the object's `key` or of an address in it."""
+        return self.index_text is None or any(map(self.index_text.__contains__, texts))
+
     def decompress(self) -> bytes:
         return zlib.decompress(self.compressed_json)
 
-    def read_document(self, neighbour: Mapping[str, Any]) -> dict[str, Any]:
+    def read_document(self, neighbour: Mapping[str, Any]) -> SharedDocument:
         """Return the parsed JSON, which must not be modified. It shares its equal parts with `neighbour`."""
         if self._document is not None:
             return self._document
         json_text = self.decompress()
-        document: dict[str, Any] = share_equal_subtrees(neighbour, parse_large_json(json_text))
-        if self.resource in _INDEXED_RESOURCES and len(json_text) <= _MAX_INDEXED_BYTES:
+        document = SharedDocument(share_equal_subtrees(dict(neighbour), parse_large_json(json_text)))
+        if self.resource in _PARSED_RESOURCES and len(json_text) <= _MAX_PARSED_BYTES:
             object.__setattr__(self, "_document", document)
         return document
 
@@ -306,11 +320,21 @@ def _trim_and_compress(resource_type: ResourceType, raw_object: dict[str, Any]) 
     # The items of a list have no type fields.
     raw_object["kind"] = resource_type.kind
     raw_object["apiVersion"] = f"{resource_type.group}/{resource_type.version}".lstrip("/")
+    json_text = encode_compact_json(raw_object)
+    namespace = metadata.get("namespace", "")
+    name = metadata.get("name", "")
+    is_indexed = resource_type.full_name in INDEXED_RESOURCES
     return WatchedObject(
         sys.intern(resource_type.full_name),
-        sys.intern(metadata.get("namespace", "")),
-        metadata.get("name", ""),
+        sys.intern(namespace),
+        name,
         metadata.get("uid", ""),
         metadata.get("resourceVersion", ""),
-        zlib.compress(encode_compact_json(raw_object), 1),
+        zlib.compress(json_text, 1),
+        index_text=_build_index_text(f"{namespace}/{name}", json_text) if is_indexed else None,
     )
+
+
+def _build_index_text(key: str, json_text: bytes) -> str | None:
+    words = b" ".join(word for word in set(_WORD_PATTERN.findall(json_text)) if b"." in word)
+    return f"{key} {words.decode()}" if len(words) <= _MAX_INDEX_BYTES else None

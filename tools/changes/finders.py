@@ -570,7 +570,7 @@ def _find_node_condition_changes(reader: ChangeReader) -> Iterator[Change]:
     for node in reader.list_objects("nodes") if not reader.namespace else ():
         for condition in node.get_children("status", "conditions"):
             at = condition.get_time("lastTransitionTime")
-            if at:
+            if at and at >= (reader.window_start or at):
                 name, status = condition.get_text("type"), condition.get_text("status")
                 condition_change = FieldChange(
                     path=f"status.conditions[{name}]", name=name, new=status, known=False

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import Literal
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, cache_on_object
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.clusters.prefetch import prefetch_lists
 from interlock.core.errors import InterlockError
@@ -99,16 +99,17 @@ def _estimate_relevance(
     ratings = [neighbour.closeness for neighbour in members.values() if neighbour.closeness >= _MIN_CLOSE_TIE]
     for ref, neighbour in members.items():
         if workload := graph.workloads.get(ref):
-            times = [
-                workload.created_at,
-                *(entry.get_time("time") for entry in workload.get_children("metadata", "managedFields")),
-                *(
-                    entry.get_time("lastUpdateTime")
-                    for entry in workload.get_children("status", "conditions")
-                ),
-            ]
-            ratings += (neighbour.closeness * rate_nearness(time, onset, now) for time in times if time)
+            times = _collect_write_times(workload)
+            ratings += (neighbour.closeness * rate_nearness(time, onset, now) for time in times)
     return max(ratings, default=0)
+
+
+@cache_on_object
+def _collect_write_times(workload: KubeObject) -> tuple[datetime, ...]:
+    times = {workload.created_at}
+    times.update(entry.get_time("time") for entry in workload.get_children("metadata", "managedFields"))
+    times.update(entry.get_time("lastUpdateTime") for entry in workload.get_children("status", "conditions"))
+    return tuple(filter(None, times))
 
 
 def rate_nearness(at: datetime, onset: datetime | None, now: datetime) -> float:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from functools import cached_property
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
-from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, cache_on_object
+from interlock.core.clusters.pod_template import Reference, get_pod_spec, list_config_references
 from interlock.core.errors import BadInput, Forbidden, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.dependencies.inventory import Inventory
@@ -41,6 +42,10 @@ class Setting:
     place: str
     config_map: str = ""
 
+    @cached_property
+    def hosts(self) -> tuple[str, ...]:
+        return tuple(host for host, _ in iter_setting_hosts(self))
+
 
 ConfigMapFinder = Callable[[str, str], KubeObject | None]
 """Returns the ConfigMap with a namespace and a name, or None if it is not known."""
@@ -60,17 +65,28 @@ def iter_env_vars_and_args(spec: JsonView) -> Iterator[tuple[str, str]]:
 
 def iter_workload_settings(workload: KubeObject, find_config_map: ConfigMapFinder) -> Iterator[Setting]:
     """Yield the settings of a workload, with those of the ConfigMaps that it uses. Secrets are not read."""
-    pod_spec = workload.get_child("spec") if workload.kind == "Pod" else get_pod_spec(workload)
-    for key, value in iter_env_vars_and_args(pod_spec):
-        if value:
-            yield Setting(key, value, key or "arguments")
-    for reference in list_config_references(pod_spec):
-        if reference.kind != "ConfigMap":
-            continue
+    yield from _list_own_settings(workload)
+    for reference in _list_config_map_references(workload):
         config_map = find_config_map(workload.namespace, reference.name)
         for key, value in config_map.get_string_map("data").items() if config_map else ():
             if reference.key in ("", key):
                 yield Setting(key, value, f"ConfigMap {reference.name}, {key}", reference.name)
+
+
+@cache_on_object
+def _list_own_settings(workload: KubeObject) -> tuple[Setting, ...]:
+    variables = iter_env_vars_and_args(_get_spec_of_pods(workload))
+    return tuple(Setting(key, value, key or "arguments") for key, value in variables if value)
+
+
+@cache_on_object
+def _list_config_map_references(workload: KubeObject) -> tuple[Reference, ...]:
+    references = list_config_references(_get_spec_of_pods(workload))
+    return tuple(reference for reference in references if reference.kind == "ConfigMap")
+
+
+def _get_spec_of_pods(workload: KubeObject) -> JsonView:
+    return workload.get_child("spec") if workload.kind == "Pod" else get_pod_spec(workload)
 
 
 def iter_setting_hosts(setting: Setting) -> Iterator[tuple[str, bool]]:

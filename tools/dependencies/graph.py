@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from operator import attrgetter
 from typing import Literal
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
-from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
-from interlock.core.clusters.prefetch import prefetch_lists
+from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.clusters.prefetch import has_address_index, prefetch_lists
 from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.strict_model import StrictModel
@@ -16,7 +17,6 @@ from interlock.tools.dependencies.addresses import (
     HOST_KIND,
     AddressBook,
     Setting,
-    iter_env_vars_and_args,
     iter_setting_hosts,
     iter_workload_settings,
 )
@@ -30,6 +30,7 @@ from interlock.tools.kubernetes.names import suggest_similar_object_names
 from interlock.tools.logs.telemetry import is_telemetry_setting
 
 _MAX_DEPTH, _MAX_FOLLOWED_WORKLOADS = 3, 60
+_get_source_order = attrgetter("source.kind", "source.namespace", "source.name")
 
 
 class Edge(StrictModel):
@@ -73,7 +74,7 @@ class DependencyGraph:
 
     def list_edges_to(self, target: ObjectRef) -> list[Edge]:
         """Return the incoming edges that are known so far, in a stable order."""
-        return [edge for _, edge in sorted(self._edges_by_target[target].items())]
+        return sorted(self._edges_by_target[target].values(), key=_get_source_order)
 
     def find_subject_workloads(self, namespace: str, name: str) -> list[ObjectRef]:
         """Return the workload with this name, those behind the Service, or all workloads of the namespace.
@@ -161,7 +162,7 @@ class DependencyGraph:
         def find_config_map(namespace: str, name: str) -> KubeObject | None:
             if namespace in self._loaded_namespaces:
                 return self.inventory.find_object("configmaps", namespace, name)
-            return self._matching_config_maps.get((namespace, name))
+            return self._find_matching_config_map(namespace, name)
 
         return iter_workload_settings(workload, find_config_map)
 
@@ -174,9 +175,10 @@ class DependencyGraph:
         targets_by_address = {
             address: target for target in targets for address in self._iter_remote_addresses(target)
         }
-        if not targets_by_address:
-            return
+        if targets_by_address:
+            self._add_remote_callers(targets_by_address)
 
+    def _add_remote_callers(self, targets_by_address: dict[str, ObjectRef]) -> None:
         def has_address(texts: Iterable[str]) -> bool:
             text = "\n".join(texts)
             return any(address in text for address in targets_by_address)
@@ -184,27 +186,33 @@ class DependencyGraph:
         def is_caller(workload: KubeObject) -> bool:
             if is_cron_job_run(workload):
                 return False
-            if workload.namespace in config_map_namespaces:
-                return has_address(setting.value for setting in self.iter_settings(workload))
-            return has_address(value for _, value in iter_env_vars_and_args(get_pod_spec(workload)))
+            settings = iter_workload_settings(workload, self._find_matching_config_map)
+            return has_address(setting.value for setting in settings)
 
-        searched_resources = ("configmaps", *WORKLOAD_RESOURCES)
-        prefetch_lists(self.inventory.cluster, [None], searched_resources, limit=MAX_CLUSTER_OBJECTS)
+        if not has_address_index(self.inventory.cluster):
+            searched_resources = ("configmaps", *WORKLOAD_RESOURCES)
+            prefetch_lists(self.inventory.cluster, [None], searched_resources, limit=MAX_CLUSTER_OBJECTS)
+        # The index has only the words with a dot.
+        mentions = [*targets_by_address] if all("." in address for address in targets_by_address) else []
         config_maps = self.inventory.search_cluster(
-            "configmaps", lambda entry: has_address(entry.get_string_map("data").values())
+            "configmaps", lambda entry: has_address(entry.get_string_map("data").values()), mentions
         )
         self._matching_config_maps = {(entry.namespace, entry.name): entry for entry in config_maps}
-        config_map_namespaces = {entry.namespace for entry in config_maps}
+        if mentions:  # the user of such a ConfigMap does not have the address itself
+            mentions += dict.fromkeys(f"{entry.namespace}/" for entry in config_maps)
         for resource in WORKLOAD_RESOURCES:
-            for workload in self.inventory.search_cluster(resource, is_caller):
+            for workload in self.inventory.search_cluster(resource, is_caller, mentions):
                 self.workloads.setdefault(build_ref(workload), workload)
                 self._add_remote_caller_edges(workload, targets_by_address)
+
+    def _find_matching_config_map(self, namespace: str, name: str) -> KubeObject | None:
+        return self._matching_config_maps.get((namespace, name))
 
     def _add_remote_caller_edges(
         self, workload: KubeObject, targets_by_address: dict[str, ObjectRef]
     ) -> None:
         for setting in self.iter_settings(workload):
-            for host, _ in iter_setting_hosts(setting):
+            for host in setting.hosts:
                 service_address = ".".join(host.partition(".svc")[0].split(".")[-2:])
                 if target := targets_by_address.get(host) or targets_by_address.get(service_address):
                     self.add_edge(_build_call_edge(build_ref(workload), target, host, setting))

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, get_owning_workload_name
+from interlock.core.clusters.prefetch import has_address_index
 from interlock.core.clusters.read_tracking import search_cluster_objects
-from interlock.core.clusters.reader import ClusterReads, Listing
+from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, NotServed, UnknownName
 from interlock.core.evidence.gaps import Gap, capture_gaps, report_error_gap, report_gap
@@ -55,12 +57,18 @@ class Inventory:
             return False
         return True
 
-    def search_cluster(self, resource: str, is_match: Callable[[KubeObject], bool]) -> Sequence[KubeObject]:
-        """Return the matching objects of all readable namespaces, among the first `MAX_CLUSTER_OBJECTS`."""
-        objects = self._fetch_objects(
-            resource, lambda: search_cluster_objects(self.cluster, resource, is_match, MAX_CLUSTER_OBJECTS)
-        )
-        return objects or ()
+    def search_cluster(
+        self, resource: str, is_match: Callable[[KubeObject], bool], mentions: Sequence[str] = ()
+    ) -> Sequence[KubeObject]:
+        """Return the matching objects of all readable namespaces, among the first `MAX_CLUSTER_OBJECTS`.
+
+        If each match has one of `mentions`, a cluster with an index of addresses skips the other objects.
+        """
+        options = ListOptions(limit=MAX_CLUSTER_OBJECTS)
+        if mentions and has_address_index(self.cluster):
+            options["mentions"] = tuple(mentions)
+        search = partial(search_cluster_objects, self.cluster, resource, is_match, **options)
+        return self._fetch_objects(resource, search) or ()
 
     def list_workloads(self, namespace: str) -> list[KubeObject]:
         """List the workloads of a namespace. The runs of a CronJob are represented by the CronJob."""

@@ -233,7 +233,8 @@ def _list_users(
     # A stopped producer logs nothing, and its scaling may be older than any event.
     stopped_edges = [edge for edge in incoming[len(close_edges) :] if _is_scaled_to_zero(graph, edge.source)]
     close_edges += stopped_edges[:_MAX_NAMED_USERS]
-    return close_edges, [edge.source for edge in incoming if edge not in close_edges]
+    close_users = {edge.source for edge in close_edges}
+    return close_edges, [edge.source for edge in incoming if edge.source not in close_users]
 
 
 def _is_scaled_to_zero(graph: DependencyGraph, ref: ObjectRef) -> bool:

@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import product
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, cache_on_object
 from interlock.core.evidence.gaps import capture_gaps
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
 from interlock.core.text.wording import format_name_list
@@ -119,7 +119,7 @@ class MeshReader:
         pods = self._inventory.list_objects("pods", namespace)
         pods_by_owner = defaultdict(list)
         for pod in sorted(pods, key=lambda pod: pod.get_text("metadata", "creationTimestamp")):
-            pods_by_owner[self._inventory.find_pod_owner(pod)].append(MeshPod(pod.raw))
+            pods_by_owner[self._inventory.find_pod_owner(pod)].append(_view_as_mesh_pod(pod))
         return pods_by_owner
 
     def _evaluate_call(self, edge: Edge, call: Call) -> MeshEdge:
@@ -142,6 +142,11 @@ class MeshReader:
             pods_without_proxy=tuple(pod.name for pod, has_proxy in sides if not has_proxy),
             policies=tuple(verdict.policies),
         )
+
+
+@cache_on_object
+def _view_as_mesh_pod(pod: KubeObject) -> MeshPod:
+    return MeshPod(pod.raw)
 
 
 def _iter_port_calls(client: MeshPod, server: MeshPod, service: KubeObject) -> Iterator[Call]:

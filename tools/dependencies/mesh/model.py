@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 from enum import IntEnum
+from functools import cached_property
 from typing import Literal
 
 from interlock.core.clusters.objects import KubeObject
@@ -45,7 +46,7 @@ ACCESS_BY_MATCH: dict[RuleMatch, Access] = {
 class MeshPod(KubeObject):
     """A pod, which may have the proxy of a mesh."""
 
-    @property
+    @cached_property
     def mesh(self) -> Mesh | None:
         if self.is_ambient:
             return "Istio"
