@@ -25,9 +25,10 @@ from typing import Any
 import click
 
 from evals.bench.changing_cluster import read_cpu_seconds
-from evals.bench.large_service import ROOT, run_stand_in
+from evals.bench.large_service import run_stand_in
 from evals.bench.report import Figure, report
 from evals.lab.programs import this_interlock
+from evals.places import ROOT
 from evals.prove.alerting import asked as fetch_json
 from evals.prove.alerting import free_port, until
 

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import runpy
 import tempfile
 from pathlib import Path
 from statistics import median
 
 import click
 
-from evals.bench.large_cluster import MAX_SECONDS, PROGRAM, SCALE, build_ratio_figure, serve_stand_in
+from evals.bench.large_cluster import PROGRAM, build_ratio_figure, serve_stand_in
+from evals.bench.large_questions import measure_question
 from evals.bench.report import report
 
 MAX_CPU_RATIO = 1.5
@@ -20,9 +20,6 @@ MAX_CPU_RATIO = 1.5
 @click.option("--runs", "run_count", default=3, type=click.IntRange(min=1), show_default=True)
 def main(program: str, run_count: int) -> None:
     """Ask this checkout and the installed PROGRAM in turns, each time in a new process."""
-    if not SCALE.is_dir():
-        raise click.ClickException(f"this bench needs {SCALE}")
-    measure_question = runpy.run_path(str(SCALE / "measure.py"))["measure"]
     programs = {"checkout": PROGRAM, "other": program}
     cpu_seconds: dict[str, list[float]] = {name: [] for name in programs}
     is_right = True
@@ -30,10 +27,10 @@ def main(program: str, run_count: int) -> None:
         for name in list(programs) * run_count:
             folder = Path(scratch, name)
             folder.mkdir(exist_ok=True)
-            row = measure_question(programs[name], url, "broken", folder, MAX_SECONDS)
+            row = measure_question(programs[name], url, "broken", folder)
             click.echo(f"{name}: {row}")
-            cpu_seconds[name].append(row["cpu_s"])
-            is_right = is_right and bool(row["right"])
+            cpu_seconds[name].append(row.cpu_seconds)
+            is_right = is_right and row.is_right
     figure = build_ratio_figure(
         "broken, of the other version",
         value=median(cpu_seconds["checkout"]),

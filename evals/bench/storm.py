@@ -18,7 +18,7 @@ from typing import Any
 import click
 
 from evals.bench.changing_cluster import OTHER_WORKLOAD
-from evals.bench.large_service import MEMORY_LIMIT_MB, run_large_service
+from evals.bench.large_service import MEMORY_LIMIT_MB, run_large_service, run_stand_in
 from evals.bench.report import Figure, report
 from evals.prove.alerting import asked, until
 from interlock.surfaces.slack.manifest import build_app_manifest
@@ -44,14 +44,12 @@ def main() -> None:
             "app_token": slack.app.app_token,
             "api_url": slack.api_url,
         }
-        with run_large_service(1000, {"slack": tokens, "alerts": {"channel": CHANNEL}}, "storm") as (
-            service,
-            folder,
-        ):
-            deliveries = build_deliveries(service.url)
-            cpu_before = service.used()[0]
+        settings = {"slack": tokens, "alerts": {"channel": CHANNEL}}
+        with run_stand_in(1000, "storm") as url, run_large_service(url, settings) as (service, folder):
+            deliveries = build_deliveries(url)
+            cpu_before = service.read_cpu_seconds()
             for alerts in deliveries:
-                status, reply = service.call(
+                status, reply = service.send_request(
                     "/api/v1/alerts", {"version": "4", "status": "firing", "alerts": alerts}, "alerts"
                 )
                 if status != 202:
@@ -65,9 +63,9 @@ def main() -> None:
                 sizes = Counter(row[0] for row in database.execute("SELECT incident FROM incident_alert"))
                 (triage_count,) = database.execute("SELECT sum(triages) FROM incident").fetchone()
             model_calls, cpu_seconds, peak = (
-                len(asked(f"{service.url}/_stats")["model"]),
-                service.used()[0] - cpu_before,
-                service.peak,
+                len(asked(f"{url}/_stats")["model"]),
+                service.read_cpu_seconds() - cpu_before,
+                service.peak_mb,
             )
         thread_count = sum(
             message["channel"] == CHANNEL and message.get("thread_ts") in (None, message["ts"])

@@ -5,30 +5,29 @@
 
 from __future__ import annotations
 
-import importlib
 import json
 import sys
 from contextlib import suppress
-from typing import Any
+from functools import partial
+from typing import Any, ClassVar
 
-from evals.bench.changing_cluster import ChangingCluster, build_handler, serve_cluster
+from evals.bench.changing_cluster import ChangingCluster, ChangingHandler
 from evals.bench.outage.scripts import TROUBLES, Trouble
+from evals.generated_cluster.api import answer_read
+from evals.generated_cluster.objects import Cluster
+from evals.generated_cluster.server import ClusterServer
 from interlock.core.formats.mappings import merge_mappings
 
 READ_DELAY_MS = 20
 _REPLICA_COUNTS = ("replicas", "readyReplicas", "updatedReplicas", "availableReplicas")
 
 
-def _add_trouble(changing: ChangingCluster, trouble: Trouble) -> None:
-    cluster = changing.cluster
-    age_seconds = 400 * changing.module.DAY
-    cluster.add("namespaces", "namespace", "", trouble.namespace, age_seconds, {}, ["Active", "400d"])
-    cluster.add("configmaps", "root", trouble.namespace, "kube-root-ca.crt", age_seconds, {}, [1, "400d"])
-    cluster.add("serviceaccounts", "account", trouble.namespace, "default", age_seconds, {}, [0, "400d"])
-    cluster.workload(trouble.namespace, trouble.name, n=3, ago=1200, version="1.11.0", broken=True)
+def _add_trouble(cluster: Cluster, trouble: Trouble) -> None:
+    cluster.add_namespace(trouble.namespace)
+    cluster.add_deployment(trouble.namespace, trouble.name, replicas=3, age_seconds=1200, is_broken=True)
     for plural in ("deployments", "replicasets", "pods"):
-        for stored_object in cluster.items[plural]:
-            if stored_object.ns == trouble.namespace and stored_object.values["memory"] == "128Mi":
+        for stored_object in cluster.objects[plural]:
+            if stored_object.namespace == trouble.namespace and stored_object.values["memory"] == "128Mi":
                 stored_object.values["memory"] = trouble.memory_limit
 
 
@@ -45,43 +44,39 @@ def _apply_patch(document: dict[str, Any], patch: dict[str, Any] | list[dict[str
     return document
 
 
-def _build_patching_handler(changing: ChangingCluster) -> type:
-    base: Any = build_handler(changing)
-    patched_by_path: dict[str, str] = {}
+class _PatchingHandler(ChangingHandler):
+    patched_by_path: ClassVar[dict[str, str]] = {}
 
-    class Handler(base):  # type: ignore[misc]
-        def handle(self) -> None:
-            with suppress(ConnectionError):  # a replica was killed
-                super().handle()
+    def handle(self) -> None:
+        with suppress(ConnectionError):  # a replica was killed
+            super().handle()
 
-        def do_GET(self) -> None:
-            if self.path in patched_by_path:
-                self.reply(200, patched_by_path[self.path])
-            else:
-                super().do_GET()
+    def do_GET(self) -> None:
+        if self.path in self.patched_by_path:
+            self.send_text(200, self.patched_by_path[self.path])
+        else:
+            super().do_GET()
 
-        def do_PATCH(self) -> None:
-            patch = json.loads(self.rfile.read(int(self.headers["content-length"])))
-            path = self.path.partition("?")[0]
-            _, stored_text = changing.module.read(changing.cluster, path, {}, "")
-            document = _apply_patch(json.loads(stored_text), patch)
-            if "dryRun" not in self.path:
-                status = dict.fromkeys(_REPLICA_COUNTS, document["spec"]["replicas"])
-                patched_by_path[path] = json.dumps(merge_mappings(document, {"status": status}))
-            self.reply(200, json.dumps(document))
-
-    return Handler
+    def do_PATCH(self) -> None:
+        patch = json.loads(self.rfile.read(int(self.headers["content-length"])))
+        path = self.path.partition("?")[0]
+        _, stored_text = answer_read(self.changing.cluster, path, {}, "")
+        document = _apply_patch(json.loads(stored_text), patch)
+        if "dryRun" not in self.path:
+            status = dict.fromkeys(_REPLICA_COUNTS, document["spec"]["replicas"])
+            self.patched_by_path[path] = json.dumps(merge_mappings(document, {"status": status}))
+        self.send_text(200, json.dumps(document))
 
 
-def main(scale_folder: str, pod_count: str, mode: str = "") -> None:
-    sys.path.append(scale_folder)
-    changing = ChangingCluster(importlib.import_module("bigcluster"), int(pod_count))
+def main(pod_count: str, mode: str = "") -> None:
+    changing = ChangingCluster(int(pod_count))
     if mode == "troubles":
         for trouble in TROUBLES:
-            _add_trouble(changing, trouble)
+            _add_trouble(changing.cluster, trouble)
     changing.add_storm_faults()
-    changing.module.Handler.delay = READ_DELAY_MS / 1000
-    serve_cluster(changing, _build_patching_handler(changing))
+    server = ClusterServer(changing.cluster, partial(_PatchingHandler, changing))
+    server.delay_seconds = READ_DELAY_MS / 1000
+    server.print_port_and_serve()
 
 
 if __name__ == "__main__":
