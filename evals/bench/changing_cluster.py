@@ -4,6 +4,7 @@
 
 It prints its port. `/_churn` plays one hour of changes within a minute, `/_expire` edits a ConfigMap and ends
 every watch with 410, and `/_cpu?pid=N` returns the CPU seconds that a process had used at each model request.
+`/_watched` returns the resources for which a watch began since the last such request.
 """
 
 from __future__ import annotations
@@ -46,6 +47,7 @@ class ChangingCluster:
         self.changes: list[tuple[str, str]] = []
         self.first_version = self.oldest_version = self.cluster.resource_version
         self.condition = threading.Condition()
+        self.watched_resources = set[str]()
         self.measured_pid, self.cpu_at_model_requests = 0, list[float]()
 
     @property
@@ -66,6 +68,7 @@ class ChangingCluster:
         self, write: Callable[[bytes], object], plural: str, version: int, seconds: int
     ) -> None:
         write(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n")
+        self.watched_resources.add(plural)
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
             with self.condition:
@@ -170,6 +173,9 @@ class ChangingHandler(ClusterHandler):
         elif url.path in ("/_churn", "/_expire"):
             (changing.play_churn if url.path == "/_churn" else changing.expire_watches)()
             self.send_text(200, "{}")
+        elif url.path == "/_watched":
+            resources, changing.watched_resources = changing.watched_resources, set()
+            self.send_text(200, json.dumps(sorted(resources)))
         elif url.path == "/_cpu":
             changing.measured_pid = int(query["pid"])
             self.send_text(200, json.dumps(changing.cpu_at_model_requests))

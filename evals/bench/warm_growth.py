@@ -9,7 +9,6 @@ from __future__ import annotations
 import tempfile
 import time
 from contextlib import ExitStack
-from functools import partial
 from pathlib import Path
 from statistics import mean
 from typing import Any
@@ -17,17 +16,18 @@ from typing import Any
 import click
 
 from evals.bench.investigating_model import serve_model
-from evals.bench.large_questions import MAX_SECONDS, take_cluster_reads
+from evals.bench.large_questions import MAX_SECONDS
 from evals.bench.large_service import LargeService, run_large_service, run_stand_in
 from evals.bench.question_cost import export_commit
 from evals.bench.report import Figure
 from evals.places import ROOT
+from evals.prove.alerting import asked as fetch_json
 from evals.prove.alerting import until
+from interlock.agent.clusters.cache import CACHED_RESOURCES
 
 POD_COUNTS = (2_000, 20_000)
 MAX_GROWTH = 1.5
 _RUN_COUNT = 10
-_IDLE_CHECK_SECONDS, _MAX_IDLE_CPU_SECONDS = 3, 0.1
 
 
 def measure_growth(commit: str) -> list[Figure]:
@@ -60,12 +60,14 @@ def measure_investigation(service: LargeService, model_requests: list[Any]) -> f
 
 
 def _measure_checkout(checkout: Path, urls: list[str]) -> list[float]:
+    for url in urls:
+        fetch_json(f"{url}/_watched")  # forgets the watches of the previous service
     with serve_model() as (agent, model_requests), ExitStack() as stack:
         services = [
             stack.enter_context(run_large_service(url, {"agent": agent}, checkout))[0] for url in urls
         ]
         for service in services:
-            until(partial(_has_filled_cache, service), MAX_SECONDS)
+            _wait_for_cache(service)
             measure_investigation(service, model_requests)
         runs = [
             [measure_investigation(service, model_requests) for service in services]
@@ -80,8 +82,12 @@ def _measure_checkout(checkout: Path, urls: list[str]) -> list[float]:
     return [mean(seconds) for seconds in seconds_by_size]
 
 
-def _has_filled_cache(service: LargeService) -> bool:
-    cpu_before = service.read_cpu_seconds()
-    time.sleep(_IDLE_CHECK_SECONDS)
-    is_idle = service.read_cpu_seconds() - cpu_before < _MAX_IDLE_CPU_SECONDS
-    return not take_cluster_reads(service.cluster_url) and is_idle
+def _wait_for_cache(service: LargeService) -> None:
+    watched_resources = set[str]()
+
+    def watches_all_resources() -> bool:
+        time.sleep(1)
+        watched_resources.update(fetch_json(f"{service.cluster_url}/_watched"))
+        return len(watched_resources) >= len(CACHED_RESOURCES)
+
+    until(watches_all_resources, MAX_SECONDS)
