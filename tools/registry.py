@@ -271,6 +271,12 @@ class ToolRunner:
         refuses the call. An InterlockError from the tool's backend is passed on.
         """
         tool = self._dependencies.extra_tools.get(name) or find_tool(name)
+        return self.call_given_tool(tool, args, accepts_absence=accepts_absence)
+
+    def call_given_tool(
+        self, tool: Tool[Any], args: Mapping[str, JsonValue], *, accepts_absence: bool = False
+    ) -> Evidence:
+        """Do the same as `call_tool`, for a tool that need not be in the registry."""
         validated_args = validate_tool_arguments(tool.name, tool.args, args)
         settings_limits = self._check_settings(tool, validated_args)
         cluster = self._resolve_cluster_argument(validated_args)
@@ -347,13 +353,19 @@ class ToolRunner:
             raise result.error
         return evidence
 
-    def trace_call(self, name: str, args: Mapping[str, JsonValue]) -> CallTrace:
-        """Call a tool like `call_tool`, and return all that the call added to the question."""
+    def trace_call(
+        self, name: str, args: Mapping[str, JsonValue], *, is_tentative: bool = False
+    ) -> CallTrace:
+        """Call a tool like `call_tool`, and return all that the call added to the question.
+
+        With `is_tentative`, the call is audited, but only `adopt_trace` adds it to the question.
+        """
         trace = CallTrace()
         branch = get_current_branch()
 
         def collect_evidence(evidence: Evidence) -> None:
-            self._dependencies.on_evidence(evidence)
+            if not is_tentative:
+                self._dependencies.on_evidence(evidence)
             apply_in_call_order(lambda: trace.evidence.append(evidence), owner=branch)
 
         runner = copy(self)
@@ -363,7 +375,8 @@ class ToolRunner:
         try:
             runner.call_tool(name, args)
         finally:
-            self.adopt_trace(replace(trace, evidence=[]))
+            if not is_tentative:
+                self.adopt_trace(replace(trace, evidence=[]))
         return trace
 
     def adopt_trace(self, trace: CallTrace) -> None:

@@ -13,6 +13,7 @@ import logging
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from datetime import datetime
 from functools import cached_property, partial
 from itertools import chain, zip_longest
 
@@ -73,12 +74,13 @@ def build_initial_context(
     *,
     symptom: str = "",
     alert: Mapping[str, JsonValue] | None = None,
+    earlier_ended_at: datetime | None = None,
     has_monitoring: bool = False,
     telemetry_tools: Collection[str] = (),
 ) -> str:
     """Build the text about what `question` names. `symptom` adds words to look for.
 
-    `has_monitoring` is true if alerts can be listed.
+    `earlier_ended_at` is the end of the alert's last occurrence. `has_monitoring` is true if alerts can be listed.
     A section that raises an exception is marked as not read. The model can read the same data with its tools.
     """
     try:
@@ -92,7 +94,9 @@ def build_initial_context(
     except Exception as error:
         _log.warning("the subject of a question was not resolved: %s", type(error).__name__)
         scope = Scope()
-    context = _InitialContextReader(reader, f"{question} {symptom}", scope, alert, telemetry_tools)
+    context = _InitialContextReader(
+        reader, f"{question} {symptom}", scope, alert, telemetry_tools, earlier_ended_at=earlier_ended_at
+    )
     with reader.calls.read_ahead(context.list_independent_reads(has_monitoring=has_monitoring)):
         sections = _read_sections(context, redact, has_monitoring=has_monitoring)
     # The digests have a budget of their own, so that they take no room from the cluster's facts.
@@ -146,6 +150,7 @@ class _InitialContextReader:
     scope: Scope
     alert: Mapping[str, JsonValue] | None
     telemetry_tools: Collection[str]
+    earlier_ended_at: datetime | None = None
 
     @property
     def namespaces(self) -> tuple[str, ...]:
@@ -202,7 +207,7 @@ class _InitialContextReader:
                     namespace,
                     name,
                     stated_onset and min(stated_onset, self.reader.now),
-                    earlier_ended_at=JsonView(dict(self.alert or {})).get_time("earlier_ended_at"),
+                    earlier_ended_at=self.earlier_ended_at,
                 )
             )
         return comparisons
@@ -503,7 +508,7 @@ class _InitialContextReader:
         for row in (
             row
             for kind in ("cronjobs", "deployments", "statefulsets")
-            for namespace in self.namespaces
+            for namespace in self.detail_namespaces
             for row in self.reader.list_objects(kind, namespace).rows
         ):
             _, _, desired = row.get_text("ready").partition("/")

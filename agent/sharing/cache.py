@@ -6,7 +6,7 @@ import threading
 from collections.abc import Hashable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from interlock.agent.sharing.freshness import MAX_SHARED_AGE
 from interlock.core.cancellation import raise_if_stopped
@@ -14,6 +14,8 @@ from interlock.core.slots import release_slots_while_waiting
 from interlock.tools.call_trace import CallTrace
 
 MAX_SHARED_CALLS = 500
+_RETENTION = timedelta(minutes=10)
+"""A question that waited in the queue can still use a read from the time of its arrival."""
 _STOP_POLL_SECONDS = 0.25
 
 
@@ -34,7 +36,7 @@ class SharedCall:
 
 
 class SharedCalls:
-    """The calls of the last minute. Thread-safe."""
+    """The calls of the last minutes. Thread-safe."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -63,6 +65,6 @@ class SharedCalls:
 
     def _drop_old_calls(self, now: datetime) -> None:
         for key, call in list(self._calls.items()):
-            is_old = call.read_at < now - MAX_SHARED_AGE or len(self._calls) >= MAX_SHARED_CALLS
+            is_old = call.read_at < now - _RETENTION or len(self._calls) >= MAX_SHARED_CALLS
             if is_old and not call.lock.locked():
                 del self._calls[key]

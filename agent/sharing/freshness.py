@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from interlock.tools.changes.timeline import SignedChange
 
 MAX_SHARED_AGE = timedelta(minutes=1)
+"""Counted back from a question's arrival. Otherwise a slow replica would read again, and get slower still."""
 _SETTLED_RESOURCES = (
     "deployments.apps", "statefulsets.apps", "daemonsets.apps", "configmaps", "services",
     "ingresses.networking.k8s.io", "networkpolicies.networking.k8s.io",
@@ -20,7 +21,7 @@ _SETTLED_RESOURCES = (
 
 
 class Freshness:
-    """What happened in one cluster during the minute before `now`."""
+    """What happened in one cluster from a minute before `asked_at` until `now`."""
 
     def __init__(
         self,
@@ -41,7 +42,7 @@ class Freshness:
 
     def accepts_read(self, read_at: datetime, namespaces: AbstractSet[str]) -> bool:
         """Return whether a read of these namespaces may be used. The namespace '' stands for all."""
-        if read_at < self.now - MAX_SHARED_AGE:
+        if read_at < self._asked_at - MAX_SHARED_AGE:
             return False
         precedes_question = read_at <= self._asked_at
         if self._is_repeated and precedes_question:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import nullcontext
 from functools import partial
 
 from pydantic import Field, JsonValue
@@ -22,8 +21,6 @@ from interlock.core.clock import format_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.events import Event
 from interlock.core.policy.egress import Origins
-from interlock.core.precedence import WaitingPeriod, take_precedence
-from interlock.core.slots import release_slots_while_waiting
 from interlock.tools.tool import Args
 
 INVESTIGATION_TOOL = "investigate"
@@ -64,13 +61,12 @@ def build_investigation_tool(turn: ActiveTurn) -> CompositeTool:
 
 def describe_alert(turn: ActiveTurn, emit: Callable[[Event], None]) -> list[str]:
     """Return the facts about an alert, or about another app's post of one."""
+    from interlock.agent.turn.triage_reads import TriageReads
+
     cluster = next(iter(turn.named_clusters), turn.target.cluster)
-    reader = _open_reader(turn, cluster, emit)
-    alert = turn.alert
-    if alert and turn.question.earlier_ended_at:
-        alert = {**alert, "earlier_ended_at": format_time(turn.question.earlier_ended_at)}
-    with take_precedence() if turn.question.principal.surface == TRIAGE_SURFACE else nullcontext():
-        return _describe_fault(turn, reader, turn.question_text, symptom="", alert=alert)
+    is_triage = turn.question.principal.surface == TRIAGE_SURFACE
+    reader = _open_reader(turn, cluster, emit, TriageReads(turn, cluster).call_tool if is_triage else None)
+    return _describe_fault(turn, reader, turn.question_text, symptom="", alert=turn.alert)
 
 
 def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callable[[Event], None]) -> str:
@@ -84,8 +80,6 @@ def _investigate_subject(turn: ActiveTurn, args: InvestigationArgs, emit: Callab
         )
     redact = turn.runtime.redactor.clean_text
     subject = redact(args.subject)
-    with release_slots_while_waiting():
-        WaitingPeriod().give_way()
     turn.forget_old_objects()
     with turn.limit_unasked_reads():
         turn.route = locate_subject(turn, subject, args.cluster)
@@ -140,6 +134,7 @@ def _describe_fault(
         turn.runtime.redactor.clean_text,
         symptom=symptom,
         alert=alert,
+        earlier_ended_at=turn.question.earlier_ended_at,
         has_monitoring=has_monitors(turn.tool_runner),
         telemetry_tools=TELEMETRY_TOOLS - reader.calls.unavailable_tools,
     )

@@ -3,13 +3,13 @@
 Threat: a shared result shows somebody more than they may read, or calls a broken thing healthy.
 
 Mechanism: results are kept by the rights of their reader, and each new reader is checked like a channel's
-audience. A diagnosis without a problem is never shared. Alerts always read anew. A follow-up, whoever has just
-got an answer, and everybody after a change, takes only a read that began after the question arrived.
+audience. A diagnosis without a problem is never shared. A triage gives, but never takes. A follow-up, whoever
+has just got an answer, and everybody after a change, takes only a read that began after the question arrived.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
@@ -43,7 +43,7 @@ def open_shared_reads(turn: ActiveTurn, cluster: str) -> SharedReads | None:
     asked_at = now if is_second_look else WorkQueue.read_arrival_time() or turn.prompt_time
     try:
         is_repeated = is_second_look or _may_be_asking_again(turn)
-        changes = list(iter_executed_changes(turn.runtime, cluster, now - MAX_SHARED_AGE))
+        changes = list(iter_executed_changes(turn.runtime, cluster, asked_at - MAX_SHARED_AGE))
     except StoreFailed:
         return None
     histories = turn.runtime.clusters.histories
@@ -57,9 +57,9 @@ def _may_be_asking_again(turn: ActiveTurn) -> bool:
 
 
 class SharedReads:
-    """The calls of one investigation. `read_at` is the time of its oldest result."""
+    """The calls of one investigation. `read_at` is the time of its oldest result. Without `freshness`, it takes none."""
 
-    def __init__(self, turn: ActiveTurn, cluster: str, freshness: Freshness) -> None:
+    def __init__(self, turn: ActiveTurn, cluster: str, freshness: Freshness | None = None) -> None:
         self._turn = turn
         self._runtime = turn.runtime
         self._reader = turn.question.principal
@@ -67,16 +67,24 @@ class SharedReads:
         self._runner = turn.tool_runner.copy_for_cluster(cluster)
         self._freshness = freshness
         self._rights = describe_read_rights(turn.runtime.settings, turn.runtime.policy, self._reader)
-        self._read_times = [freshness.now]
+        now = freshness.now if freshness else self._runner.clock.now()
+        self._read_times = [now]
         # A question keeps the objects that it has read.
-        self._snapshot_at = turn.prompt_time if _has_read_cluster(turn) else freshness.now
+        self._snapshot_at = turn.prompt_time if _has_read_cluster(turn) else now
 
     @property
     def read_at(self) -> datetime:
         return min(self._read_times)
 
+    def read_for_colleagues(self, name: str, args: Mapping[str, JsonValue]) -> CallTrace:
+        """Make a call anew and share it. It joins this question only if the caller adopts the trace."""
+        with self._runtime.shared_calls.hold_call(
+            self._build_key(name, args), self._runner.clock.now()
+        ) as call:
+            return self._read_and_share(call, name, args, is_tentative=True)
+
     def call_tool(self, name: str, args: Mapping[str, JsonValue]) -> Evidence:
-        key = self._rights, self._cluster, self._turn.question.sources, ToolCall(name, args).key
+        key = self._build_key(name, args)
         asked_at = self._runner.clock.now()
         if name == "diagnose":
             self._runtime.shared_calls.wait_without_slot(key)
@@ -87,7 +95,7 @@ class SharedReads:
                 self._turn.limit_cluster_reads(self._runtime.limits.initial_read_seconds)
             # An outdated result is read again one at a time, which saves memory. After a failure, nobody waits twice.
             if trace is None and (call.trace or not has_waited):
-                return self._read_and_share(call, name, args)
+                return self._read_and_share(call, name, args).result
             read_at = call.read_at
             cut_reason = call.cut_reason
         if trace and can_all_see_call_results(self._runtime, [self._reader], trace.list_call_records()):
@@ -99,24 +107,30 @@ class SharedReads:
                 return evidence
         return self._runner.call_tool(name, args)
 
+    def _build_key(self, name: str, args: Mapping[str, JsonValue]) -> Hashable:
+        """The arguments are part of the key, so a result holds no words but those that its taker also gave."""
+        return self._rights, self._cluster, self._turn.question.sources, ToolCall(name, args).key
+
     def _find_usable_trace(self, call: SharedCall) -> CallTrace | None:
-        if call.trace is None:
+        if call.trace is None or self._freshness is None:
             return None
         namespaces = _list_examined_namespaces(call.trace)
         return call.trace if self._freshness.accepts_read(call.read_at, namespaces) else None
 
-    def _read_and_share(self, call: SharedCall, name: str, args: Mapping[str, JsonValue]) -> Evidence:
+    def _read_and_share(
+        self, call: SharedCall, name: str, args: Mapping[str, JsonValue], *, is_tentative: bool = False
+    ) -> CallTrace:
         call.trace = None
         call.read_at = self._snapshot_at
         try:
-            trace = self._runner.trace_call(name, args)
+            trace = self._runner.trace_call(name, args, is_tentative=is_tentative)
         finally:
             call.ended_at = self._runner.clock.now()
         call.cut_reason = self._runner.time_limits.find_interruption(self._cluster)
         # If all who waited repeated a diagnosis that took too long, each would get even less far.
         if self._can_share(trace) and (name == "diagnose" or not call.cut_reason):
             call.trace = trace
-        return trace.result
+        return trace
 
     def _can_share(self, trace: CallTrace) -> bool:
         """Return whether the result owes nothing to this question's connections, typed values or asker."""

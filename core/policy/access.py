@@ -13,7 +13,6 @@ bundle (a team's own policy files). Nobody may use break-glass. Only `connect` a
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Collection, Iterable
 from typing import TYPE_CHECKING, cast
 
@@ -96,6 +95,8 @@ class AccessPolicy:
     """The policy that enforces `policy.access`."""
 
     has_full_readers = True
+    read_rules_json = ""
+    """Readers differ only by `list_own_namespaces`."""
 
     def __init__(
         self,
@@ -111,7 +112,6 @@ class AccessPolicy:
         """
         self.access = access
         self.by_namespace = bool(access.namespaces)
-        self.read_rules_json = json.dumps(access.model_dump()) if access.namespaces else ""
         self.switches = switches
         self.version = compute_access_digest(access, switches)
         self._directory = directory

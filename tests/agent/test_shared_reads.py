@@ -14,6 +14,8 @@ from types import SimpleNamespace
 import pytest
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.alerts.alert import Alert
+from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Question
 from interlock.agent.sharing.freshness import Freshness
 from interlock.agent.sharing.rights import describe_read_rights
@@ -30,6 +32,7 @@ from interlock.core.slots import WorkSlots
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from tests.core.history.recording import ShiftedClock, open_product, put_config_map, record
 from tests.fakes.changing import bundle
+from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 from tests.fakes.watched_kube import WatchedKube
 from tests.support.company import open_company
 from tests.surfaces.slack.scripted_threads import build_note_request, execute_change, press_newest_offer
@@ -51,6 +54,8 @@ RESTRICTIONS = (
     'context.tool == "pod_logs"',
     'context.tool == "iac_search"',
 )
+DISPLAY_ID = re.compile(r"\bE\d+\b")
+ALERT_WORD = "Zanzibar"
 EVIDENCE_ID = re.compile(r"ev_[0-9a-f]{16}")
 
 
@@ -64,6 +69,9 @@ class Service:
     def choose_reply(self, messages, tools):
         if not tools:
             return Says("1 holds")
+        if messages[-1].type == "human" and ALERT_WORD in messages[-1].text:
+            display_ids = dict.fromkeys(DISPLAY_ID.findall(messages[-1].text))
+            return Says(f"Look at its settings [{', '.join(display_ids)}].")
         question = [message.text for message in messages if message.type == "human"][-1].partition("\n")[0]
         if messages[-1].type == "human":
             return Says(
@@ -84,6 +92,16 @@ class Service:
             self.facts_by_question[text],
             [body for body in records if body["evidence"] in own_ids],
         )
+
+    def triage(self, namespace, workload, channel=""):
+        """Return the arguments of each diagnosis that the answer or its model got."""
+        labels = {"alertname": f"{ALERT_WORD}Name", "namespace": namespace, "pod": pod_name(workload)}
+        alert = Alert(
+            labels["alertname"], "firing", summary=f"{ALERT_WORD} summary", labels=labels | {"a": ALERT_WORD}
+        )
+        principal = self.runtime.settings.get_section(AlertsSettings).build_triage_principal(channel)
+        *_, event = self.runtime.ask(Question("", principal, alert=alert))
+        return [evidence["args"] for evidence in event.answer["evidence"] if evidence["tool"] == "diagnose"]
 
     def list_shared_tools(self, person, subject="shop", conversation=""):
         return {body["tool"] for body in self.ask(person, subject, conversation)[2] if "shared_from" in body}
@@ -139,6 +157,67 @@ def test_a_setting_that_can_tell_people_apart_gives_them_other_rights(sections):
         return len({describe_read_rights(settings, LocalReadPolicy(), person) for person in (ANA, CY)})
 
     assert (count_rights(Settings({})), count_rights(Settings(sections))) == (1, 2)
+
+
+@pytest.fixture(scope="module")
+def two_troubles(tmp_path_factory):
+    """The ledger crashes alone in `core`. In `catalog`, the search crashes beside a healthy web."""
+    cluster = SmallCluster().workload("ledger", "core", **crashing())
+    cluster.workload("search", "catalog", **crashing()).workload("web", "catalog")
+    return cluster.write(tmp_path_factory.mktemp("troubles"))
+
+
+ACCESS = {"ask": ["sre"], "namespaces": {"tellers": ["core"], "guests": ["catalog"]}}
+SRE, TELLER = Principal("person:sam", groups=("sre",)), Principal("person:tia", groups=("tellers",))
+
+
+@pytest.mark.matrix(keep=1)
+@pytest.mark.parametrize("audience", ["", "sre", "tellers"])
+@pytest.mark.parametrize("seed", range(2))
+def test_a_triage_changes_nobodys_result_and_serves_equal_rights(tmp_path, two_troubles, seed, audience):
+    settings = {
+        "policy": {"access": ACCESS},
+        "alerts": {"audiences": {"C1": {"group": audience}} if audience else {}},
+    }
+    people = random.Random(seed).sample([SRE, TELLER], 2)
+    with open_product(None, tmp_path, replay=two_troubles, **settings) as runtime:
+        lone_views = [Service(runtime).describe_results(person, "ledger")[0] for person in people]
+    (tmp_path / "state").rename(tmp_path / "lone-state")
+    with open_product(None, tmp_path, replay=two_troubles, **settings) as runtime:
+        service = Service(runtime)
+        assert service.triage("core", "ledger", "C1") == [{"namespace": "core"}]
+        for person, lone_view in zip(people, lone_views, strict=True):
+            view, is_shared = service.describe_results(person, "ledger")
+            assert view == lone_view
+            assert ALERT_WORD not in str(view)
+            assert is_shared == (person is SRE and audience != "tellers")
+
+
+@pytest.mark.parametrize(("namespace", "workload"), [("catalog", "web"), ("nowhere", "web")])
+def test_a_triage_diagnoses_its_alert_if_the_namespace_shows_another_trouble(
+    tmp_path, two_troubles, namespace, workload
+):
+    with open_product(None, tmp_path, replay=two_troubles) as runtime:
+        (arguments,) = Service(runtime).triage(namespace, workload)
+    assert list(arguments) == ["alert"]
+
+
+def test_a_triage_takes_nothing_from_people(tmp_path, two_troubles):
+    with open_product(None, tmp_path, replay=two_troubles) as runtime:
+        service = Service(runtime)
+        service.ask(ANA, "ledger")
+        service.triage("core", "ledger")
+        assert not any(
+            "shared_from" in entry.body for entry in runtime.audit.of_kind("tool.outcome", after=0)
+        )
+
+
+@pytest.mark.parametrize(("age_at_arrival", "is_accepted"), [(59, True), (61, False)])
+@pytest.mark.parametrize("waiting_seconds", [0, 300])
+def test_the_age_of_a_read_counts_from_the_arrival(age_at_arrival, is_accepted, waiting_seconds):
+    asked_at = datetime(2026, 3, 1, tzinfo=UTC)
+    freshness = Freshness(asked_at + timedelta(seconds=waiting_seconds), [], {}, asked_at, is_repeated=False)
+    assert freshness.accepts_read(asked_at - timedelta(seconds=age_at_arrival), {"shop"}) == is_accepted
 
 
 @pytest.fixture

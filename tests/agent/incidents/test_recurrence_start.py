@@ -67,3 +67,4 @@ def test_changes_are_ranked_by_the_start_of_this_occurrence(tmp_path, is_recurre
         ended_at = NOW - timedelta(minutes=8) if is_recurrence else None
         list(runtime.ask(Question("", runtime.principal, alert=alert, earlier_ended_at=ended_at)))
     assert suspect in prompts[0].partition("the most relevant first")[2].splitlines()[1]
+    assert "not read" not in prompts[0].partition("known errors only")[2].splitlines()[1]
