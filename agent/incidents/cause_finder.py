@@ -7,10 +7,10 @@ gets that cause without a diagnosis of its own.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from typing import Any
 
 from pydantic import JsonValue
 
@@ -19,14 +19,18 @@ from interlock.agent.incidents.incident import AlertCause, IncidentAlert
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.formats.json_view import JsonView, view_json
-from interlock.core.precedence import take_precedence
+from interlock.tools.diagnose.causes_only import DiagnoseCauses
 from interlock.tools.diagnose.inputs.scope import MAX_ALERTS, AlertIn
 from interlock.tools.diagnose.problem import Problem, parse_problems
 from interlock.tools.logs.hosts import iter_hosts_in_text
-from interlock.tools.registry import ToolRunner
+from interlock.tools.registry import ToolRunner, find_tool
+from interlock.tools.tool import Tool
 
-MAX_SECONDS = 20.0
-"""Time for reading, after which the incident goes on to its triage. The remaining alerts get another turn."""
+MAX_DIAGNOSES, MAX_NAMESPACES = 8, 32
+"""The work of one turn, after which the incident goes on to its triage. The remaining alerts get another turn.
+
+A time limit would let a slow replica triage two incidents before it knows that they have one cause.
+"""
 _REUSE_PERIOD = timedelta(minutes=5)
 _ERROR_MINUTES, _ERROR_LINES = 5, 20
 _PARALLEL_NAMESPACES = 8
@@ -39,13 +43,14 @@ class CauseFinder:
     """Finds the causes of one cluster's alerts, and remembers what it found for a few minutes."""
 
     _started_at: datetime | None = None
+    _diagnosis_count: int = 0
     _problems_by_namespace: dict[str, tuple[Problem, ...]] = field(default_factory=dict)
     _cause_by_peers: dict[frozenset[str], AlertCause] = field(default_factory=dict)
 
     def find_causes(
         self, runner: ToolRunner, alerts: Sequence[IncidentAlert], now: datetime
     ) -> list[tuple[IncidentAlert, AlertCause]]:
-        """Return the alerts with their causes. Those for which time ran out are missing."""
+        """Return the alerts with their causes. Those that must wait for the next turn are missing."""
         if self._started_at is None or now - self._started_at > _REUSE_PERIOD:
             self._started_at, self._problems_by_namespace, self._cause_by_peers = now, {}, {}
         alerts_by_namespace: dict[str, list[IncidentAlert]] = {}
@@ -53,20 +58,17 @@ class CauseFinder:
             alerts_by_namespace.setdefault(next(iter(build_alert_scope(alert).namespaces), ""), []).append(
                 alert
             )
-        deadline = time.monotonic() + MAX_SECONDS
         causes: list[tuple[IncidentAlert, AlertCause]] = []
-        groups = list(alerts_by_namespace.items())
+        groups = list(alerts_by_namespace.items())[:MAX_NAMESPACES]
+        self._diagnosis_count = 0
         for start in range(0, len(groups), _PARALLEL_NAMESPACES):
             batch = groups[start : start + _PARALLEL_NAMESPACES]
-            with take_precedence():
-                samples = map_in_threads(lambda group: self._sample_errors(runner, *group), batch, len(batch))
-                for (namespace, namespace_alerts), sample in zip(batch, samples, strict=True):
-                    namespace_causes = self._find_namespace_causes(
-                        runner, namespace, namespace_alerts, sample
-                    )
-                    causes += zip(namespace_alerts, namespace_causes, strict=True)
-                    if time.monotonic() >= deadline:
-                        return causes
+            samples = map_in_threads(lambda group: self._sample_errors(runner, *group), batch, len(batch))
+            for (namespace, namespace_alerts), sample in zip(batch, samples, strict=True):
+                namespace_causes = self._find_namespace_causes(runner, namespace, namespace_alerts, sample)
+                causes += zip(namespace_alerts, namespace_causes, strict=True)
+                if self._diagnosis_count >= MAX_DIAGNOSES:
+                    return causes
         return causes
 
     def _sample_errors(
@@ -98,6 +100,7 @@ class CauseFinder:
         if unexplained_alerts := {
             subject: alert for subject, alert in sampled_alerts.items() if subject not in shared_causes
         }:
+            self._diagnosis_count += 1
             new_problems = _diagnose_alerts(runner, [*unexplained_alerts.values()])
             known_problems = self._problems_by_namespace[namespace] = (*new_problems, *known_problems)
             for subject, alert in unexplained_alerts.items():
@@ -134,7 +137,7 @@ def _read_failing_peers(runner: ToolRunner, namespace: str, alert: IncidentAlert
         "source": "pods", "namespace": namespace, "workload": subject, "level": "warning",
         "since_minutes": _ERROR_MINUTES, "limit": _ERROR_LINES,
     }  # fmt: skip
-    lines = _call_tool_or_skip(runner, "log_search", search).get_text("text").splitlines()
+    lines = _call_tool_or_skip(runner, find_tool("log_search"), search).get_text("text").splitlines()
     # A host without a dot is another Service in each namespace.
     return frozenset(
         f"{host if '.' in host else f'{host}.{namespace}'}:{port}"
@@ -149,13 +152,13 @@ def _diagnose_alerts(runner: ToolRunner, alerts: Sequence[IncidentAlert]) -> tup
         AlertIn(name=alert.name, starts_at=alert.starts_at, labels=dict(alert.labels)) for alert in alerts
     ]
     group = first.model_copy(update={"others": tuple(others)}).model_dump(mode="json", exclude_defaults=True)
-    return parse_problems(dict(_call_tool_or_skip(runner, "diagnose", {"alert": group}).raw))
+    return parse_problems(dict(_call_tool_or_skip(runner, DiagnoseCauses(), {"alert": group}).raw))
 
 
-def _call_tool_or_skip(runner: ToolRunner, tool: str, args: dict[str, JsonValue]) -> JsonView:
+def _call_tool_or_skip(runner: ToolRunner, tool: Tool[Any], args: dict[str, JsonValue]) -> JsonView:
     """Return a tool's data, or an empty view if it cannot be read. The labels then group the alerts alone."""
     try:
-        data = None if runner.unreachable_clusters else runner.call_tool(tool, args).data
+        data = None if runner.unreachable_clusters else runner.call_given_tool(tool, args).data
     except StoreFailed:
         raise
     except InterlockError:

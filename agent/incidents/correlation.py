@@ -133,7 +133,7 @@ class AlertCorrelator:
         return [other for other in others if _rank_incident(other) < _rank_incident(incident)]
 
     def _examine_incidents(self, stale_incidents: Sequence[Incident]) -> bool:
-        """Find the causes that are still missing. Return whether time ran out before the last one."""
+        """Find the causes that are still missing. Return whether some need another turn."""
         pending_ids = [incident.id for incident in stale_incidents if _list_unexamined_alerts(incident)]
         if not pending_ids:
             return False
@@ -169,8 +169,8 @@ class AlertCorrelator:
         return incidents
 
     def _examine_alerts(self, cluster: str, incidents: Sequence[Incident]) -> bool:
-        """Store the cause of each alert that has none yet. Return whether time ran out before the last one."""
-        # The incidents take turns, so that each has a cause even if time runs out.
+        """Store the cause of each alert that has none yet. Return whether some need another turn."""
+        # The incidents take turns, so that each has a cause after the first turn.
         queues = map(_list_unexamined_alerts, incidents)
         alerts = [*filter(None, chain.from_iterable(zip_longest(*queues)))]
         if not alerts:

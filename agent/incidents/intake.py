@@ -408,8 +408,8 @@ class _Batch:
         if is_urgent or severity != old_row.severity:
             due_times[INCIDENT_JOB_KIND] = compute_triage_due_time(severity, self._now)
         if any(rule.care == "triage" for rule in incident_update.rules):
-            if old_row.message is None or old_row.state == "resolved":
-                due_times[POST_JOB_KIND] = self._now
+            needs_post_now = old_row.message is None or old_row.state == "resolved"
+            due_times[POST_JOB_KIND] = self._now if needs_post_now else self._now + THREAD_UPDATE_DELAY
             if self._settings.group_by_cause and not is_urgent:
                 due_times[SPLIT_JOB_KIND] = self._now
         return due_times

@@ -130,6 +130,14 @@ def _run_checks_and_comparison(diagnosis_context: DiagnosisContext, context: Con
 
 def load_diagnosis_context(args: DiagnoseArgs, context: Context) -> DiagnosisContext:
     """Load the diagnosis context for the arguments, including monitors, logs and metrics."""
+    diagnosis_context = load_present_state(args, context)
+    load_log_histories(diagnosis_context)
+    diagnosis_context.measures = read_high_workload_metrics(diagnosis_context, context, args.cluster)
+    return diagnosis_context
+
+
+def load_present_state(args: DiagnoseArgs, context: Context) -> DiagnosisContext:
+    """Load the objects, the monitors and the newest log lines."""
     limits: list[str] = []
     diagnosis_context = DiagnosisContext(
         _open_cluster_reader(args.cluster, context, limits),
@@ -154,8 +162,6 @@ def load_diagnosis_context(args: DiagnoseArgs, context: Context) -> DiagnosisCon
     if diagnosis_context.cluster and not (args.alert or diagnosis_context.pods or diagnosis_context.lines):
         require_namespace(diagnosis_context.cluster, args.namespace)
     diagnosis_context.read_skipped_history({line.namespace for line in diagnosis_context.lines if line.warns})
-    load_log_histories(diagnosis_context)
-    diagnosis_context.measures = read_high_workload_metrics(diagnosis_context, context, args.cluster)
     return diagnosis_context
 
 

@@ -1,12 +1,14 @@
 """Alerts of one cause become one incident, one thread and one triage; those of another cause stay apart."""
 
 import random
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import pytest
 
 from interlock.agent.alerts.alert import extract_alerts
+from interlock.agent.incidents.causes import find_alert_cause
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.runtime import open_runtime
 from interlock.core.messaging.inbox import Inbox, NewDelivery
@@ -15,6 +17,8 @@ from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.messaging.unread_messages import QUESTION_KIND
 from interlock.core.settings import Settings
 from interlock.surfaces.alerts.background import create_incident_worker
+from interlock.tools.diagnose.causes_only import DiagnoseCauses
+from interlock.tools.diagnose.problem import parse_problems
 from tests.agent.incidents.conftest import alert, webhook
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 from tests.support.database.migrated import migrated
@@ -105,6 +109,60 @@ def test_one_cause_is_one_incident_whatever_the_rules_and_their_order(replay, tm
         assert {client.get(ANA, incident_id).id for incident_id in ids} <= {
             incident.id for incident in client.list(ANA)
         }
+
+
+@pytest.mark.matrix(keep=1)
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_a_slow_replica_makes_the_same_incidents(replay, tmp_path, indexed, chat, seed, monkeypatch):
+    alerts = [build_alert(f"Errors{namespace}", namespace, "api") for namespace in CLIENT_NAMESPACES]
+    alerts.append(build_alert("NotReady", "core", "ledger"))
+    random.Random(seed).shuffle(alerts)
+    lost_seconds = [0]
+    read_seconds = time.monotonic
+
+    def slow_down_grouping(record):
+        if record.kind == "tool.outcome" and not record.body["conversation"]:
+            lost_seconds[0] += 60
+
+    monkeypatch.setattr(time, "monotonic", lambda: read_seconds() + lost_seconds[0])
+    with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+        client._runtime.audit.observe(slow_down_grouping)
+        for sent_alert in alerts:
+            deliver(sent_alert)
+        assert lost_seconds[0]
+        assert list_alerted_namespaces(client) == [sorted(["core", *CLIENT_NAMESPACES])]
+
+
+@pytest.mark.parametrize(
+    ("namespace", "workload", "stops_early"),
+    [("core", "ledger", True), ("catalog", "search", True), ("web", "api", True), ("risk", "api", False)],
+)
+def test_grouping_stops_at_object_states_and_finds_the_cause_of_a_whole_diagnosis(
+    replay, tmp_path, indexed, chat, namespace, workload, stops_early
+):
+    with open_incidents(replay, tmp_path, indexed, chat) as (client, _):
+        (member,) = client.get(ANA, receive_alert(client, build_alert("Errors", namespace, workload))).alerts
+        arguments = {"alert": {"name": "Errors", "labels": dict(member.labels)}}
+        runner = client._runtime.calls(ANA, "")
+        short_result = runner.call_given_tool(DiagnoseCauses(), arguments)
+        whole_result = runner.call_tool("diagnose", arguments)
+    cause = find_alert_cause(member, parse_problems(short_result.data))
+    assert cause.roots
+    assert cause == find_alert_cause(member, parse_problems(whole_result.data))
+    assert (short_result.kind != whole_result.kind) == stops_early
+
+
+def test_an_alert_that_joins_is_posted_before_its_cause_is_known(replay, tmp_path, indexed, chat):
+    with open_incidents(replay, tmp_path, indexed, chat) as (client, _):
+        worker = create_incident_worker(client._runtime, client, chat)
+        receive_alert(client, build_alert("KubePodNotReady", "core", "ledger"))
+        post_due_incidents(worker)
+        receive_alert(client, build_alert("KubePodNotReady", "catalog", "search"))
+        make_due(client)
+        post_due_incidents(worker)
+    ((first_text, second_text),) = chat.messages.values()
+    assert "2 alerts" in second_text
+    assert "2 alerts" not in first_text
 
 
 def test_workloads_that_miss_one_outside_host_are_one_incident_after_one_diagnosis(
