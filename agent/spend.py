@@ -9,7 +9,6 @@ from collections.abc import Callable
 from pydantic import Field
 
 from interlock.agent.settings import AgentSettings, Price
-from interlock.core.stall_clock import STALL_CLOCK, StallClock
 from interlock.core.strict_model import StrictModel
 
 RESERVED_TIME_SHARE, MAX_RESERVED_SECONDS = 0.2, 15.0
@@ -37,16 +36,8 @@ class Spend:
     `stop_reason` is set once a limit is reached. The class is thread-safe.
     """
 
-    def __init__(
-        self,
-        limits: AgentSettings,
-        *,
-        timer: Callable[[], float] = time.monotonic,
-        stall_clock: StallClock = STALL_CLOCK,
-    ) -> None:
+    def __init__(self, limits: AgentSettings, *, timer: Callable[[], float] = time.monotonic) -> None:
         self._limits = limits
-        self._stall_clock = stall_clock
-        self._earlier_stalled_seconds = stall_clock.stalled_seconds
         self._timer = timer
         self._started_at = timer()
         self._lock = threading.Lock()
@@ -79,16 +70,8 @@ class Spend:
         return self._limits
 
     def get_remaining_seconds(self) -> float:
-        """Return the number of seconds until the question's time limit.
-
-        The default limit leaves out the replica's wait for the processor. Otherwise a starved replica would do all
-        the reading, and then give no answer.
-        """
-        remaining_seconds = self._limits.max_seconds - self.get_elapsed_seconds()
-        if "max_seconds" in self._limits.model_fields_set:
-            return remaining_seconds
-        stalled_seconds = self._stall_clock.stalled_seconds - self._earlier_stalled_seconds
-        return remaining_seconds + min(stalled_seconds, self._limits.max_seconds)
+        """Return the number of seconds until the question's time limit."""
+        return self._limits.max_seconds - self.get_elapsed_seconds()
 
     def get_remaining_model_seconds(self) -> float:
         """Return the number of seconds that remain for language model calls."""

@@ -18,7 +18,6 @@ from interlock.core.cancellation import call_with_timeout
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, NoResponse, Reply, Transport
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError, Unreachable
-from interlock.core.precedence import WaitingPeriod, must_give_way
 from interlock.core.stall_clock import STALL_CLOCK
 
 
@@ -70,9 +69,6 @@ class ReadTimeLimits:
         self._interrupted_clusters: set[str] = set()
         self._responding_clusters: set[str] = set()
         self._failures: dict[str, NoResponse] = {}
-        self._waiting_period: WaitingPeriod | None = None
-        self._granted_seconds = 0.0
-        self._lock = threading.Lock()
         self.exceeded_reason = ""
         """Why a read was cut short by the question's deadline, or '' if none was."""
 
@@ -100,8 +96,6 @@ class ReadTimeLimits:
     ) -> Reply:
         """Send a GET request within the deadlines. Raises OutOfTime or NoResponse if it takes too long."""
         self.raise_if_not_responding(cluster)
-        if path.endswith("/log") and must_give_way():  # parsing logs is most of a question's CPU
-            self._give_way_once()
         budget = _CURRENT_WAIT_BUDGET.get() or _WaitBudget(math.inf)
         try:
             with budget.count_request() as cluster_deadline:
@@ -125,16 +119,6 @@ class ReadTimeLimits:
             raise
         self._responding_clusters.add(cluster)
         return reply
-
-    def _give_way_once(self) -> None:
-        """Let all reads of the question share one period of waiting, for which they get more time."""
-        with self._lock:
-            self._waiting_period = self._waiting_period or WaitingPeriod()
-        self._waiting_period.give_way()
-        with self._lock:
-            waited_seconds = self._waiting_period.waited_seconds
-            self._deadline += waited_seconds - self._granted_seconds
-            self._granted_seconds = waited_seconds
 
 
 _CURRENT_LIMITS: ContextVar[ReadTimeLimits | None] = ContextVar("read_time_limits", default=None)

@@ -28,6 +28,8 @@ from interlock.tools.tool import Context
 
 SUBJECT_TAIL_LINES, DEPENDENCY_TAIL_LINES = 1_500, 600
 _MAX_WORKLOAD_LINES, _MAX_STORE_LINES = 6_000, 1_000
+_MAX_FETCHED_LINES = 2 * _MAX_WORKLOAD_LINES
+"""More than is kept, because some logs of a workload are quiet."""
 _EXCERPT_POSITIONS = (0.0, 0.4, 0.7, 0.85, 0.95)
 """Where the excerpts start, as fractions of the unread time. Recent times are likelier to hold the onset."""
 _START_UP_SECONDS = 20
@@ -138,7 +140,12 @@ class LogReader:
 
     def _read_pod_lines(self, query: LogQuery, tail_lines: int) -> tuple[list[LogLine], datetime | None]:
         """Return the pods' lines, and the time from which they are complete if that is not the first line."""
-        store = PodLogStore(self.cluster, self.context.clock.now(), tail_lines=tail_lines)
+        store = PodLogStore(
+            self.cluster,
+            self.context.clock.now(),
+            tail_lines=tail_lines,
+            max_total_tail_lines=_MAX_FETCHED_LINES,
+        )
         try:
             self.context.require_permission(
                 AuthzRequest("pod_logs", self.cluster.name, namespace=query.namespace)

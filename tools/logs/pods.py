@@ -20,7 +20,6 @@ from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.history.retained_logs import RetainedLog
-from interlock.core.precedence import take_processor_turn
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.wording import format_name_list
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
@@ -93,6 +92,8 @@ class PodLogStore:
     now: datetime
     log_source: str = "the pods' own logs"
     tail_lines: int = _TAIL_LINES
+    max_total_tail_lines: int | None = None
+    """The tails of all logs together. Each log gets an equal share."""
     max_older_bytes: int = 0
     """How much a search may read, of all logs together, between the start of its window and their tails."""
     redaction: ReadRedaction | None = None
@@ -236,7 +237,7 @@ class PodLogStore:
         window = self.now - query.start if query.start else None
         since_seconds = int(window.total_seconds()) + 1 if window and window <= _SHORT_WINDOW else None
         try:
-            raw_log, tail_lines = self._fetch_newest_lines(run, since_seconds)
+            raw_log, tail_lines = self._fetch_newest_lines(run, since_seconds, run_count)
         except InterlockError as error:
             if _is_log_absent(run, error):
                 self._missing_logs.append(run.path)
@@ -276,13 +277,17 @@ class PodLogStore:
             del self._cut_runs[run.path]
         return older_lines.text
 
-    def _fetch_newest_lines(self, run: _ContainerRun, since_seconds: int | None) -> tuple[str, int]:
+    def _fetch_newest_lines(
+        self, run: _ContainerRun, since_seconds: int | None, run_count: int
+    ) -> tuple[str, int]:
         """Return the end of a log and the number of lines that was requested.
 
         The server applies the byte limit by dropping the newest lines, so a log that reaches it is requested
         again with fewer lines.
         """
         tail_lines = self.tail_lines
+        if self.max_total_tail_lines:
+            tail_lines = min(tail_lines, self.max_total_tail_lines // run_count)
         while True:
             raw_log = self.cluster.logs(
                 run.pod.namespace, run.pod.name, run.container,
@@ -310,7 +315,6 @@ def _build_tags(namespace: str, node: str, workload: str) -> tuple[str, ...]:
     return (f"namespace:{namespace}", *([f"node:{node}"] if node else []), f"workload:{workload}")
 
 
-@take_processor_turn()
 def _parse_container_log(
     raw_log: str, service: str, pod: str, path: str, tags: tuple[str, ...]
 ) -> list[LogLine]:

@@ -11,7 +11,6 @@ from datetime import datetime
 from functools import lru_cache
 from statistics import median
 
-from interlock.core.precedence import take_processor_turn
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.inputs.log_history import TIME_BUCKET_COUNT, LogHistory, MessageGroup
 
@@ -69,7 +68,6 @@ def extract_number_series(message_group: MessageGroup) -> list[Series]:
     return list(attributes["number_series"])
 
 
-@take_processor_turn()
 def _build_number_series(message_group: MessageGroup) -> list[Series]:
     points_by_key: dict[tuple[str, float], list[tuple[datetime, float]]] = defaultdict(list)
     lines = message_group.lines[-_MAX_LINES:]

@@ -15,7 +15,6 @@ from functools import cached_property
 from operator import attrgetter
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.precedence import take_processor_turn
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.logs.message import extract_log_message
@@ -166,7 +165,6 @@ def build_log_histories(lines: Iterable[WorkloadLogLine], now: datetime) -> dict
     }
 
 
-@take_processor_turn()
 def _build_workload_log_history(
     workload: ObjectRef, lines: list[WorkloadLogLine], now: datetime
 ) -> LogHistory | None:
