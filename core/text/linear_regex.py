@@ -11,7 +11,7 @@ nor back-references. Its word boundary and its word, digit and space classes cov
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from functools import cached_property, lru_cache
+from functools import cache, cached_property, lru_cache
 from typing import Any, Protocol
 
 from interlock.core.errors import BadInput
@@ -217,11 +217,12 @@ class LineBlocks:
 
     def iter_matching_lines(self, pattern: Pattern) -> Iterator[tuple[int, Match]]:
         """Yield the index and the match of each line that matches `pattern`, in order."""
+        search_line = cache(pattern.search)  # Logs repeat their lines.
         for start, block in self._blocks:
             if isinstance(pattern, LinearRegex) and not pattern.may_match_any_line(block):
                 continue
             for line_index, line in enumerate(self._lines[start : start + _LINES_PER_BLOCK], start):
-                if match := pattern.search(line):
+                if match := search_line(line):
                     yield line_index, match
 
 

@@ -15,6 +15,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cache
 from itertools import takewhile
 
 from interlock.core.clusters.objects import ObjectRef
@@ -75,14 +76,24 @@ def find_endpoints_returning_5xx(context: DiagnosisContext) -> Iterator[Finding]
 def _group_recent_responses_by_endpoint(
     context: DiagnosisContext,
 ) -> dict[tuple[ObjectRef, str], list[tuple[WorkloadLogLine, str]]]:
+    """Leave out the workloads without a failed request."""
+    requests = list(_iter_recent_requests(context))
+    failing_workloads = {workload for workload, _, request in requests if request.status.startswith("5")}
     responses_by_endpoint: dict[tuple[ObjectRef, str], list[tuple[WorkloadLogLine, str]]] = defaultdict(list)
-    for workload, line, _ in context.search_application_logs(HTTP_METHOD_PATTERN):
-        request = parse_access_log_line(line.text) if is_recent(context, line.at) else None
-        if request and not _is_failed_warm_up_probe(context, line, request):
-            responses_by_endpoint[(workload, _format_endpoint_key(context, line, request))].append(
-                (line, request.status)
-            )
+    for workload, line, request in requests:
+        if workload not in failing_workloads:
+            continue
+        endpoint = _format_endpoint_key(context, line, request)
+        responses_by_endpoint[workload, endpoint].append((line, request.status))
     return responses_by_endpoint
+
+
+def _iter_recent_requests(context: DiagnosisContext) -> Iterator[tuple[ObjectRef, WorkloadLogLine, Request]]:
+    parse_line = cache(parse_access_log_line)
+    for workload, line, _ in context.search_application_logs(HTTP_METHOD_PATTERN):
+        request = parse_line(line.text) if is_recent(context, line.at) else None
+        if request and not _is_failed_warm_up_probe(context, line, request):
+            yield workload, line, request
 
 
 def _is_failed_warm_up_probe(context: DiagnosisContext, line: WorkloadLogLine, request: Request) -> bool:
@@ -162,7 +173,7 @@ def _mask_ids_in_path(path: str) -> str:
 
 def describe_passed_server_error_check(context: DiagnosisContext) -> str:
     """Return the all-clear message with the number of requests that were read, or '' if there are none."""
-    request_count = sum(len(responses) for responses in _group_recent_responses_by_endpoint(context).values())
+    request_count = sum(1 for _ in _iter_recent_requests(context))
     return (
         f"no request answered with 5xx most of the time{format_target_names_suffix(context)}: {request_count} requests were read"
         if request_count

@@ -41,8 +41,8 @@ def find_workloads_with_unshared_sessions(context: DiagnosisContext) -> Iterator
         local_store_settings = (
             candidate
             for candidate in iter_workload_settings(context, ref)
-            if _SESSION_STORE_KEY_PATTERN.search(candidate.key)
-            and candidate.text.strip().lower() in _POD_LOCAL_STORES
+            if candidate.text.strip().lower() in _POD_LOCAL_STORES
+            and _SESSION_STORE_KEY_PATTERN.search(candidate.key)
         )
         setting = next(local_store_settings, None)
         if setting and not _has_session_affinity(context, ref):

@@ -172,7 +172,7 @@ def is_pod_superseded(context: DiagnosisContext, pod: Pod) -> bool:
     if _is_pod_surplus(context, pod):
         return True
     is_terminating = pod.deletion_time is not None or any(
-        _TERMINATING_PATTERN.search(container.message) for container in pod.containers
+        _TERMINATING_PATTERN.search(container.message) for container in pod.containers if container.message
     )
     if not pod.template_hash or not (is_terminating or _read_owner_replica_count(context, pod) == 0):
         return False
