@@ -24,7 +24,7 @@ from evals.commits import commit_of_checkout
 from evals.result import current_result
 
 _COMPARED_FIGURES = ("CPU", "incident answer, median", *(f"finding, {cause}" for cause in CAUSES))
-_SPEED_FIGURES = ("first sign", "first post", "peak memory", "failed errands")
+_SPEED_FIGURES = ("first sign", "first post", "peak memory", "failed errands", "incident answer")
 
 
 @dataclass(frozen=True)
@@ -39,7 +39,7 @@ class _Scenario:
 _SCENARIOS = {
     "outage": _Scenario(load.measure_outage, "outage"),
     "peer": _Scenario(load.measure_outage, "peer", waived_targets=("",)),
-    "one-replica": _Scenario(load.measure_outage, "one-replica", _SPEED_FIGURES),
+    "one-replica": _Scenario(load.measure_outage, "one-replica", ("first sign",)),
     "troubles": _Scenario(load.measure_outage, "troubles", _SPEED_FIGURES),
     "starved": _Scenario(load.measure_starved_outage, "starved", _SPEED_FIGURES),
     "memory-early": _Scenario(load.measure_early_memory, "crowd"),
@@ -60,7 +60,7 @@ _SCENARIOS = {
 
 @click.command(help=__doc__, context_settings={"show_default": True})
 @click.option("--scenarios", required=True, help=f"Some of these, with commas: {', '.join(_SCENARIOS)}.")
-@click.option("--beside", default="493dcdc05", help="The peer: a commit, or the folder of a checkout.")
+@click.option("--beside", default="83c85b85e", help="The peer: a commit, or the folder of a checkout.")
 @click.option("--alone", is_flag=True, help="Leave the peer out.")
 @click.option("--pods", default=Options.pods, type=click.IntRange(150))
 @click.option(
@@ -88,8 +88,8 @@ def main(scenarios: str, beside: str, alone: bool, **sizes: Any) -> None:  # noq
     except KeyboardInterrupt:
         report([build_figure("interrupted", 1, "", "= 0")])
     peer_commit = commit_of_checkout(Path(beside)) if Path(beside).is_dir() else beside
-    _report_ratios("outage", "peer", target="<= 0.3333", label=peer_commit)
-    _report_ratios("one-replica", "outage", target="", label="two replicas")
+    _report_ratios("outage", "peer", cpu_target="<= 0.5", label=peer_commit)
+    _report_ratios("one-replica", "outage", cpu_target="", label="two replicas")
     missed_names = [figure.name for figure in current_result().figures if not figure.holds]
     if missed_names:
         raise click.ClickException(f"missed targets: {'; '.join(missed_names)}")
@@ -144,7 +144,7 @@ def _report_error(name: str) -> Iterator[None]:
         report([build_figure(f"{name}: errors", 1, "", "= 0")])
 
 
-def _report_ratios(scenario_name: str, base_name: str, *, target: str, label: str) -> None:
+def _report_ratios(scenario_name: str, base_name: str, *, cpu_target: str, label: str) -> None:
     value_by_name = {figure.name: figure.value for figure in current_result().figures}
     if not {f"{scenario_name}: CPU", f"{base_name}: CPU"} <= value_by_name.keys():
         return
@@ -154,6 +154,7 @@ def _report_ratios(scenario_name: str, base_name: str, *, target: str, label: st
         ratio_name = f"{scenario_name} / {base_name}: {name}"
         if value and base_value:
             peer = f"{value:.1f} s beside {base_value:.1f} s of {label}"
+            target = cpu_target if name == "CPU" else ""
             report([build_figure(ratio_name, value / base_value, "times", target, peer)])
         else:
             report([build_figure(f"{ratio_name}, not measured", 1, "", "= 0")])

@@ -18,9 +18,12 @@ from evals.bench.outage.processes import limit_cpu
 from evals.bench.outage.rig import Rig
 from evals.bench.outage.scripts import ANSWER_MARK, LONG, TROUBLES, build_incident_script, list_mixed_scripts
 from evals.bench.report import Figure
+from interlock.core.clusters.history_records import HEARTBEAT_INTERVAL
 
 _STARVED_CORES = 0.2
 _STEADY_QUESTIONS = 8
+_HISTORY_QUERY = """SELECT (SELECT count(*) FROM history_record),
+    (SELECT extract(epoch FROM now() - max(ended_at::timestamptz)) FROM history_period)"""
 _THROTTLED_PEOPLE = 12
 _THROTTLED_TOKENS_PER_MINUTE = 100_000
 _THROTTLED_SECONDS = 240
@@ -47,6 +50,8 @@ def measure_outage(rig: Rig) -> Iterator[Figure]:
     yield from monitor.iter_figures()
     yield from judge_answers(questions, rig.model)
     yield from _time_questions(questions)
+    yield from _compare_with_model_time(rig, questions)
+    yield from _check_history(rig)
     yield from errands.iter_figures()
     yield from storm.iter_figures()
     yield build_figure("cluster reads", len(rig.take_cluster_reads()))
@@ -143,3 +148,25 @@ def _time_questions(questions: Sequence[SlackQuestion]) -> Iterator[Figure]:
     yield build_figure(
         "answer, longest", max(question.measure_wait(ANSWER_MARK) for question in questions), "s"
     )
+
+
+def _compare_with_model_time(rig: Rig, questions: Sequence[SlackQuestion]) -> Iterator[Figure]:
+    """The model's time is that of its replies to one question, the check included."""
+    incidents = [question for question in questions if question.script.kind == "incident"]
+    model_seconds = statistics.median(
+        sum(call.seconds for call in rig.model.list_paid_calls(question.tag)) for question in incidents
+    )
+    if model_seconds:
+        answer_seconds = statistics.median(question.measure_wait(ANSWER_MARK) for question in incidents)
+        target = "<= 2" if len(rig.replicas) == 1 else "<= 1.5"
+        peer = f"{answer_seconds:.1f} s beside {model_seconds:.1f} s of the model"
+        yield build_figure("incident answer / model", answer_seconds / model_seconds, "times", target, peer)
+
+
+def _check_history(rig: Rig) -> Iterator[Figure]:
+    """A recorder that is off or stuck would flatter the other figures."""
+    ((record_count, age_seconds),) = rig.query_database(_HISTORY_QUERY)
+    yield build_figure("history records", record_count, "", ">= 1")
+    if age_seconds is not None:
+        target = f"<= {3 * HEARTBEAT_INTERVAL.total_seconds():g}"
+        yield build_figure("age of the history's last heartbeat", float(age_seconds), "s", target)

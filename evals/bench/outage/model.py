@@ -30,7 +30,10 @@ _RATE_ERROR = {"error": {"code": "rate_limit_exceeded", "type": "tokens", "messa
 
 @dataclass
 class ModelCall:
-    """One request. `tag` names its question, and is 0 for an alert. `has_cause` is set right after a diagnosis."""
+    """One request. `tag` names its question, and is 0 for an alert. `has_cause` is set right after a diagnosis.
+
+    `seconds` is the time that the reply is meant to take, without any delay of this machine.
+    """
 
     at: float
     tag: int
@@ -39,6 +42,7 @@ class ModelCall:
     step: str = ""
     has_cause: bool | None = None
     is_refused: bool = False
+    seconds: float = 0
 
 
 class PacedModel(ThreadingHTTPServer):
@@ -119,17 +123,19 @@ class _Handler(BaseHTTPRequestHandler):
             self.wfile.write(json.dumps(_RATE_ERROR).encode())
             return
         self.server.before_reply(call)
-        time.sleep(max(_FIRST_TOKEN_SECONDS * self.server.pace, script.min_call_seconds))
-        self._send_reply(request, reply, call.tokens)
+        call.seconds = max(_FIRST_TOKEN_SECONDS * self.server.pace, script.min_call_seconds)
+        time.sleep(call.seconds)
+        self._send_reply(request, reply, call)
 
-    def _send_reply(self, request: dict[str, Any], reply: Reply, input_tokens: int) -> None:
+    def _send_reply(self, request: dict[str, Any], reply: Reply, call: ModelCall) -> None:
         tokens = _TOOL_CALL_TOKENS if reply.calls else len(reply.text) // _BYTES_PER_TOKEN + 1
         usage = {
-            "prompt_tokens": input_tokens,
+            "prompt_tokens": call.tokens,
             "completion_tokens": tokens,
-            "total_tokens": input_tokens + tokens,
+            "total_tokens": call.tokens + tokens,
         }
         writing_seconds = self.server.pace * tokens / _TOKENS_PER_SECOND
+        call.seconds += writing_seconds
         number = next(self.server.reply_numbers)
         if not request.get("stream"):
             time.sleep(writing_seconds)
