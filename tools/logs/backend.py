@@ -72,6 +72,10 @@ class LogQuery:
     """Whether a remote store returns lines with all their fields, and without testing their level."""
     max_scanned: int | None = None
     """A lower limit on the lines to read than the store's own."""
+    accepts_lower_bound: bool = False
+    """Whether a store of files may report only that more lines match than the limit, as a remote store does."""
+    take_plain_lines: Callable[[Sequence[LogLine]], None] | None = field(default=None, compare=False)
+    """In place of `take_line`, this may get many lines that hide only e-mail addresses. It must hide those itself."""
 
     @property
     def criteria(self) -> LogQuery:
@@ -138,6 +142,28 @@ class LogLine:
         return self.message if first_reason in self.message else f"{self.message}: {first_reason}"
 
 
+@dataclass(slots=True, eq=False)
+class UnparsedLine:
+    """A store's record, which is parsed only if it can match or is the neighbour of a line that can."""
+
+    record_json: bytes
+    """Has every text that the parsed line can have."""
+    parse_record: Callable[[], LogLine]
+    text: str = ""
+    """The record's `text`, if that is known without parsing."""
+    parsed_line: LogLine | None = None
+
+
+StoreLine = LogLine | UnparsedLine
+
+
+def parse_store_line(line: StoreLine) -> LogLine:
+    if isinstance(line, LogLine):
+        return line
+    line.parsed_line = line.parsed_line or line.parse_record()
+    return line.parsed_line
+
+
 class LineFilter(Protocol):
     """Decides on redacted lines which of them match."""
 
@@ -156,11 +182,20 @@ class LineFilter(Protocol):
     def hide_seen_secrets(self) -> None:
         """From now on, also hide the copies of the secrets that the call has found so far."""
 
+    def names_secret(self, text: str) -> bool:
+        """Return whether `learn_secrets` would find one, without noting it."""
+
+    def hides_only_addresses(self, raw_lines: Sequence[LogLine]) -> bool:
+        """Return whether `select_lines` would change nothing but e-mail addresses, if it got no `secrets`."""
+
     def is_decided_by_plain_words(self, raw_line: LogLine) -> bool:
         """Return whether the message matches even without its long words of mixed characters."""
 
     def may_match(self, raw_line: LogLine) -> bool:
         """Return False if the line cannot match, without redacting it."""
+
+    def may_match_record(self, record_json: bytes) -> bool:
+        """Return False only if `may_match` would, without parsing the line."""
 
     def select_lines(
         self,

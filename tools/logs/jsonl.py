@@ -35,7 +35,7 @@ from interlock.tools.logs.access import TOOL, search_and_collect_namespaces
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.blocks import MAX_LINE_BYTES, LogBlocks, build_block_index, iter_candidate_lines
 from interlock.tools.logs.levels import is_level_at_least
-from interlock.tools.logs.line_queue import LineQueue
+from interlock.tools.logs.line_queue import BATCH_LINES, LineQueue
 from interlock.tools.logs.lines import parse_json_log_line, parse_log_line
 from interlock.tools.logs.match import MatchOutcome, MaySee, can_show_line, match_line_against_query
 from interlock.tools.logs.redacted_search import search_local_lines
@@ -214,6 +214,8 @@ class LineCollector:
     # A line without a time gets the time of the previous line, as the rows of a stack trace do.
     previous_time: datetime | None = None
     private_key_frame: PrivateKeyTracker = field(default_factory=PrivateKeyTracker)
+    newest_passed_time: datetime | None = None
+    """The time of the newest hit that was neither parsed nor counted."""
     _queue: LineQueue[_Candidate] | None = field(init=False)
     _skipped_secrets: SkippedSecrets | None = None
 
@@ -259,6 +261,45 @@ class LineCollector:
             self._list_trace_copies = list_copies
         else:
             self._collect_line_if_matching(line, timestamp, list_copies)
+
+    def try_pass_hits(self, line_numbers: Sequence[int], newest_time: datetime) -> bool:
+        """Note hits of the current block that are neither parsed nor counted; see `older_hits`."""
+        if not (self._skipped_secrets and self._queue) or self._queue.has_rows():
+            return False
+        self.newest_passed_time = max(newest_time, self.newest_passed_time or newest_time)
+        self._skipped_secrets.pass_hits(line_numbers)
+        self._queue.pass_lines(len(line_numbers))
+        if self._queue.is_due:
+            self.settle_queued_lines()
+        return True
+
+    def count_missing_lines(self) -> int:
+        return self._queue.count_missing_lines() if self._queue else BATCH_LINES
+
+    def try_take_plain_lines(self, lines: Sequence[LogLine]) -> bool:
+        """Hand the next batch of lines to `take_plain_lines`, if all are wanted and hide only addresses."""
+        if not (self.query.take_plain_lines and self._queue and self._are_all_wanted(lines)):
+            return False
+        spellings = set()
+        if self._skipped_secrets:
+            spellings = self._skipped_secrets.learn_around_lines([lines[0].line_no, lines[-1].line_no])
+        if not self._queue.try_pass_batch(lines, spellings):
+            return False
+        self.scanned += len(lines)
+        self.total += len(lines)
+        self.previous_time = lines[-1].at
+        self.query.take_plain_lines(lines)
+        return True
+
+    def _are_all_wanted(self, lines: Sequence[LogLine]) -> bool:
+        times = [line.at for line in lines if line.at]
+        if len(times) < len(lines) or not all(map(self._is_in_time_window, (min(times), max(times)))):
+            return False
+        lines_by_origin = {(line.service, line.host, line.tags): line for line in lines}
+        return all(
+            match_line_against_query(line, self.query) == "yes" and can_show_line(line, self.may_see)
+            for line in lines_by_origin.values()
+        )
 
     def note_first_time(self, timestamp: datetime | None) -> None:
         """Note where the read of a file starts. A later line must not decide this, because a prefilter chose it."""

@@ -14,20 +14,22 @@ from dataclasses import replace
 from itertools import chain
 
 from interlock.core.redaction.control import strip_control_characters
+from interlock.core.redaction.engine import compile_re2_pattern
 from interlock.core.redaction.guards import is_random_looking
 from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
 from interlock.tools.logs.backend import LogLine, LogQuery
-from interlock.tools.logs.line_redaction import redact_line_runs, replace_line_text
+from interlock.tools.logs.line_redaction import list_label_texts, redact_line_runs, replace_line_text
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import match_line_against_query
-from interlock.tools.logs.neighbours import KEY_LINE_PATTERN, NARROW_GAP, iter_index_runs
+from interlock.tools.logs.neighbours import KEY_LINE_PATTERN, NARROW_GAP, can_be_row, iter_index_runs
 from interlock.tools.logs.prefilters import build_run_prefilter, build_word_prefilter
 from interlock.tools.read_redaction import ReadRedaction
 
 KEY_LINE_WIDTHS = (64, 70)
 """The widths of PEM and of OpenSSH."""
 _MIXED_WORD_PATTERN = re.compile(r"(?<!\S)(?![A-Z]?[a-z]++[:,.]?(?!\S))\S{8,}+")
+_RESPELLED_RECORD_REGEX = r"\\[ubfr]|<(?:email|iban)"
 LineCondition = Callable[[LogLine], bool]
 
 
@@ -71,9 +73,23 @@ class RedactedLineFilter:
         # A piece of JSON can name the message's own key, which a parsed line no longer has.
         is_prefiltered = self.prefilter_regex and '"' not in query.text
         self._prefilter = compile_linear(text_regex, ignore_case=True) if is_prefiltered else None
+        line_break_regex = r"|\\n" if query.regex else ""
+        self._record_regex = f"{text_regex}|{_RESPELLED_RECORD_REGEX}{line_break_regex}"
 
     def hide_seen_secrets(self) -> None:
         self._redactor = self._redactor.copy_with_seen_secrets()
+
+    def names_secret(self, text: str) -> bool:
+        return bool(self._redactor.copy_for_call().learn_secrets(text))
+
+    def hides_only_addresses(self, raw_lines: Sequence[LogLine]) -> bool:
+        distinct_lines = {(line.message, line.level, not line.fields): line for line in raw_lines}
+        if any(map(can_be_row, distinct_lines.values())):
+            return False
+        if not self.has_criteria:
+            return True
+        texts = [*(line.text for line in raw_lines), *list_label_texts(raw_lines)]
+        return self._redactor.copy_with_pii(["iban"]).clean_texts(texts) == texts
 
     def is_decided_by_plain_words(self, raw_line: LogLine) -> bool:
         if self._label_queries or self._conditions:
@@ -94,6 +110,15 @@ class RedactedLineFilter:
             return True
         visible_text = strip_control_characters(raw_line.text).text
         return self._prefilter.search(visible_text.casefold()) is not None
+
+    def may_match_record(self, record_json: bytes) -> bool:
+        if self._prefilter is None or self.learns_without_hit:
+            return True
+        if not record_json.isascii():
+            visible_text = strip_control_characters(record_json.decode(errors="replace")).text
+            record_json = visible_text.casefold().encode()
+        pattern = compile_re2_pattern(self._record_regex, ignore_case=True, utf8=True)
+        return pattern.search(record_json) is not None
 
     def select_lines(
         self,

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from itertools import islice
+from itertools import chain, islice
 
 from pydantic import JsonValue
 
@@ -29,11 +29,10 @@ def redact_line_runs(runs: Sequence[Sequence[LogLine]], redactor: Redactor) -> l
     texts += [
         _join_messages(raw_run) for raw_run, run in zip(raw_runs, runs, strict=True) if run is not raw_run
     ]
-    origins = {(line.service, line.host, line.tags) for run in runs for line in run}
-    labels = sorted({label for service, host, tags in origins for label in (service, host, *tags)})
-    # With a space after the colon, the redactor reads a tag as a name and its value.
-    spaced_labels = [_TAG_NAME_PATTERN.sub(r"\g<0> ", label) for label in labels]
-    redacted_texts = redactor.clean_texts([*texts, *labels, *spaced_labels])
+    label_texts = list_label_texts(chain.from_iterable(runs))
+    labels = label_texts[: len(label_texts) // 2]
+    spaced_labels = label_texts[len(labels) :]
+    redacted_texts = redactor.clean_texts([*texts, *label_texts])
     label_results = iter(redacted_texts[len(texts) :])
     redacted_labels = {
         label: result for label, result in zip(labels, label_results, strict=False) if result != label
@@ -48,6 +47,13 @@ def redact_line_runs(runs: Sequence[Sequence[LogLine]], redactor: Redactor) -> l
     if not redacted_labels:
         return redacted_runs
     return [[_replace_labels(line, redacted_labels) for line in run] for run in redacted_runs]
+
+
+def list_label_texts(lines: Iterable[LogLine]) -> list[str]:
+    """List the labels, and then each with a space after its colon, which the redactor reads as a name and its value."""
+    origins = {(line.service, line.host, line.tags) for line in lines}
+    labels = sorted({label for service, host, tags in origins for label in (service, host, *tags)})
+    return [*labels, *(_TAG_NAME_PATTERN.sub(r"\g<0> ", label) for label in labels)]
 
 
 def replace_line_text(line: LogLine, new_text: str) -> LogLine:

@@ -140,6 +140,11 @@ def parse_log_line(text: str, time_defaults: TimeDefaults = UTC_DEFAULTS, depth:
     return ParsedLine(text, remainder, timestamp, level, has_explicit_level)
 
 
+def may_have_envelope(text: str) -> bool:
+    """Return False only if parsing keeps a printable text as the line's `text`."""
+    return "{" in text or " std" in text[:45]
+
+
 def parse_json_log_line(line: str, path: str, line_number: int) -> LogLine | None:
     """Parse one JSON Lines record. Return None if the line is not a JSON object with a message."""
     record = parse_json_object(line)
@@ -225,9 +230,9 @@ def _parse_structured_record(
     fields = unflattened_fields | flatten_record(record)
     parsed_line = ParsedLine(text, text, tags=_parse_tags(fields.pop("tags")) if "tags" in fields else ())
     known_keys, has_shipper_keys = (
-        _classify_record_keys(tuple(fields))
+        classify_record_keys(tuple(fields))
         if len(text) < _MAX_CACHED_LINE_LENGTH
-        else _classify_record_keys.__wrapped__(tuple(fields))
+        else classify_record_keys.__wrapped__(tuple(fields))
     )
     key_by_concept = _extract_standard_fields(known_keys, fields, parsed_line, time_defaults)
     is_envelope = has_shipper_keys or (key_by_concept.get("message") == "log" and "stream" in fields)
@@ -263,7 +268,7 @@ def _parse_structured_record(
 
 
 @lru_cache(maxsize=256)
-def _classify_record_keys(keys: tuple[str, ...]) -> tuple[_KnownKeys, bool]:
+def classify_record_keys(keys: tuple[str, ...]) -> tuple[_KnownKeys, bool]:
     """Return the known keys, most reliable first, and whether a shipper added keys of its own.
 
     The result is cached, because the lines of one program have few distinct key sets.

@@ -15,7 +15,7 @@ from datetime import UTC, datetime, timedelta
 from itertools import chain
 
 from interlock.core.evidence.gaps import report_partial_read
-from interlock.tools.logs.backend import LogLine
+from interlock.tools.logs.backend import LogLine, StoreLine, parse_store_line
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
@@ -27,7 +27,7 @@ class TimedPage:
     `is_full` is true if the store returned as many lines as requested.
     """
 
-    lines: Sequence[tuple[int, LogLine]]
+    lines: Sequence[tuple[int, StoreLine]]
     is_full: bool
 
 
@@ -39,7 +39,7 @@ limit.
 
 def iter_pages_backwards(
     read_page: ReadPage, start: datetime, end: datetime, page_sizes: tuple[int, int], notes: list[str]
-) -> Iterator[Sequence[LogLine]]:
+) -> Iterator[Sequence[StoreLine]]:
     """Yield every page of the window, newest first.
 
     `page_sizes` holds the initial and the maximum number of lines per page.
@@ -50,10 +50,12 @@ def iter_pages_backwards(
     while end_ns > start_ns:
         page = read_page(start_ns, end_ns, page_size)
         pending_duplicates = returned_counts.copy()
+        boundary_times = {timestamp_ns for timestamp_ns, _ in returned_counts}
         new_lines = [
             line
             for timestamp_ns, line in page.lines
-            if not pending_duplicates or not _consume_duplicate(pending_duplicates, (timestamp_ns, line))
+            if timestamp_ns not in boundary_times
+            or not _consume_duplicate(pending_duplicates, (timestamp_ns, parse_store_line(line)))
         ]
         yield new_lines
         if not page.is_full:
@@ -72,13 +74,17 @@ def iter_pages_backwards(
             end_ns, returned_counts = oldest_ns, Counter()
             continue
         boundary_counts = Counter(
-            (timestamp_ns, line) for timestamp_ns, line in page.lines if timestamp_ns == oldest_ns
+            (timestamp_ns, parse_store_line(line))
+            for timestamp_ns, line in page.lines
+            if timestamp_ns == oldest_ns
         )
         returned_counts = returned_counts | boundary_counts if end_ns == oldest_ns + 1 else boundary_counts
         end_ns = oldest_ns + 1
 
 
-def merge_page_streams(page_streams: Sequence[Iterator[Sequence[LogLine]]]) -> Iterator[Sequence[LogLine]]:
+def merge_page_streams(
+    page_streams: Sequence[Iterator[Sequence[StoreLine]]],
+) -> Iterator[Sequence[StoreLine]]:
     """Merge the pages of several queries into one stream, newest first.
 
     Among lines with the same time, those of the first query come first.
@@ -86,7 +92,9 @@ def merge_page_streams(page_streams: Sequence[Iterator[Sequence[LogLine]]]) -> I
     if len(page_streams) == 1:
         return page_streams[0]
     lines = heapq.merge(
-        *map(chain.from_iterable, page_streams), key=lambda line: line.at or _EPOCH, reverse=True
+        *map(chain.from_iterable, page_streams),
+        key=lambda line: parse_store_line(line).at or _EPOCH,
+        reverse=True,
     )
     return ([line] for line in lines)
 

@@ -13,13 +13,20 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from itertools import islice
 from typing import NamedTuple, Protocol, runtime_checkable
 
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.core.text.progress_bars import remove_progress_bars
-from interlock.tools.logs.backend import LogLine, LogPage, LogQuery, format_logfmt_pair
+from interlock.tools.logs.backend import (
+    LogLine,
+    LogPage,
+    LogQuery,
+    StoreLine,
+    UnparsedLine,
+    format_logfmt_pair,
+    parse_store_line,
+)
 from interlock.tools.logs.fields import (
     REASON_FIELDS,
     is_application_field,
@@ -198,7 +205,7 @@ def convert_record_to_log_line(source: str, record: StoreRecord) -> LogLine:
 
 def collect_newest_matches(
     source: str,
-    pages: Iterable[Sequence[LogLine]],
+    pages: Iterable[Sequence[StoreLine]],
     query: LogQuery,
     may_see: MaySee | None,
     max_scanned: int = MAX_SCANNED_LINES,
@@ -220,28 +227,31 @@ def collect_newest_matches(
     query = _remove_checks_of_raw_read(query)
     remaining_query = _remove_checks_of_raw_read(remaining_query)
 
-    def iter_lines_up_to_scan_limit() -> Iterator[LogLine]:
+    def iter_lines_up_to_scan_limit() -> Iterator[StoreLine]:
         nonlocal scanned_count, oldest_read
         for page in pages:
-            for line in islice(page, query.max_scanned and query.max_scanned - scanned_count):
+            page_lines = page[: query.max_scanned and query.max_scanned - scanned_count]
+            for line in page_lines:
                 scanned_count += 1
-                oldest_read = line.at or oldest_read
                 yield line
+            times = (parse_store_line(line).at for line in reversed(page_lines))
+            oldest_read = next(filter(None, times), oldest_read)
             if scanned_count >= max_scanned or scanned_count == query.max_scanned:
                 notes.append(_describe_scan_limit(source, scanned_count, oldest_read))
                 return
 
-    def iter_candidates() -> Iterator[tuple[LogLine, _Candidate | None]]:
-        scanned_lines = iter_lines_up_to_scan_limit()
-        for line in (
-            merge_stack_traces_newest_first(scanned_lines, query.level)
-            if query.merges_traces
-            else scanned_lines
-        ):
-            is_match = match_line_against_query(line, remaining_query) == "yes" and extra_filter(line)
-            yield line, _Candidate(scanned_count, can_show_line(line, may_see)) if is_match else None
+    def build_candidate(line: LogLine) -> _Candidate | None:
+        is_match = match_line_against_query(line, remaining_query) == "yes" and extra_filter(line)
+        return _Candidate(scanned_count, can_show_line(line, may_see)) if is_match else None
 
-    for line, candidate in _iter_filtered_lines(iter_candidates(), query):
+    scanned_lines = iter_lines_up_to_scan_limit()
+    if query.merges_traces:
+        scanned_lines = merge_stack_traces_newest_first(map(parse_store_line, scanned_lines), query.level)
+    candidates = (
+        (line, None if _can_stay_unparsed(line, query) else build_candidate(parse_store_line(line)))
+        for line in scanned_lines
+    )
+    for line, candidate in _iter_filtered_lines(candidates, query):
         if not candidate.can_show:
             withheld_count += 1
             continue
@@ -268,6 +278,12 @@ def collect_newest_matches(
     )
 
 
+def _can_stay_unparsed(line: StoreLine, query: LogQuery) -> bool:
+    if query.line_filter is None or not isinstance(line, UnparsedLine):
+        return False
+    return not query.line_filter.may_match_record(line.record_json)
+
+
 def _remove_checks_of_raw_read(query: LogQuery) -> LogQuery:
     return replace(query, level="", line_filter=None) if query.returns_raw_lines else query
 
@@ -292,17 +308,19 @@ def _describe_scan_limit(source: str, count: int, oldest_time: datetime | None) 
 
 
 def _iter_filtered_lines(
-    lines: Iterable[tuple[LogLine, _Candidate | None]], query: LogQuery
+    lines: Iterable[tuple[StoreLine, _Candidate | None]], query: LogQuery
 ) -> Iterator[tuple[LogLine, _Candidate]]:
     """Yield the candidates that pass the query's line filter. It reads ahead by the limit, or by one batch."""
     line_filter = query.line_filter
     if line_filter is None:
-        yield from ((line, candidate) for line, candidate in lines if candidate)
+        yield from ((parse_store_line(line), candidate) for line, candidate in lines if candidate)
         return
     gap = WIDE_GAP if query.hides_criteria else NARROW_GAP
     queue: LineQueue[_Candidate] = LineQueue(line_filter, is_newest_first=True, gap=gap)
     for position, (line, candidate) in enumerate(lines, 1):
-        queue.add_line(line, candidate if candidate and line_filter.may_match(line) else None)
+        queue.add_line(
+            line, candidate if candidate and line_filter.may_match(parse_store_line(line)) else None
+        )
         if position == query.limit or queue.is_due:
             yield from queue.take_matches()
     yield from queue.take_matches(is_end=True)

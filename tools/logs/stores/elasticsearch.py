@@ -13,6 +13,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from itertools import groupby
 from urllib.parse import quote
 
@@ -22,11 +23,12 @@ from interlock.core.errors import BadInput, InterlockError, NotFound
 from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
 from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import parse_time_or_none
-from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
+from interlock.tools.logs.backend import LogLine, LogPage, LogQuery, StoreLine, UnparsedLine
 from interlock.tools.logs.connection import create_log_store_client
 from interlock.tools.logs.elasticsearch_filters import (
     IndexFieldTypes,
@@ -379,7 +381,7 @@ class ElasticStore:
         extra_fields: Sequence[str],
         notes: list[str],
         totals: list[JsonView],
-    ) -> Iterator[Sequence[LogLine]]:
+    ) -> Iterator[Sequence[StoreLine]]:
         """Return pages of lines, newest first.
 
         Shippers name the time field differently, so each time field is queried separately.
@@ -406,7 +408,7 @@ class ElasticStore:
         extra_fields: Sequence[str],
         notes: list[str],
         totals: list[JsonView],
-    ) -> Iterator[Sequence[LogLine]]:
+    ) -> Iterator[Sequence[StoreLine]]:
         sort_order: dict[str, JsonValue] = {"order": "desc", "unmapped_type": "date"}
         if len(self._cached_mapping().types[time_field]) > 1:
             sort_order["numeric_type"] = "date_nanos"  # else `date` values, in milliseconds, sort last
@@ -440,7 +442,7 @@ class ElasticStore:
             notes += [report_partial_read("logs", note) for note in self._iter_partial_result_notes(response)]
             hits = response.get_children("hits", "hits")
             yield [
-                self._parse_search_hit(hit, time_field)
+                UnparsedLine(encode_compact_json(hit.raw), partial(self._parse_search_hit, hit, time_field))
                 for hit in _sort_hits_by_precise_time(hits, time_field)
             ]
             if len(hits) < page_size:

@@ -24,11 +24,13 @@ from interlock.core.formats.text_file import read_modification_time
 from interlock.core.formats.text_stream import wrap_as_utf8_stream
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
+from interlock.tools.logs.flat_records import FlatRecordParser, LineParser
 from interlock.tools.logs.formats import parse_log_file_line
 from interlock.tools.logs.jsonl import LineCollector, open_regular_file
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import MaySee
-from interlock.tools.logs.scan import MAX_TIME_DISORDER, FileScan, LineParser
+from interlock.tools.logs.older_hits import can_pass_hits, has_many_matches, has_newest_matches, remove_totals
+from interlock.tools.logs.scan import MAX_TIME_DISORDER, FileScan
 from interlock.tools.logs.settings import LogSourceSettings
 from interlock.tools.logs.store import Capabilities
 from interlock.tools.logs.times import TimeDefaults
@@ -58,6 +60,13 @@ class FileStore:
 
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest log lines that match the query."""
+        page, newest_passed_time = self._search_files(query, may_see)
+        if newest_passed_time and not has_newest_matches(page, query, newest_passed_time):
+            page, _ = self._search_files(replace(query, accepts_lower_bound=False), may_see)
+        return remove_totals(page) if can_pass_hits(query) and has_many_matches(page, query) else page
+
+    def _search_files(self, query: LogQuery, may_see: MaySee | None) -> tuple[LogPage, datetime | None]:
+        """Return the page, and the time of the newest hit that was passed over."""
         collector = LineCollector(replace(query, labels=(*self._labels, *query.labels)), may_see)
         # Whoever takes every line has a time limit of their own.
         deadline = math.inf if query.take_line else time.monotonic() + self._timeout_seconds
@@ -74,7 +83,8 @@ class FileStore:
             self._scan_log_file(path, collector, query.start, deadline)
         is_stale = query.start is not None and read_modification_time(files[0]) < query.start.timestamp()
         remarks = (f"no file of {self._name} was written to within the window",) if is_stale else ()
-        return replace(collector.build_page(), searched_stores=(self._name,), remarks=remarks)
+        page = replace(collector.build_page(), searched_stores=(self._name,), remarks=remarks)
+        return page, collector.newest_passed_time
 
     def check(self) -> str:
         """Return a status text with the number of matching files."""
@@ -180,7 +190,7 @@ class FileStore:
                 )
             return parsed_line.to_log_line(name, line_number, service, self._name)
 
-        return parse_file_line
+        return FlatRecordParser(parse_file_line, dating).parse_line
 
 
 def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> FileStore:

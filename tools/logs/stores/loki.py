@@ -20,10 +20,11 @@ from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
 from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView, quote_go_string
+from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
-from interlock.tools.logs.backend import LogPage, LogQuery
+from interlock.tools.logs.backend import LogLine, LogPage, LogQuery, UnparsedLine
 from interlock.tools.logs.connection import create_log_store_client
 from interlock.tools.logs.levels import build_level_prefilter_regex, list_level_words
 from interlock.tools.logs.logql import restrict_logql_query
@@ -371,24 +372,16 @@ class LokiStore:
 
     def _fetch_line_page(self, logql: str, notes: list[str], start: int, before: int, size: int) -> TimedPage:
         entries, size = self._fetch_log_entries(logql, notes, start, before, size)
-        configured_names = self._settings.names
         lines = [
-            (
-                at,
-                convert_record_to_log_line(
-                    self._name,
-                    replace(
-                        build_store_record(
-                            nanoseconds_to_datetime(at), text, labels, str(at), configured_names
-                        ),
-                        fields={},
-                    ),
-                ),
-            )
+            (at, UnparsedLine(encode_compact_json(text), partial(self._parse_entry, at, labels, text), text))
             for at, labels, text in entries
         ]
         lines.sort(key=lambda timed_line: timed_line[0], reverse=True)
         return TimedPage(lines, is_full=len(lines) >= size)
+
+    def _parse_entry(self, at: int, labels: Mapping[str, str], text: str) -> LogLine:
+        record = build_store_record(nanoseconds_to_datetime(at), text, labels, str(at), self._settings.names)
+        return convert_record_to_log_line(self._name, replace(record, fields={}))
 
     def _fetch_log_entries(
         self, logql: str, notes: list[str], start: int, before: int, size: int

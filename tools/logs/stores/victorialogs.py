@@ -6,21 +6,21 @@ every search.
 
 from __future__ import annotations
 
-import json
 import re
 import time
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
-from functools import partial
+from functools import lru_cache, partial
 
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView, quote_go_string
+from interlock.core.formats.large_json import parse_large_json
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_user_pattern
-from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
+from interlock.tools.logs.backend import LogLine, LogPage, LogQuery, UnparsedLine
 from interlock.tools.logs.connection import create_log_store_client
 from interlock.tools.logs.fields import REASON_FIELDS, flatten_record_to_strings, is_application_field
 from interlock.tools.logs.levels import (
@@ -241,7 +241,7 @@ class VictoriaStore:
         """
         if before - start <= _MAX_UNSLICED_NANOSECONDS:
             return self._fetch_line_page(logsql_filter, start, before, size)
-        lines: list[tuple[int, LogLine]] = []
+        lines: list[tuple[int, UnparsedLine]] = []
         width = _FIRST_SLICE_NANOSECONDS
         deadline = time.monotonic() + _MAX_TIMEOUTS_PER_PAGE * self._settings.seconds
         while before > start and len(lines) < size:
@@ -274,12 +274,12 @@ class VictoriaStore:
             lines = max(lines, sorted_lines, key=len)
         return TimedPage(lines, is_full=len(lines) >= size)
 
-    def _fetch_sorted_lines(self, windowed_query: str, size: int) -> list[tuple[int, LogLine]]:
+    def _fetch_sorted_lines(self, windowed_query: str, size: int) -> list[tuple[int, UnparsedLine]]:
         return self._fetch_timed_lines(
             {"query": f"{windowed_query} | sort by (_time, _stream_id) desc limit {size}"}
         )
 
-    def _fetch_timed_lines(self, params: dict[str, str]) -> list[tuple[int, LogLine]]:
+    def _fetch_timed_lines(self, params: dict[str, str]) -> list[tuple[int, UnparsedLine]]:
         # A cluster can be set to skip its lost storage nodes, and its reply would not say so.
         options = {"timeout": f"{self._settings.seconds:g}s", "allow_partial_response": "0"}
         try:
@@ -289,15 +289,18 @@ class VictoriaStore:
                 raise BadInput(f"{self._name} refuses the question: {error.response_text}") from None
             raise
         try:
-            entries = [json.loads(raw_line) for raw_line in body.split(b"\n") if raw_line.strip()]
+            entries = [(row, parse_large_json(row)) for row in body.split(b"\n") if row.strip()]
         except (ValueError, RecursionError):
             raise Unreachable(
                 f"{self._name} did not answer with JSON", hint=f"see logs.sources.{self._name}.url"
             ) from None
         try:
             lines = [
-                (_parse_timestamp_to_nanoseconds(str(entry.get("_time"))), self._parse_log_entry(entry))
-                for entry in entries
+                (
+                    _parse_timestamp_to_nanoseconds(str(entry.get("_time"))),
+                    self._wrap_log_entry(row, entry),
+                )
+                for row, entry in entries
                 if isinstance(entry, dict)
             ]
         except ValueError:
@@ -307,6 +310,12 @@ class VictoriaStore:
             ) from None
         # lines with the same time stay in the server's order.
         return sorted(lines, key=lambda timed_line: timed_line[0])[::-1]
+
+    def _wrap_log_entry(self, row: bytes, entry: Mapping[str, object]) -> UnparsedLine:
+        text = entry.get("_msg")
+        if not isinstance(text, str) or text.startswith(_MISSING_MESSAGE_PREFIX):
+            text = ""
+        return UnparsedLine(row, partial(self._parse_log_entry, entry), text)
 
     def _parse_log_entry(self, entry: Mapping[str, object]) -> LogLine:
         configured_names = self._settings.names
@@ -347,4 +356,9 @@ def _parse_timestamp_to_nanoseconds(timestamp: str) -> int:
     VictoriaLogs writes UTC, with a variable number of fractional digits.
     """
     whole_seconds, _, fraction = timestamp.rstrip("Z").partition(".")
-    return to_epoch_nanoseconds(parse_time(f"{whole_seconds}Z")) + int(fraction[:9].ljust(9, "0") or 0)
+    return _parse_whole_seconds(whole_seconds) + int(fraction[:9].ljust(9, "0") or 0)
+
+
+@lru_cache(maxsize=64)
+def _parse_whole_seconds(time_text: str) -> int:
+    return to_epoch_nanoseconds(parse_time(f"{time_text}Z"))

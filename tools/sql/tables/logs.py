@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import lru_cache, partial
 from itertools import zip_longest
+from typing import cast
 
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.evidence.gaps import report_gap
+from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.policy import AuthzRequest
 from interlock.core.text.wording import format_count
 from interlock.tools.logs.access import LOG_SOURCE_PREFIX
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
 from interlock.tools.logs.fields import is_application_field
+from interlock.tools.logs.line_redaction import redact_line_runs
 from interlock.tools.logs.match import list_line_namespaces
 from interlock.tools.logs.names import read_concept_value
 from interlock.tools.logs.provenance import list_incomplete_search_reasons
@@ -29,6 +32,7 @@ from interlock.tools.sql.messages import TEXT, Scan, TableSchema
 from interlock.tools.sql.tables.log_columns import FREE_TEXT_COLUMNS, LOG_TYPES, Fields, iter_log_rows
 from interlock.tools.sql.tables.log_criteria import choose_level, choose_texts
 from interlock.tools.sql.tables.pod_logs import read_pod_logs
+from interlock.tools.sql.tables.pod_rows import may_have_address
 from interlock.tools.sql.tables.table import Coverage, Table
 from interlock.tools.tool import HIDDEN_TEXT_NOTE, Context
 
@@ -39,6 +43,9 @@ _SAMPLE_LINES = 100
 _SUBSTRING_STORES = ("files", "loki", "victorialogs")
 """The kinds whose own search finds a part of a word."""
 _SECOND = timedelta(seconds=1)
+_ROWS_WITH_ALL_KEYS = 1_000
+"""With these, the engine can explain a key that no row has."""
+_RowBuilder = Callable[[LogLine], Iterable[list[object]]]
 
 
 def open_logs(context: Context, source: str = "") -> Table:
@@ -76,9 +83,8 @@ def _read_store(
     field_matches = RowWriter(ReadBudget())
     for namespace in scan.values.get("namespace", ("",)):
         context.require_permission(AuthzRequest("log_search", "*", namespace=namespace))
-        add_line = _build_line_writer(
-            context, scan, writer, namespace, None if reads_files else field_matches
-        )
+        build_row = _create_row_builder(context, scan, namespace, None if reads_files else field_matches)
+        add_line = partial(_add_line, writer, build_row)
         query = LogQuery(
             text=text,
             word_text=word_text if text else "",
@@ -90,6 +96,7 @@ def _read_store(
             limit=PAGE_LINES,
             source=source,
             take_line=add_line,
+            take_plain_lines=partial(_add_plain_lines, context, scan, writer, build_row),
             redacts_every_line=bool(FREE_TEXT_COLUMNS.intersection(scan.columns)),
         )
         queries = [query] if reads_files else _list_narrowing_queries(query, word_text)
@@ -140,7 +147,15 @@ def _choose_store_texts(context: Context, backend: LogBackend, source: str, scan
 
 def _fetch_sample(backend: LogBackend, query: LogQuery) -> tuple[LogLine, ...]:
     """Fetch some lines of the scope. They tell a condition that no line meets from a scope without lines."""
-    query = replace(query, text="", word_text="", level="", take_line=None, redacts_every_line=False)
+    query = replace(
+        query,
+        text="",
+        word_text="",
+        level="",
+        take_line=None,
+        take_plain_lines=None,
+        redacts_every_line=False,
+    )
     return backend.search(replace(query, limit=_SAMPLE_LINES, needs_total=False)).lines
 
 
@@ -207,9 +222,33 @@ def _report_page_gaps(page: LogPage, query: LogQuery) -> None:
         report_gap("logs", "restricted", "the lines of namespaces that the policy keeps from you")
 
 
-def _build_line_writer(
-    context: Context, scan: Scan, writer: RowWriter, namespace: str, field_matches: RowWriter | None
-) -> Callable[[LogLine], None]:
+def _add_line(writer: RowWriter, build_row: _RowBuilder, line: LogLine) -> None:
+    writer.add_rows(build_row(line))
+
+
+def _add_plain_lines(
+    context: Context, scan: Scan, writer: RowWriter, build_row: _RowBuilder, lines: Sequence[LogLine]
+) -> None:
+    """As for pods, redact a line only if a cell that the query uses can have an address."""
+    rows = [row for line in lines for row in build_row(line)]
+    if scan.json_keys and "fields" in scan.columns and writer.row_count >= _ROWS_WITH_ALL_KEYS:
+        _keep_json_keys(rows, scan)
+    if FREE_TEXT_COLUMNS.intersection(scan.columns) and may_have_address(encode_compact_json(rows).decode()):
+        runs = redact_line_runs([[line] for line in lines], context.redaction.redactor)
+        rows = [row for (line,) in runs for row in build_row(line)]
+    writer.add_rows(rows)
+
+
+def _keep_json_keys(rows: list[list[object]], scan: Scan) -> None:
+    index = scan.columns.index("fields")
+    for row in rows:
+        fields = cast(Fields, row[index])
+        row[index] = {key: fields[key] for key in scan.json_keys if key in fields}
+
+
+def _create_row_builder(
+    context: Context, scan: Scan, namespace: str, field_matches: RowWriter | None
+) -> _RowBuilder:
     """A store keeps fields apart from the message. `field_matches` gets the lines that have the text only there."""
     hidden_values = context.redaction.hidden_values
     _, literal = choose_texts(scan, "message", hidden_values.redactor)
@@ -246,20 +285,18 @@ def _build_line_writer(
             name: value for name, value in labels.items() if is_application_field(name) or name == "status"
         }
 
-    def add_line(line: LogLine) -> None:
+    def build_row(line: LogLine) -> Iterable[list[object]]:
         cells, labels = (
             parse_origin(line.service, line.host, line.tags) if needs_origin or line.tags else ({}, {})
         )
         if namespace and cells.get("namespace") != namespace:
             report_gap("logs", "cut", "lines that state no namespace, or several")
-            return
+            return ()
         cells = {**cells, "level": line.level or None}
         if "message" in scan.columns:
             cells["message"] = build_message(line)
         if "full_text" in scan.columns:
             cells["full_text"] = line.text
-        writer.add_rows(
-            iter_log_rows(scan.columns, [(line.at, line.message)], cells, {**labels, **line.fields})
-        )
+        return iter_log_rows(scan.columns, [(line.at, line.message)], cells, {**labels, **line.fields})
 
-    return add_line
+    return build_row

@@ -81,12 +81,10 @@ class PodRowBuilder:
     ) -> _Rows:
         if self._scan.json_keys and {"message", "full_text"}.isdisjoint(self._scan.columns):
             fields = pick_fields(texts, self._scan.json_keys)
-            if not _may_have_address(encode_compact_json(fields).decode()):
+            if not may_have_address(encode_compact_json(fields).decode()):
                 return self._join_columns(lines, fields, cells)
         indexes = [
-            index
-            for index, text in enumerate(texts)
-            if _may_have_address(text) and self._text in text.lower()
+            index for index, text in enumerate(texts) if may_have_address(text) and self._text in text.lower()
         ]
         redacted_texts = self._redactor.clean_texts([texts[index] for index in indexes])
         for index, text in zip(indexes, redacted_texts, strict=True):
@@ -112,7 +110,7 @@ class PodRowBuilder:
         return zip(*(columns[name] for name in self._scan.columns), strict=False)
 
 
-def _may_have_address(text: str) -> bool:
+def may_have_address(text: str) -> bool:
     return "@" in text or "%40" in text
 
 
