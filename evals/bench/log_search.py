@@ -1,10 +1,12 @@
-"""The CPU of searching a million log lines, beside ripgrep.
+"""The CPU of searching a million log lines, beside ripgrep, and of searching a store.
 
-    python -m evals run bench-log-search [--beside OTHER/bin/python] [--lines 1000000] [--runs 1]
+    python -m evals run bench-log-search [--beside CHECKOUT] [--only-targets] [--lines 1000000] [--runs 1]
 
 The lines are seeded. Half are plain text and half are JSON, and one in twelve has an e-mail address, a card number or
 a password. Each search runs in a new process, and only the tool call is counted. The source's `seconds` is 300, so that
-no search is cut. rg has its default flags, and must find the same number of lines. So must another installation.
+no search is cut. rg has its default flags, and must find the same number of lines. So must another checkout.
+The model's search stops at its limit, and must show the lines of the other searches. The store is a stand-in for
+VictoriaLogs with a tenth of the lines, and has the settings that `init` writes.
 """
 
 from __future__ import annotations
@@ -16,14 +18,20 @@ import statistics
 import subprocess  # noqa: TID251 - the peer is measured from outside
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from functools import partial
+from itertools import islice
 from pathlib import Path
+from typing import NamedTuple
 
 import click
 
+from evals.bench.log_store import serve_log_lines
 from evals.bench.report import Figure, report
 from evals.bench.startup import measure
+from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
 
 ARGUMENTS_BY_SEARCH = {
     "text in 0.01 % of the lines": {"text": "ledger mismatch"},
@@ -33,17 +41,25 @@ ARGUMENTS_BY_SEARCH = {
     "regex without a word": {"regex": r"\s5\d\d\s\d{4}"},
 }
 _OTHER_INSTALLATION_TARGET = 2.0
+_STORE_TARGET = 1 / 3
+_MODEL_RIPGREP_FACTOR, _MODEL_EXTRA_SECONDS = 5, 2
 _RIPGREP_TARGETS = {"regex without a word": 5.0}
 _SEARCH_PROGRAM = """
-import json, sys, time
-import interlock
-with interlock.connect(sys.argv[1]) as client:
-    client.call_tool("log_search", source="warm-up", text="started")
+import json, re, sys, time
+from pathlib import Path
+from interlock.agent.runtime import open_runtime
+from interlock.core.identity import Principal
+from interlock.core.settings import Settings
+sections, arguments, options = json.loads(sys.argv[1])
+folders = {"state_dir": Path.home(), "cache_dir": Path.home()}
+with open_runtime(Settings(sections), principal=Principal("local:bench"), environment={}, **folders) as runtime:
+    runner = runtime.calls(runtime.principal, "")
+    runner.call_tool("log_search", {"source": "warm-up", "text": "started"})
     started_at = time.process_time()
-    evidence = client.call_tool("log_search", source="files", **json.loads(sys.argv[2]))
+    evidence = runner.call_tool("log_search", arguments, **options)
     seconds = time.process_time() - started_at
-with open(sys.argv[3], "w") as result_file:
-    json.dump([seconds, evidence.data["total"]], result_file)
+text = re.sub(r"#\\d+", "", evidence.data["text"])
+(Path.home() / "result.json").write_text(json.dumps([seconds, evidence.data["total"], text]))
 """
 _WEIGHTS_BY_MESSAGE = {
     "INFO payment authorized order={order} amount={amount} currency=EUR": 2600,
@@ -59,19 +75,30 @@ _WEIGHTS_BY_MESSAGE = {
 }
 
 
+class _Run(NamedTuple):
+    seconds: float
+    total: int
+    text: str = ""
+
+
 @click.command(help=__doc__)
-@click.option("--beside", type=click.Path(exists=True, path_type=Path), help="The other Python.")
+@click.option(
+    "--beside", type=click.Path(exists=True, file_okay=False, path_type=Path), help="The other checkout."
+)
+@click.option(
+    "--only-targets", is_flag=True, help="Measure only the model's searches by text, and the store."
+)
 @click.option("--lines", "line_count", type=click.IntRange(2), default=1_000_000)
 @click.option("--runs", "run_count", type=click.IntRange(1), default=1, help="The runs of each search.")
-def main(beside: Path | None, line_count: int, run_count: int) -> None:
+def main(beside: Path | None, line_count: int, run_count: int, *, only_targets: bool) -> None:
     """Measure and report."""
+    figures: list[Figure] = []
     with tempfile.TemporaryDirectory() as folder:
-        settings_path = write_log_files(Path(folder), line_count)
-        figures = [
-            figure
-            for name in ARGUMENTS_BY_SEARCH
-            for figure in _compare_search(name, settings_path, beside, run_count)
-        ]
+        bench = _Bench(write_log_files(Path(folder), line_count), beside, run_count)
+        for name, arguments in ARGUMENTS_BY_SEARCH.items():
+            if "text" in arguments or not only_targets:
+                figures += bench.compare_file_search(name, has_exact_search=not only_targets)
+        figures.append(bench.compare_store_search(line_count // 10))
     report(figures)
 
 
@@ -107,51 +134,97 @@ def write_log_files(folder: Path, line_count: int) -> Path:
     return settings_path
 
 
-def _compare_search(
-    name: str, settings_path: Path, other_python: Path | None, run_count: int
-) -> Iterator[Figure]:
-    own_runs, ripgrep_runs, other_runs = [], [], []
-    for _ in range(run_count):
-        own_runs.append(_measure_search(name, settings_path, Path(sys.executable), "own"))
-        ripgrep_runs.append(_measure_ripgrep(name, settings_path.parent))
-        if other_python:
-            other_runs.append(_measure_search(name, settings_path, other_python.absolute(), "other"))
-    yield _build_figure(f"{name}: CPU beside rg", own_runs, ripgrep_runs, _RIPGREP_TARGETS.get(name))
-    if other_runs:
-        yield _build_figure(f"{name}: CPU", own_runs, other_runs, _OTHER_INSTALLATION_TARGET)
+@dataclass(frozen=True)
+class _Bench:
+    settings_path: Path
+    other_checkout: Path | None
+    run_count: int
+
+    def compare_file_search(self, name: str, *, has_exact_search: bool) -> Iterator[Figure]:
+        sections = json.loads(self.settings_path.read_text())
+        arguments = {"source": "files", **ARGUMENTS_BY_SEARCH[name]}
+        ripgrep_run = self._repeat_run(partial(_measure_ripgrep, name, self.settings_path.parent))
+        model_run = self._measure_search(sections, arguments, options={"accepts_lower_bounds": True})
+        peer = f"rg {ripgrep_run.seconds:.2f} s, {ripgrep_run.total} lines"
+        other_run = None
+        if self.other_checkout:
+            other_run = self._measure_search(sections, arguments, self.other_checkout)
+            _require_same_result(name, other_run, ripgrep_run.total, model_run.text)
+            peer += f"; other checkout {other_run.seconds:.2f} s"
+        limit = _MODEL_RIPGREP_FACTOR * ripgrep_run.seconds + _MODEL_EXTRA_SECONDS
+        seconds = model_run.seconds
+        yield Figure(
+            f"{name}: the model's search", seconds, "CPU-s", f"<= {limit:.2f}", peer, seconds <= limit
+        )
+        if has_exact_search:
+            own_run = self._measure_search(sections, arguments)
+            _require_same_result(name, own_run, ripgrep_run.total, model_run.text)
+            yield _build_figure(f"{name}: CPU beside rg", own_run, ripgrep_run, _RIPGREP_TARGETS.get(name))
+            if other_run:
+                yield _build_figure(f"{name}: CPU", own_run, other_run, _OTHER_INSTALLATION_TARGET)
+
+    def compare_store_search(self, line_count: int) -> Figure:
+        name = f"a rare text in {line_count:,} lines of a store: CPU"
+        sections = {**json.loads(self.settings_path.read_text()), "redaction": INITIAL_REDACTION_SETTINGS}
+        arguments = {"source": "store", "text": "ledger mismatch"}
+        with (self.settings_path.parent / "app.log").open() as file:
+            rows = [*islice(file, line_count)]
+        with serve_log_lines(rows) as url:
+            sections["logs"]["sources"]["store"] = {"kind": "victorialogs", "url": url}
+            own_run = self._measure_search(sections, arguments)
+            if self.other_checkout is None:
+                return Figure(name, own_run.seconds, "CPU-s", "reported", "", holds=True)
+            other_run = self._measure_search(sections, arguments, self.other_checkout)
+        _require_same_result(name, own_run, sum(arguments["text"] in row for row in rows), other_run.text)
+        return _build_figure(name, own_run, other_run, _STORE_TARGET)
+
+    def _measure_search(
+        self, sections: object, arguments: object, checkout: Path | None = None, options: object = None
+    ) -> _Run:
+        home = self.settings_path.parent / ("other" if checkout else "own")
+        home.mkdir(exist_ok=True)
+        environment = {"HOME": str(home), "KUBECONFIG": str(home / "none"), "ORT_DISABLE_TELEMETRY": "1"}
+        if checkout:
+            environment["PYTHONPATH"] = str(checkout.absolute() / "src")
+        command = [
+            sys.executable,
+            "-P",
+            "-c",
+            _SEARCH_PROGRAM,
+            json.dumps([sections, arguments, options or {}]),
+        ]
+
+        def run_search() -> _Run:
+            measure(command, environment)
+            return _Run(*json.loads((home / "result.json").read_text()))
+
+        return self._repeat_run(run_search)
+
+    def _repeat_run(self, run: Callable[[], _Run]) -> _Run:
+        runs = [run() for _ in range(self.run_count)]
+        return runs[0]._replace(seconds=statistics.median(seconds for seconds, _, _ in runs))
 
 
-def _build_figure(
-    name: str, own_runs: list[tuple[float, int]], peer_runs: list[tuple[float, int]], target: float | None
-) -> Figure:
-    totals = {total for _, total in (*own_runs, *peer_runs)}
-    if len(totals) > 1:
-        raise click.ClickException(f"{name}: the counts differ: {sorted(totals)}")
-    own_seconds = statistics.median(seconds for seconds, _ in own_runs)
-    peer_seconds = statistics.median(seconds for seconds, _ in peer_runs)
-    ratio = own_seconds / peer_seconds
-    peer = f"{own_seconds:.2f} s beside {peer_seconds:.2f} s, {totals.pop()} lines"
+def _require_same_result(name: str, run: _Run, total: int, text: str) -> None:
+    if run.total != total:
+        raise click.ClickException(f"{name}: the counts differ: {run.total} and {total}")
+    if run.text != text:
+        raise click.ClickException(f"{name}: the lines differ")
+
+
+def _build_figure(name: str, own_run: _Run, peer_run: _Run, target: float | None) -> Figure:
+    ratio = own_run.seconds / peer_run.seconds
+    peer = f"{own_run.seconds:.2f} s beside {peer_run.seconds:.2f} s, {own_run.total} lines"
     if target is None:
         return Figure(name, ratio, "times", "reported", peer=peer, holds=True)
     return Figure(name, ratio, "times", f"<= {target:.2f}", peer=peer, holds=ratio <= target)
 
 
-def _measure_ripgrep(name: str, folder: Path) -> tuple[float, int]:
+def _measure_ripgrep(name: str, folder: Path) -> _Run:
     (pattern,) = ARGUMENTS_BY_SEARCH[name].values()
     command = ["rg", pattern, *map(str, folder.glob("*.log"))]
     usage_before = resource.getrusage(resource.RUSAGE_CHILDREN)
     output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     seconds = usage.ru_utime + usage.ru_stime - usage_before.ru_utime - usage_before.ru_stime
-    return seconds, output.count(b"\n")
-
-
-def _measure_search(name: str, settings_path: Path, python: Path, home_name: str) -> tuple[float, int]:
-    home = settings_path.parent / home_name
-    home.mkdir(exist_ok=True)
-    result_path = home / "result.json"
-    arguments = [str(settings_path), json.dumps(ARGUMENTS_BY_SEARCH[name]), str(result_path)]
-    environment = {"HOME": str(home), "KUBECONFIG": str(home / "none"), "ORT_DISABLE_TELEMETRY": "1"}
-    measure([str(python), "-P", "-c", _SEARCH_PROGRAM, *arguments], environment)
-    seconds, total = json.loads(result_path.read_text())
-    return seconds, total
+    return _Run(seconds, output.count(b"\n"))

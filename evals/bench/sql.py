@@ -1,11 +1,11 @@
 """The CPU and memory of SQL queries, beside kubectl and jq.
 
-    python -m evals run bench-sql [--pods 10000] [--lines 1000000]
+    python -m evals run bench-sql [--pods 10000] [--lines 1000000] [--only-file] [--beside CHECKOUT]
 
 The pods are those of `bench-large-cluster`. The lines are seeded JSON of 20 pods, served from a recording; one in twelve
 has an e-mail address. CPU is that of the whole command and its children, without the server. Both sides must agree.
 The count by a field leaves out the start, which is the CPU of `SELECT 1`. Its jq reads a file, without kubectl.
-It also runs on a log file with the first 200,000 lines.
+It also runs on a log file with as many lines, there also beside another checkout.
 Memory is the resident peak of a process with the service's code and allocator settings, after a search of the runbooks, plus that of its engine.
 """
 
@@ -61,6 +61,7 @@ with interlock.connect() as client, ThreadPoolExecutor(10) as pool:
     list(pool.map(lambda query: client.call_tool("sql_query", query=query), sys.argv[1:]))
 """
 _POD_COUNT = 20
+_FILE_TARGET = 1.5
 _CHART_LIMIT_MIB = 1024
 _SET_CHILD_SUBREAPER = 36
 
@@ -77,10 +78,25 @@ class _Run:
 @click.option("--lines", "line_count", default=1_000_000)
 @click.option("--only-peers", is_flag=True, help="Leave out labels, free text and memory.")
 @click.option("--only-counts", is_flag=True, help="Measure only the counts by a field and by a text.")
-def main(pod_count: int, line_count: int, *, only_peers: bool, only_counts: bool) -> None:
+@click.option("--only-file", is_flag=True, help="Measure only the count by a field in a file.")
+@click.option(
+    "--beside", type=click.Path(exists=True, file_okay=False, path_type=Path), help="The other checkout."
+)
+def main(
+    pod_count: int,
+    line_count: int,
+    beside: Path | None,
+    *,
+    only_peers: bool,
+    only_counts: bool,
+    only_file: bool,
+) -> None:
     """Measure and report."""
     ctypes.CDLL(None).prctl(_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # bubblewrap does not wait for all its children
     with tempfile.TemporaryDirectory() as folder:
+        report([_measure_file_count(Path(folder, "file"), line_count, beside)])
+        if only_file:
+            return
         with create_replay_server(_record_logs(Path(folder, "recording"), line_count)) as server:
             home = _write_home(Path(folder, "logs"), server.url)
             report(list(_measure_counts(home)))
@@ -150,31 +166,49 @@ def _compare_with_shell(name: str, query: str, shell_command: str, home: Path) -
 
 
 def _measure_counts(home: Path) -> Iterator[Figure]:
-    _run_command(
-        "kubectl logs -n shop -l app=api --tail=-1 > all.log && head -n 200000 all.log > api.log", home
-    )
-    source = {"kind": "files", "paths": [str(home / "api.log")]}
-    (home / "files.yaml").write_text(json.dumps({"logs": {"sources": {"files": source}}}))
+    _run_command("kubectl logs -n shop -l app=api --tail=-1 > all.log", home)
     start_seconds = _run_command(shlex.join([PROGRAM, "sql", "SELECT 1"]), home).cpu_seconds
     text_run = _run_command(shlex.join([PROGRAM, "sql", _TEXT_SQL]), home)
     yield Figure(
         "count by a text in pods", text_run.cpu_seconds - start_seconds, "CPU-s", "reported", "", holds=True
     )
-    for name, variable, file_name in (
-        ("pods", "", "all.log"),
-        ("a file", "INTERLOCK_CONFIG=files.yaml ", "api.log"),
-    ):
-        peer_run = _run_command(_FIELD_SHELL + file_name, home)
-        own_run = _run_command(variable + shlex.join([PROGRAM, "sql", "--json", _FIELD_SQL]), home)
-        if json.loads(own_run.output)["rows"] != json.loads(peer_run.output):
-            raise click.ClickException(f"{name}: {own_run.output[:600]} differs from {peer_run.output[:300]}")
-        seconds = own_run.cpu_seconds - start_seconds
-        ratio = seconds / peer_run.cpu_seconds
-        peer = f"{seconds:.1f} s; jq {peer_run.cpu_seconds:.1f} s"
-        target = "reported" if variable else "<= 1"
-        yield Figure(
-            f"count by a field in {name}: CPU", ratio, "times", target, peer, bool(variable) or ratio <= 1
-        )
+    peer_run = _run_command(_FIELD_SHELL + "all.log", home)
+    seconds = _measure_field_count("", home, peer_run)
+    ratio = seconds / peer_run.cpu_seconds
+    peer = f"{seconds:.1f} s; jq {peer_run.cpu_seconds:.1f} s"
+    yield Figure("count by a field in pods: CPU", ratio, "times", "<= 1", peer, ratio <= 1)
+
+
+def _measure_file_count(home: Path, line_count: int, other_checkout: Path | None) -> Figure:
+    home.mkdir()
+    generator = random.Random(1)
+    now = datetime.now(UTC)
+    with (home / "api.log").open("w") as file:
+        for age in range(line_count, 0, -1):
+            file.write(_format_line(now - timedelta(seconds=age / 300), generator).partition(" ")[2])
+    source = {"kind": "files", "paths": [str(home / "api.log")]}
+    (home / "files.yaml").write_text(json.dumps({"logs": {"sources": {"files": source}}}))
+    peer_run = _run_command(_FIELD_SHELL + "api.log", home)
+    variables = "INTERLOCK_CONFIG=files.yaml "
+    seconds = _measure_field_count(variables, home, peer_run)
+    peer = f"{seconds:.1f} s; jq {peer_run.cpu_seconds:.1f} s"
+    if other_checkout:
+        other_path = shlex.quote(str(other_checkout.absolute() / "src"))
+        variables += f"PYTHONPATH={other_path} XDG_STATE_HOME={shlex.quote(str(home / 'other'))} "
+        peer += f"; other checkout {_measure_field_count(variables, home, peer_run):.1f} s"
+    ratio = seconds / peer_run.cpu_seconds
+    target = f"<= {_FILE_TARGET}"
+    return Figure("count by a field in a file: CPU", ratio, "times", target, peer, ratio <= _FILE_TARGET)
+
+
+def _measure_field_count(variables: str, home: Path, peer_run: _Run) -> float:
+    start_command = variables + shlex.join([PROGRAM, "sql", "SELECT 1"])
+    _run_command(start_command, home)  # creates the database
+    start_seconds = _run_command(start_command, home).cpu_seconds
+    own_run = _run_command(variables + shlex.join([PROGRAM, "sql", "--json", _FIELD_SQL]), home)
+    if json.loads(own_run.output)["rows"] != json.loads(peer_run.output):
+        raise click.ClickException(f"{own_run.output[:600]} differs from {peer_run.output[:300]}")
+    return own_run.cpu_seconds - start_seconds
 
 
 def _measure_load(name: str, query: str, usual_query: str, home: Path) -> Iterator[Figure]:
