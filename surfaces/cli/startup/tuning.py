@@ -17,7 +17,7 @@ _GC_THRESHOLDS_BY_COMMAND = {
     "demo": 5_000_000,
     "triage": 5_000_000,
     "review": 5_000_000,
-    **dict.fromkeys(_SERVICE_COMMANDS, 20_000),
+    **dict.fromkeys(_SERVICE_COMMANDS, 2_000),
 }
 """Higher thresholds for commands that exit soon and use nearly everything that they load until then.
 
