@@ -6,12 +6,23 @@ itself, and the model would get no facts in an outage. A thread that wakes late 
 
 from __future__ import annotations
 
+import math
 import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from typing import NamedTuple
 
 TICK_SECONDS = 0.03
+
+
+class _Tick(NamedTuple):
+    timer_seconds: float
+    clock_seconds: float
+    max_step: float
+
+    def convert_time(self, timer_seconds: float) -> float:
+        return self.clock_seconds + min(timer_seconds - self.timer_seconds, self.max_step)
 
 
 class StallClock:
@@ -19,17 +30,14 @@ class StallClock:
 
     def __init__(self, timer: Callable[[], float] = time.monotonic) -> None:
         self._timer = timer
-        self.stalled_seconds = 0.0
-        self._ticked_at: float | None = None
+        self._last_tick = _Tick(timer_seconds=0.0, clock_seconds=0.0, max_step=math.inf)
 
     def read_seconds(self) -> float:
-        return self._timer() - self.stalled_seconds
+        return self._last_tick.convert_time(self._timer())
 
-    def count_tick(self) -> None:
+    def count_tick(self, max_step: float = TICK_SECONDS) -> None:
         now = self._timer()
-        if self._ticked_at is not None:
-            self.stalled_seconds += max(now - self._ticked_at - TICK_SECONDS, 0)
-        self._ticked_at = now
+        self._last_tick = _Tick(now, self._last_tick.convert_time(now), max_step)
 
     @contextmanager
     def measure_stalls(self) -> Iterator[None]:
@@ -39,7 +47,6 @@ class StallClock:
             while not block_ended.wait(TICK_SECONDS):
                 self.count_tick()
 
-        self._ticked_at = None
         thread = threading.Thread(target=count_ticks, name="stall clock", daemon=True)
         thread.start()
         try:
@@ -47,6 +54,7 @@ class StallClock:
         finally:
             block_ended.set()
             thread.join()
+            self.count_tick(max_step=math.inf)
 
 
 STALL_CLOCK = StallClock()
