@@ -29,7 +29,7 @@ class DiagnoseCauses(Diagnose):
         if not problems:
             return super().read_data(args, context)
         report = DiagnosisReport(problems=problems, report=[problem.summary for problem in problems])
-        return TypedResult(kind="finding", subject="", data=report)
+        return TypedResult(kind="report", subject="", data=report)
 
 
 def _find_problems_of_object_states(present_state: DiagnosisContext) -> list[Problem]:

@@ -149,7 +149,7 @@ def test_grouping_stops_at_object_states_and_finds_the_cause_of_a_whole_diagnosi
     cause = find_alert_cause(member, parse_problems(short_result.data))
     assert cause.roots
     assert cause == find_alert_cause(member, parse_problems(whole_result.data))
-    assert (short_result.kind != whole_result.kind) == stops_early
+    assert (not short_result.data["claims"]) == stops_early
 
 
 def test_an_alert_that_joins_is_posted_before_its_cause_is_known(replay, tmp_path, indexed, chat):
