@@ -143,10 +143,9 @@ class WorkSlots:
     def free_count(self) -> int:
         return min(pool.free_count for pool in self._pools)
 
-    def reserve_slot(self, *, spare_count: int = 0) -> bool:
-        """Take a slot without waiting. `spare_count` slots stay unused, but one is always usable."""
-        shared_pool = self.outermost.pool
-        if not self.free_count or shared_pool.free_count <= min(spare_count, shared_pool.capacity - 1):
+    def reserve_slot(self) -> bool:
+        """Take a slot without waiting."""
+        if not self.free_count:
             return False
         with ExitStack() as rollback:
             for pool in self._pools:

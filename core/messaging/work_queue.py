@@ -3,7 +3,7 @@
 A dispatcher reads the unfinished rows, leases those for which it has a slot, and starts a thread for each. Another
 thread renews the leases. Both use reserved connections, so running work cannot make them wait for the pool.
 
-Guarantees: triage starts first but leaves people a slot. People take turns. While a model's provider throttles
+Guarantees: jobs and questions never take each other's slots. People take turns. While a model's provider throttles
 a running question, no replica starts another, unless it is urgent or overdue.
 """
 
@@ -218,7 +218,7 @@ class WorkQueue:
                 and slots not in full_slots
                 and self._may_start(entry, kind, is_throttled=is_throttled)
             ):
-                if slots.reserve_slot(spare_count=self._count_triage_share(entry, kind)):
+                if slots.reserve_slot():
                     self._start_delivery(entry, kind, slots)
                     continue
                 full_slots.add(slots)  # A slot that becomes free during this pass is not for a later row.
@@ -242,12 +242,6 @@ class WorkQueue:
         if self.is_draining and not (entry.is_home or kind.starts_while_draining):
             return False
         return entry.is_urgent or entry.is_overdue or not (is_throttled and kind.is_question)
-
-    def _count_triage_share(self, entry: QueueEntry, kind: WorkKind) -> int:
-        """Each triage that computes takes the processor time of one question."""
-        if entry.is_urgent or not kind.is_question:
-            return 0
-        return self.jobs.model_slots.pool.capacity - self.jobs.model_slots.pool.free_count
 
     def _start_delivery(self, entry: QueueEntry, kind: WorkKind, slots: WorkSlots, *, place: int = 0) -> None:
         """Lease the row and start its thread in a reserved slot. With `place`, only tell the asker."""

@@ -172,7 +172,7 @@ def test_a_draining_replica_finishes_its_work_and_serves_buttons_but_takes_no_qu
     assert installation.endings == ["a", "c"]
 
 
-def test_triage_starts_first_and_leaves_people_a_slot(installation):
+def test_triage_and_people_have_slots_of_their_own(installation):
     replica = Replica(installation, 2)
     triage_workers = []
     kind = JobKind("incident", lambda job, _: triage_workers.append(job.owner), at_once=2, calls_model=True)
@@ -181,10 +181,10 @@ def test_triage_starts_first_and_leaves_people_a_slot(installation):
         replica.ask(key)
         JobQueue(installation.store, installation, "").ensure_job_exists(f"incident:{key}")
     replica.poll()
-    assert replica.queue.count_waiting_questions() == 3
+    assert replica.queue.count_waiting_questions() == 2
     for run in replica.runs:
         run()
-    assert (len(set(triage_workers)), installation.endings) == (2, ["a"])
+    assert (len(set(triage_workers)), installation.endings) == (2, ["a", "b"])
 
 
 def fail_as_outage(*_):
