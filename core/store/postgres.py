@@ -22,7 +22,8 @@ SET_IDLE_TIMEOUT_SQL = "SET LOCAL idle_in_transaction_session_timeout = '60s'"
 """A process that hangs inside a transaction may hold the audit log's lock, and every writer would wait for it."""
 _TIMEOUTS = {"connect_timeout": "5", "tcp_user_timeout": "15000"}
 """Without them, a server that has disappeared blocks a request for as long as TCP retries."""
-_TRUSTED_SECONDS = 5.0
+_TRUSTED_SECONDS = 0.25
+"""Short, because a transaction pool keeps its socket quiet when its server has gone."""
 _SHOW_READ_ONLY_SQL = "SHOW transaction_read_only"
 _FIND_OWN_SCHEMA_SQL = """SELECT coalesce(
     (SELECT nspname FROM pg_namespace JOIN pg_class ON relnamespace = pg_namespace.oid
