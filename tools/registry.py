@@ -261,33 +261,20 @@ class ToolRunner:
         return self.hidden_values.conceal_value(self._dependencies.redactor.clean_value(value)[0])
 
     def call_tool(
-        self,
-        name: str,
-        args: Mapping[str, JsonValue],
-        *,
-        accepts_absence: bool = False,
-        accepts_lower_bounds: bool = False,
+        self, name: str, args: Mapping[str, JsonValue], *, accepts_absence: bool = False
     ) -> Evidence:
         """Call a tool and return its result as evidence.
 
         With `accepts_absence`, a cluster's answer that an object or a kind does not exist is evidence too.
-        `Context` explains `accepts_lower_bounds`.
 
         Raises UnknownName or BadInput if the name or an argument is wrong, and PolicyDenied if the policy
         refuses the call. An InterlockError from the tool's backend is passed on.
         """
         tool = self._dependencies.extra_tools.get(name) or find_tool(name)
-        return self.call_given_tool(
-            tool, args, accepts_absence=accepts_absence, accepts_lower_bounds=accepts_lower_bounds
-        )
+        return self.call_given_tool(tool, args, accepts_absence=accepts_absence)
 
     def call_given_tool(
-        self,
-        tool: Tool[Any],
-        args: Mapping[str, JsonValue],
-        *,
-        accepts_absence: bool = False,
-        accepts_lower_bounds: bool = False,
+        self, tool: Tool[Any], args: Mapping[str, JsonValue], *, accepts_absence: bool = False
     ) -> Evidence:
         """Do the same as `call_tool`, for a tool that need not be in the registry."""
         validated_args = validate_tool_arguments(tool.name, tool.args, args)
@@ -314,7 +301,7 @@ class ToolRunner:
             can_search_words=self._dependencies.can_search_words,
             write_audit_event=lambda kind, body: self.write_audit_event(kind, tool, body),
         )
-        tool_context = _ToolCallContext(self, tool, redaction, accepts_lower_bounds=accepts_lower_bounds)
+        tool_context = _ToolCallContext(self, tool, redaction)
         try:
             self._enforce_policy_decision(request, decision)
             resolved_args = self._resolve_markers(tool, validated_args, argument_uses)
@@ -742,17 +729,9 @@ def _build_authorization_request(tool: Tool[Any], args: Args, cluster: str, work
 class _ToolCallContext:
     """The `Context` of one running tool. It tracks what the tool reads and which reads the cluster denies."""
 
-    def __init__(
-        self,
-        runner: ToolRunner,
-        tool: Tool[Any],
-        redaction: ReadRedaction,
-        *,
-        accepts_lower_bounds: bool = False,
-    ) -> None:
+    def __init__(self, runner: ToolRunner, tool: Tool[Any], redaction: ReadRedaction) -> None:
         self.clock = runner.clock
         self.redaction = redaction
-        self.accepts_lower_bounds = accepts_lower_bounds
         self._tool = tool
         self.access_denials = AccessDenials()
         self.reads = ReadLog()

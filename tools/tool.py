@@ -130,8 +130,6 @@ class Context(Protocol):
 
     clock: Clock
     redaction: ReadRedaction
-    accepts_lower_bounds: bool
-    """Whether a search may stop at its limit and say that more can match. Only a language model's call allows it."""
 
     def get_cluster_reader(self, name: str = "") -> ClusterReads:
         """Return the reader for the named cluster, or for the default cluster.

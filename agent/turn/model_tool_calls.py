@@ -26,8 +26,7 @@ def call_tool_for_model(turn: ActiveTurn, name: str, args: Mapping[str, JsonValu
         request = JsonView(dict(args))
         cluster = request.get_text("cluster") or request.get_text("args", "cluster")
         _require_instructions(turn, cluster or _require_certain_cluster(turn), request)
-    run_tool = partial(turn.tool_runner.call_tool, accepts_absence=True, accepts_lower_bounds=True)
-    call_tool = turn.origin_tracker.wrap_tool_call(run_tool)
+    call_tool = turn.origin_tracker.wrap_tool_call(partial(turn.tool_runner.call_tool, accepts_absence=True))
     try:
         return call_tool(name, args)
     except InterlockError as error:

@@ -5,8 +5,7 @@
 The lines are seeded. Half are plain text and half are JSON, and one in twelve has an e-mail address, a card number or
 a password. Each search runs in a new process, and only the tool call is counted. The source's `seconds` is 300, so that
 no search is cut. rg has its default flags, and must find the same number of lines. So must another checkout.
-The model's search stops at its limit, and must show the lines of the other searches. The store is a stand-in for
-VictoriaLogs with a tenth of the lines, and has the settings that `init` writes.
+The store is a stand-in for VictoriaLogs with a tenth of the lines, and has the settings that `init` writes.
 """
 
 from __future__ import annotations
@@ -42,21 +41,20 @@ ARGUMENTS_BY_SEARCH = {
 }
 _OTHER_INSTALLATION_TARGET = 2.0
 _STORE_TARGET = 1 / 3
-_MODEL_RIPGREP_FACTOR, _MODEL_EXTRA_SECONDS = 5, 2
-_RIPGREP_TARGETS = {"regex without a word": 5.0}
+_RIPGREP_FACTOR, _EXTRA_SECONDS = 5, 2
 _SEARCH_PROGRAM = """
 import json, re, sys, time
 from pathlib import Path
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-sections, arguments, options = json.loads(sys.argv[1])
+sections, arguments = json.loads(sys.argv[1])
 folders = {"state_dir": Path.home(), "cache_dir": Path.home()}
 with open_runtime(Settings(sections), principal=Principal("local:bench"), environment={}, **folders) as runtime:
     runner = runtime.calls(runtime.principal, "")
     runner.call_tool("log_search", {"source": "warm-up", "text": "started"})
     started_at = time.process_time()
-    evidence = runner.call_tool("log_search", arguments, **options)
+    evidence = runner.call_tool("log_search", arguments)
     seconds = time.process_time() - started_at
 text = re.sub(r"#\\d+", "", evidence.data["text"])
 (Path.home() / "result.json").write_text(json.dumps([seconds, evidence.data["total"], text]))
@@ -85,9 +83,7 @@ class _Run(NamedTuple):
 @click.option(
     "--beside", type=click.Path(exists=True, file_okay=False, path_type=Path), help="The other checkout."
 )
-@click.option(
-    "--only-targets", is_flag=True, help="Measure only the model's searches by text, and the store."
-)
+@click.option("--only-targets", is_flag=True, help="Measure only the searches by text, and the store.")
 @click.option("--lines", "line_count", type=click.IntRange(2), default=1_000_000)
 @click.option("--runs", "run_count", type=click.IntRange(1), default=1, help="The runs of each search.")
 def main(beside: Path | None, line_count: int, run_count: int, *, only_targets: bool) -> None:
@@ -97,7 +93,7 @@ def main(beside: Path | None, line_count: int, run_count: int, *, only_targets: 
         bench = _Bench(write_log_files(Path(folder), line_count), beside, run_count)
         for name, arguments in ARGUMENTS_BY_SEARCH.items():
             if "text" in arguments or not only_targets:
-                figures += bench.compare_file_search(name, has_exact_search=not only_targets)
+                figures += bench.compare_file_search(name)
         figures.append(bench.compare_store_search(line_count // 10))
     report(figures)
 
@@ -140,28 +136,19 @@ class _Bench:
     other_checkout: Path | None
     run_count: int
 
-    def compare_file_search(self, name: str, *, has_exact_search: bool) -> Iterator[Figure]:
+    def compare_file_search(self, name: str) -> Iterator[Figure]:
         sections = json.loads(self.settings_path.read_text())
         arguments = {"source": "files", **ARGUMENTS_BY_SEARCH[name]}
         ripgrep_run = self._repeat_run(partial(_measure_ripgrep, name, self.settings_path.parent))
-        model_run = self._measure_search(sections, arguments, options={"accepts_lower_bounds": True})
+        own_run = self._measure_search(sections, arguments)
+        _require_same_result(name, own_run, ripgrep_run.total, own_run.text)
+        limit = _RIPGREP_FACTOR * ripgrep_run.seconds + _EXTRA_SECONDS
         peer = f"rg {ripgrep_run.seconds:.2f} s, {ripgrep_run.total} lines"
-        other_run = None
+        yield Figure(name, own_run.seconds, "CPU-s", f"<= {limit:.2f}", peer, own_run.seconds <= limit)
         if self.other_checkout:
             other_run = self._measure_search(sections, arguments, self.other_checkout)
-            _require_same_result(name, other_run, ripgrep_run.total, model_run.text)
-            peer += f"; other checkout {other_run.seconds:.2f} s"
-        limit = _MODEL_RIPGREP_FACTOR * ripgrep_run.seconds + _MODEL_EXTRA_SECONDS
-        seconds = model_run.seconds
-        yield Figure(
-            f"{name}: the model's search", seconds, "CPU-s", f"<= {limit:.2f}", peer, seconds <= limit
-        )
-        if has_exact_search:
-            own_run = self._measure_search(sections, arguments)
-            _require_same_result(name, own_run, ripgrep_run.total, model_run.text)
-            yield _build_figure(f"{name}: CPU beside rg", own_run, ripgrep_run, _RIPGREP_TARGETS.get(name))
-            if other_run:
-                yield _build_figure(f"{name}: CPU", own_run, other_run, _OTHER_INSTALLATION_TARGET)
+            _require_same_result(name, other_run, own_run.total, own_run.text)
+            yield _build_figure(f"{name}: CPU", own_run, other_run, _OTHER_INSTALLATION_TARGET)
 
     def compare_store_search(self, line_count: int) -> Figure:
         name = f"a rare text in {line_count:,} lines of a store: CPU"
@@ -178,9 +165,7 @@ class _Bench:
         _require_same_result(name, own_run, sum(arguments["text"] in row for row in rows), other_run.text)
         return _build_figure(name, own_run, other_run, _STORE_TARGET)
 
-    def _measure_search(
-        self, sections: object, arguments: object, checkout: Path | None = None, options: object = None
-    ) -> _Run:
+    def _measure_search(self, sections: object, arguments: object, checkout: Path | None = None) -> _Run:
         home = self.settings_path.parent / ("other" if checkout else "own")
         home.mkdir(exist_ok=True)
         environment = {"HOME": str(home), "KUBECONFIG": str(home / "none"), "ORT_DISABLE_TELEMETRY": "1"}
@@ -191,7 +176,7 @@ class _Bench:
             "-P",
             "-c",
             _SEARCH_PROGRAM,
-            json.dumps([sections, arguments, options or {}]),
+            json.dumps([sections, arguments]),
         ]
 
         def run_search() -> _Run:

@@ -72,8 +72,6 @@ class LogQuery:
     """Whether a remote store returns lines with all their fields, and without testing their level."""
     max_scanned: int | None = None
     """A lower limit on the lines to read than the store's own."""
-    accepts_lower_bound: bool = False
-    """Whether a store of files may report only that more lines match than the limit, as a remote store does."""
     take_plain_lines: Callable[[Sequence[LogLine]], None] | None = field(default=None, compare=False)
     """In place of `take_line`, this may get many lines that hide only e-mail addresses. It must hide those itself."""
 
@@ -181,9 +179,6 @@ class LineFilter(Protocol):
 
     def hide_seen_secrets(self) -> None:
         """From now on, also hide the copies of the secrets that the call has found so far."""
-
-    def names_secret(self, text: str) -> bool:
-        """Return whether `learn_secrets` would find one, without noting it."""
 
     def hides_only_addresses(self, raw_lines: Sequence[LogLine]) -> bool:
         """Return whether `select_lines` would change nothing but e-mail addresses, if it got no `secrets`."""

@@ -12,7 +12,6 @@ NUL byte or an overlong last line.
 from __future__ import annotations
 
 import re
-from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -115,27 +114,20 @@ def iter_candidate_lines(
 
 
 def iter_matching_block_lines(
-    block: bytes,
-    lines_before: int,
-    prefilter: BytePattern | None,
-    needs_next_line: Callable[[], bool] = bool,
-    hit_offsets: Sequence[int] | None = None,
+    block: bytes, lines_before: int, prefilter: BytePattern | None, needs_next_line: Callable[[], bool] = bool
 ) -> Iterator[tuple[int, int, bytes]]:
     """Yield the line number, block offset and bytes of each line that `prefilter` matches.
 
     Without a prefilter, yield all lines. While `needs_next_line` returns true, the next line is yielded even
-    if it does not match. `hit_offsets` are those of the wanted lines, if an earlier search has found them.
+    if it does not match.
     """
     counted_offset = position = 0
     while position < len(block):
-        if prefilter is None or needs_next_line():
-            match_position = position
-        elif hit_offsets is None and (hit := prefilter.search(block, position)):
-            match_position = hit.start()
-        elif hit_offsets and position <= hit_offsets[-1]:
-            match_position = hit_offsets[bisect_left(hit_offsets, position)]
-        else:
+        pattern = None if needs_next_line() else prefilter
+        hit = pattern.search(block, position) if pattern else None
+        if pattern and hit is None:
             return
+        match_position = hit.start() if hit else position
         start = block.rfind(b"\n", 0, match_position) + 1
         stop = block.find(b"\n", match_position)
         stop = len(block) if stop < 0 else stop

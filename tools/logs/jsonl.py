@@ -214,8 +214,6 @@ class LineCollector:
     # A line without a time gets the time of the previous line, as the rows of a stack trace do.
     previous_time: datetime | None = None
     private_key_frame: PrivateKeyTracker = field(default_factory=PrivateKeyTracker)
-    newest_passed_time: datetime | None = None
-    """The time of the newest hit that was neither parsed nor counted."""
     _queue: LineQueue[_Candidate] | None = field(init=False)
     _skipped_secrets: SkippedSecrets | None = None
 
@@ -261,17 +259,6 @@ class LineCollector:
             self._list_trace_copies = list_copies
         else:
             self._collect_line_if_matching(line, timestamp, list_copies)
-
-    def try_pass_hits(self, line_numbers: Sequence[int], newest_time: datetime) -> bool:
-        """Note hits of the current block that are neither parsed nor counted; see `older_hits`."""
-        if not (self._skipped_secrets and self._queue) or self._queue.has_rows():
-            return False
-        self.newest_passed_time = max(newest_time, self.newest_passed_time or newest_time)
-        self._skipped_secrets.pass_hits(line_numbers)
-        self._queue.pass_lines(len(line_numbers))
-        if self._queue.is_due:
-            self.settle_queued_lines()
-        return True
 
     def count_missing_lines(self) -> int:
         return self._queue.count_missing_lines() if self._queue else BATCH_LINES

@@ -79,9 +79,6 @@ class RedactedLineFilter:
     def hide_seen_secrets(self) -> None:
         self._redactor = self._redactor.copy_with_seen_secrets()
 
-    def names_secret(self, text: str) -> bool:
-        return bool(self._redactor.copy_for_call().learn_secrets(text))
-
     def hides_only_addresses(self, raw_lines: Sequence[LogLine]) -> bool:
         distinct_lines = {(line.message, line.level, not line.fields): line for line in raw_lines}
         if any(map(can_be_row, distinct_lines.values())):

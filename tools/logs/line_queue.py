@@ -43,7 +43,7 @@ class LineQueue(Generic[NoteT]):
         self, line_filter: LineFilter, *, is_newest_first: bool = False, gap: int = NARROW_GAP
     ) -> None:
         self._gap = gap
-        self._added_count = self._carried_count = 0
+        self._added_count = 0
         self._has_skipped_line = False
         self._line_filter = line_filter
         self._is_newest_first = is_newest_first
@@ -66,7 +66,7 @@ class LineQueue(Generic[NoteT]):
         self._lines.append(line)
         self._added_count += 1
 
-    def has_rows(self) -> bool:
+    def _has_rows(self) -> bool:
         """Return whether a document may be open, which moves the end of the batch."""
         return any(map(can_be_row, self._parse_lines()))
 
@@ -74,15 +74,9 @@ class LineQueue(Generic[NoteT]):
         """Count the lines that complete the current batch."""
         return BATCH_LINES - self._added_count % BATCH_LINES
 
-    def pass_lines(self, count: int) -> None:
-        """Count lines that are no rows without adding them, so that later batches end where they would with them."""
-        self._added_count += count
-        if self._added_count >= BATCH_LINES:
-            self._carried_count = self._added_count % BATCH_LINES
-
     def try_pass_batch(self, lines: Sequence[LogLine], spellings: set[str]) -> bool:
         """Keep a whole batch only as neighbours, if it hides nothing but addresses. `spellings` are secrets near it."""
-        if self._added_count or self._notes or len(lines) != BATCH_LINES or self.has_rows():
+        if self._added_count or self._notes or len(lines) != BATCH_LINES or self._has_rows():
             return False
         spellings = spellings | self._secrets | self._previous_secrets
         if spellings and any(list_secret_copies(line, spellings) for line in lines):
@@ -100,7 +94,7 @@ class LineQueue(Generic[NoteT]):
     def take_matches(self, *, is_end: bool = False) -> list[tuple[LogLine, NoteT]]:
         """Return the candidates that match, in order. One that waits for its neighbours stays, with all later ones."""
         line_count = len(self._lines)
-        self._added_count, self._carried_count = self._carried_count, 0
+        self._added_count = 0
         stop = line_count if is_end else self._find_first_waiting_index()
         indexes = [index for index in self._notes if index < stop]
         self._learn_skipped_secrets()

@@ -15,7 +15,6 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from functools import partial
 from io import BufferedReader
 from itertools import chain, count, islice, tee
 
@@ -34,7 +33,6 @@ from interlock.tools.logs.jsonl import LineCollector
 from interlock.tools.logs.levels import build_level_prefilter_regex
 from interlock.tools.logs.line_queue import BATCH_LINES
 from interlock.tools.logs.neighbours import MAX_NEIGHBOURS, NARROW_GAP, can_be_row, count_neighbours
-from interlock.tools.logs.older_hits import Hit, PlainHits, can_pass_hits, count_kept_hits
 from interlock.tools.logs.traces import is_mostly_without_levels
 
 MAX_TIME_DISORDER = timedelta(minutes=5)
@@ -43,7 +41,6 @@ _EDGE_BYTES = BLOCK_BYTES // 16
 """Number of bytes at each end of a block that are searched for a line with a time."""
 _MAX_UNDATED_ROWS = 200
 """Maximum number of consecutive lines without a time, such as the rows of a stack trace."""
-_MAX_PENDING_BLOCKS = 16
 _LINES_AFTER_FAILED_BATCH = 4 * BATCH_LINES
 """A log with a secret in every batch would otherwise be parsed twice."""
 
@@ -56,8 +53,6 @@ class _Block:
     lines_before: int
     line_count: int
     next_content: bytes = b""
-    hits: Sequence[Hit] | None = None
-    plain_hits: Sequence[Hit] = ()
 
 
 class FileScan:
@@ -83,75 +78,13 @@ class FileScan:
 
         `should_continue` is called after each block with the number of the block's last line.
         """
+        pending_blocks: deque[_Block] = deque()
+        pending_line_count = 0
         self._last_parsed_number = lines_before
-        blocks = self._iter_blocks(file, lines_before, should_continue)
-        query = self._collector.query
-        if query.line_filter and can_pass_hits(query):
-            parse_row = partial(self._parse_line, 0)
-            self._scan_newest_hits(
-                blocks, PlainHits(query, query.line_filter, self._collector.may_see, parse_row)
-            )
-        else:
-            self._scan_all_hits(blocks)
-
-    def _iter_blocks(
-        self, file: BufferedReader, lines_before: int, should_continue: Callable[[int], bool]
-    ) -> Iterator[_Block]:
         for block in _link_blocks(_iter_file_blocks(file, lines_before)):
             if block.lines_before == lines_before:
                 self._sample_first_block(block)
                 self._report_unsplit_lines(block)
-            yield block
-            if not should_continue(block.lines_before + block.line_count):
-                return
-
-    def _scan_newest_hits(self, blocks: Iterator[_Block], plain_hits: PlainHits) -> None:
-        """Hold each block back until it is known how many plain hits follow it."""
-        pending_blocks: deque[_Block] = deque()
-        kept_count = count_kept_hits(self._collector.query)
-
-        def count_later_hits() -> int:
-            return sum(len(block.plain_hits) for block in islice(pending_blocks, 1, None))
-
-        def parse_oldest_block() -> None:
-            missing_count = max(kept_count - count_later_hits(), 0)
-            block = pending_blocks.popleft()
-            passed_hits = block.plain_hits[: max(len(block.plain_hits) - missing_count, 0)]
-            self._count_or_parse_block(replace(block, plain_hits=passed_hits), may_be_shown=True)
-
-        try:
-            for block in blocks:
-                pending_blocks.append(self._add_hits(block, plain_hits))
-                while count_later_hits() >= kept_count or len(pending_blocks) > _MAX_PENDING_BLOCKS:
-                    parse_oldest_block()
-        except (OSError, EOFError):  # the good blocks of a damaged file still count
-            while pending_blocks:
-                parse_oldest_block()
-            raise
-        while pending_blocks:
-            parse_oldest_block()
-
-    def _add_hits(self, block: _Block, plain_hits: PlainHits) -> _Block:
-        if _may_have_overlong_line(block):
-            return block
-        hits = [*iter_matching_block_lines(block.content, block.lines_before, self._prefilter)]
-        selected_hits = plain_hits.select_hits(hits)
-        newest_time = self._find_newest_time(selected_hits)
-        end = self._collector.query.end
-        if newest_time is None or (end and newest_time > end):
-            return replace(block, hits=hits)
-        return replace(block, hits=hits, plain_hits=selected_hits)
-
-    def _find_newest_time(self, hits: Sequence[Hit]) -> datetime | None:
-        """Return None unless the first hit is the older one, as in the log of one program."""
-        first_time = self._find_first_timestamp(row for _, _, row in hits)
-        last_time = self._find_first_timestamp(row for _, _, row in reversed(hits))
-        return last_time if first_time and last_time and first_time <= last_time else None
-
-    def _scan_all_hits(self, blocks: Iterator[_Block]) -> None:
-        pending_blocks: deque[_Block] = deque()
-        pending_line_count = 0
-        for block in blocks:
             pending_blocks.append(block)
             pending_line_count += block.line_count
             # If every line matches, the newest lines are shown. Hold their blocks back for parsing, since
@@ -162,6 +95,8 @@ class FileScan:
             ):
                 pending_line_count -= pending_blocks[0].line_count
                 self._count_or_parse_block(pending_blocks.popleft(), may_be_shown=not self._matches_all_lines)
+            if not should_continue(block.lines_before + block.line_count):
+                break
         for block in pending_blocks:
             self._count_or_parse_block(block, may_be_shown=True)
 
@@ -196,36 +131,11 @@ class FileScan:
             self._collector.total += block.line_count
         elif _may_have_overlong_line(block):  # such a line is counted, whatever it holds
             self._collect_block_lines(block, None)
-        elif block.hits is not None:
-            self._collect_block_hits(block, block.hits)
         elif self._takes_plain_lines:
             self._collect_block_in_batches(block)
         else:
             self._collect_block_lines(block, self._prefilter)
         self._previous_block = block.content
-
-    def _collect_block_hits(self, block: _Block, hits: Sequence[Hit]) -> None:
-        # The next block can start with a document, whose neighbours these are.
-        last_numbers = {number for number, _, _ in hits[-NARROW_GAP:]}
-        passed_hits = [hit for hit in block.plain_hits if hit[0] not in last_numbers]
-        passed_numbers = {number for number, _, _ in passed_hits}
-        other_hits = [hit for hit in hits if hit[0] not in passed_numbers]
-        if self._try_pass_hits(passed_hits, other_hits):
-            hits = other_hits
-        self._collect_block_lines(block, self._prefilter, [offset for _, offset, _ in hits])
-
-    def _try_pass_hits(self, hits: Sequence[Hit], other_hits: Sequence[Hit]) -> bool:
-        """Pass over the hits, unless one names a secret, or another hit can be a row of a document."""
-        line_filter = self._collector.query.line_filter
-        newest_time = self._find_newest_time(hits)
-        if not (line_filter and newest_time):
-            return False
-        other_lines = (self._parse_line(number, row) for number, _, row in other_hits)
-        if any(map(can_be_row, filter(None, other_lines))):
-            return False
-        if line_filter.names_secret(b"\n".join([row for _, _, row in hits]).decode(errors="replace")):
-            return False
-        return self._collector.try_pass_hits([number for number, _, _ in hits], newest_time)
 
     def _collect_block_in_batches(self, block: _Block) -> None:
         """Take each batch of the line queue at once, or else line by line."""
@@ -251,12 +161,10 @@ class FileScan:
         self._last_parsed_number = lines_before + len(rows)
         return True
 
-    def _collect_block_lines(
-        self, block: _Block, prefilter: BytePattern | None, hit_offsets: Sequence[int] | None = None
-    ) -> None:
+    def _collect_block_lines(self, block: _Block, prefilter: BytePattern | None) -> None:
         collector, parsed_count = self._collector, 0
         for line_number, line_offset, raw_line in iter_matching_block_lines(
-            block.content, block.lines_before, prefilter, self._needs_next_line, hit_offsets
+            block.content, block.lines_before, prefilter, self._needs_next_line
         ):
             if not raw_line.strip():
                 continue

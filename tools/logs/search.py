@@ -152,10 +152,11 @@ class LogSearch(Tool[LogSearchArgs]):
             return _count_log_lines(store, query, args, context)
         if args.patterns:
             return search_log_patterns(store, query, query_description, context)
-        if args.exclude:
-            page = search_logs_excluding_pattern(store, query, args.exclude, context)
-        else:
-            page = store.search(replace(query, accepts_lower_bound=context.accepts_lower_bounds))
+        page = (
+            search_logs_excluding_pattern(store, query, args.exclude, context)
+            if args.exclude
+            else store.search(query)
+        )
         return Result(
             kind="log",
             subject="",

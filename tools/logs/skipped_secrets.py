@@ -39,14 +39,13 @@ class SkippedSecrets:
         self._lines_before = 0
         self._is_first_block = True
         self._hit_count = self._recent_hit_count = 0
-        self._has_dense_hits = self._had_many_hits = False
+        self._has_dense_hits = False
 
     def start_block(self, contents: Sequence[bytes], lines_before: int) -> None:
         self._block = _BlockSecrets(self._line_filter, contents)
         self._lines_before = lines_before
         # A hit that waits for its scan keeps its chunks in memory, until newer hits replace it.
         self._has_dense_hits = self._recent_hit_count * _MAX_HELD_BLOCKS >= self._query.limit
-        self._had_many_hits = self._has_many_hits
         self._recent_hit_count //= 2
         if self._line_filter.learns_without_hit and (self._is_first_block or self._query.redacts_every_line):
             self._block.learn_all_chunks()
@@ -61,33 +60,17 @@ class SkippedSecrets:
             return set()
         return self._block.learn_around_rows([number - self._lines_before - 1 for number in line_numbers])
 
-    def pass_hits(self, line_numbers: Sequence[int]) -> None:
-        """Treat hits that plain words decide as `examine_line` would. None of them is shown."""
-        if not self._had_many_hits:
-            self.learn_around_lines(line_numbers)
-        self._count_hits(len(line_numbers))
-
-    @property
-    def _has_many_hits(self) -> bool:
-        return self._has_dense_hits and self._hit_count > self._query.limit
-
-    def _count_hits(self, count: int) -> None:
-        self._hit_count += count
-        self._recent_hit_count += count
-
     def examine_line(self, line: LogLine) -> tuple[list[str], CopyLister | None]:
         """Return the copies to hide now, or else the function that lists them if the line is shown."""
         if self._block is None:
             return [], None
-        self._count_hits(1)
+        self._hit_count += 1
+        self._recent_hit_count += 1
         list_copies = self._block.build_copy_lister(line.line_no - self._lines_before - 1)
         if not (self._line_filter.has_criteria or self._query.max_message_length):
             return [], list_copies
-        if (
-            self._has_many_hits
-            and self._shows_plain_lines
-            and self._line_filter.is_decided_by_plain_words(line)
-        ):
+        has_many_hits = self._has_dense_hits and self._hit_count > self._query.limit
+        if has_many_hits and self._shows_plain_lines and self._line_filter.is_decided_by_plain_words(line):
             return [], list_copies
         return list_copies(line), None
 

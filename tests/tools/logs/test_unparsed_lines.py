@@ -10,18 +10,14 @@ from functools import partial
 
 import pytest
 
-from evals.runner import answered
-from evals.scripted import Says, ScriptedModel
 from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
 from interlock.tools.logs.backend import LogQuery, UnparsedLine
 from interlock.tools.logs.redacted_search import search_local_lines
-from interlock.tools.logs.settings import LogSourceSettings
 from interlock.tools.logs.store import (
     StoreRecord,
     collect_newest_matches,
     convert_record_to_log_line,
 )
-from interlock.tools.logs.stores.files import FileStore
 from tests.fakes.victoria_server import Victoria
 from tests.support.planted_logs import (
     HIT,
@@ -32,13 +28,10 @@ from tests.support.planted_logs import (
     fill_victoria,
     format_log,
     iter_timed_rows,
-    list_namings,
 )
 from tests.support.secret_logs import REDACTION
 
 pytestmark = pytest.mark.system
-FILE_ROWS = 9_000
-"""Enough for four blocks."""
 SQL_QUERIES = (
     "SELECT fields->>'route', count(*) FROM logs('{}') GROUP BY 1 ORDER BY 1",
     "SELECT level, status, count(*), min(ts), sum(duration_ms) FROM logs('{}') GROUP BY ALL ORDER BY ALL",
@@ -46,112 +39,9 @@ SQL_QUERIES = (
 )
 
 
-def open_files(product, folder, text):
-    (folder / "app.log").write_text(text)
-    return product({"files": {"kind": "files", "paths": [str(folder / "*.log")], "seconds": 300}})
-
-
-def search_as_model(runtime, **arguments):
-    runner = runtime.calls(runtime.principal, "")
-    return runner.call_tool("log_search", {**WINDOW, **arguments}, accepts_lower_bounds=True)
-
-
 def describe_result(evidence):
     """A marker's number tells only which hidden values are equal."""
     return re.sub(r"#\d+", "", json.dumps([evidence.data, evidence.limits]))
-
-
-@pytest.mark.parametrize("layout", LAYOUTS)
-@pytest.mark.parametrize("seed", [1, 2])
-def test_the_model_gets_the_lines_of_an_exact_search(product, tmp_path, seed, layout):
-    runtime = open_files(product, tmp_path, format_log(build_rows(seed, 0, FILE_ROWS), layout))
-    guess = draw_secrets(0)[seed]
-    for arguments in ({"text": HIT}, {"regex": "payment (retried|sent)"}, {"text": f"for {guess}"}):
-        exact_result = runtime.call_tool("log_search", {**WINDOW, **arguments})
-        model_result = search_as_model(runtime, **arguments)
-        assert model_result.text == exact_result.text
-        if exact_result.data["total"] > 1_000:
-            assert model_result.data["total"] == 100
-            assert model_result.limits[0].startswith("older lines may match too")
-        else:
-            assert describe_result(model_result) == describe_result(exact_result)
-
-
-@pytest.mark.parametrize("layout", LAYOUTS)
-def test_an_old_line_still_hides_the_copy_in_a_new_one(product, tmp_path, layout):
-    """The first block is always scanned, so the names are in the second, each on its own."""
-    secrets = draw_secrets(0)
-    runtime = open_files(product, tmp_path, "")
-    hits = [f"INFO {HIT} order={number} " + "and so on " * 80 for number in range(1_400)]
-    hidden_count = 0
-    for index, secret in enumerate(secrets[:9]):
-        # Frequent lines of one shape are candidates for being passed.
-        naming_rows = list_namings(secret)[index] * 5
-        rows = [*hits, *naming_rows, *hits, *hits, f"WARN {HIT} for {secret} again"]
-        (tmp_path / "app.log").write_text(format_log(rows, layout))
-        exact_result = runtime.call_tool("log_search", {**WINDOW, "text": HIT, "limit": 3})
-        assert search_as_model(runtime, text=HIT, limit=3).text == exact_result.text, naming_rows[0]
-        hidden_count += secret not in exact_result.text
-    assert hidden_count >= 5
-
-
-def test_a_secret_that_only_its_digits_reveal_is_learned_from_an_old_hit(product, tmp_path):
-    secret = "3fa9c1d27be04a68"
-    hits = [f"INFO {HIT} token={'0' * 16} " + "and so on " * 80] * 1_400
-    rows = [*hits, hits[0].replace("0" * 16, secret), *hits, *hits, f"WARN {HIT} for {secret} again"]
-    runtime = open_files(product, tmp_path, format_log(rows, "plain"))
-    assert f"{HIT} for <secret:copy" in search_as_model(runtime, text=HIT, limit=1).text
-
-
-@pytest.mark.parametrize("end", ["2026-01-01T11:03:00Z", "2026-01-01T11:00:10Z", WINDOW["end"]])
-def test_the_model_gets_the_newest_lines_of_logs_that_were_joined(product, tmp_path, end):
-    rows = build_rows(3, 0, FILE_ROWS)
-    runtime = open_files(product, tmp_path, format_log(rows, "json") + format_log(rows[:4_000], "plain"))
-    exact_result = runtime.call_tool("log_search", {**WINDOW, "text": HIT, "end": end})
-    assert search_as_model(runtime, text=HIT, end=end).text == exact_result.text
-
-
-def test_only_a_language_model_gets_no_exact_total(product, tmp_path):
-    arguments = {**WINDOW, "text": HIT, "limit": 2}
-    results = []
-
-    def write_reply(messages, _tools):
-        results.extend(message.text for message in messages if message.type == "tool")
-        return Says("I looked.") if results else Says(calls=(("log_search", arguments),))
-
-    (tmp_path / "app.log").write_text(format_log([f"INFO {HIT}"] * 400, "plain"))
-    sources = {"files": {"kind": "files", "paths": [str(tmp_path / "app.log")]}}
-    runtime = product(sources, model=lambda: ScriptedModel(script=write_reply))
-    answered(runtime, "what do the logs say about retries?")
-    assert "older lines may match too" in results[0]
-    assert runtime.call_tool("log_search", arguments).data["total"] == 400
-
-
-def test_older_hits_are_not_parsed(tmp_path):
-    (tmp_path / "app.log").write_text(format_log([f"INFO {HIT} order={n}" for n in range(9_000)], "plain"))
-    store = FileStore("files", LogSourceSettings(kind="files", paths=[str(tmp_path)]))
-    parsed_lines = []
-    query = LogQuery(
-        text=HIT, accepts_lower_bound=True, confirm_match=lambda line: not parsed_lines.append(line)
-    )
-    assert search_local_lines(store.search, query, REDACTION).has_more
-    assert len(parsed_lines) < 1_000
-
-
-@pytest.mark.parametrize("hidden_count", [0, 300, 3_000])
-def test_hits_in_a_hidden_namespace_change_nothing_that_the_model_sees(tmp_path, hidden_count):
-    def search_world(hidden_text):
-        for namespace, rows in (("team1", [HIT] * 200), ("team2", [hidden_text] * hidden_count)):
-            records = [{"msg": f"INFO {row}", "kubernetes": {"namespace_name": namespace}} for row in rows]
-            (tmp_path / f"{namespace}.log").write_text(format_log(records, "json"))
-        store = FileStore("files", LogSourceSettings(kind="files", paths=[str(tmp_path)]))
-        search = partial(store.search, may_see="team1".__eq__)
-        page = search_local_lines(search, LogQuery(text=HIT, accepts_lower_bound=True), REDACTION)
-        return replace(page, withheld_count=0)  # the caller replaces it
-
-    page = search_world(HIT)
-    assert page == search_world("something else")
-    assert (page.total, page.has_more) == (200, False)
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)
@@ -239,7 +129,9 @@ def test_two_worlds_that_differ_in_their_secrets_look_the_same(product, serve, t
         server.tenants["0:0"] = []
         fill_victoria(server, rows)
         results = [
-            search_as_model(runtime, source=source, text=text) for source in sources for text in (HIT, guess)
+            runtime.call_tool("log_search", {**WINDOW, "source": source, "text": text})
+            for source in sources
+            for text in (HIT, guess)
         ]
         query = SQL_QUERIES[0].format("files")
         rows = runtime.call_tool("sql_query", {"query": query}).data["rows"]

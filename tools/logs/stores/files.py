@@ -29,7 +29,6 @@ from interlock.tools.logs.formats import parse_log_file_line
 from interlock.tools.logs.jsonl import LineCollector, open_regular_file
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import MaySee
-from interlock.tools.logs.older_hits import can_pass_hits, has_many_matches, has_newest_matches, remove_totals
 from interlock.tools.logs.scan import MAX_TIME_DISORDER, FileScan
 from interlock.tools.logs.settings import LogSourceSettings
 from interlock.tools.logs.store import Capabilities
@@ -60,13 +59,6 @@ class FileStore:
 
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest log lines that match the query."""
-        page, newest_passed_time = self._search_files(query, may_see)
-        if newest_passed_time and not has_newest_matches(page, query, newest_passed_time):
-            page, _ = self._search_files(replace(query, accepts_lower_bound=False), may_see)
-        return remove_totals(page) if can_pass_hits(query) and has_many_matches(page, query) else page
-
-    def _search_files(self, query: LogQuery, may_see: MaySee | None) -> tuple[LogPage, datetime | None]:
-        """Return the page, and the time of the newest hit that was passed over."""
         collector = LineCollector(replace(query, labels=(*self._labels, *query.labels)), may_see)
         # Whoever takes every line has a time limit of their own.
         deadline = math.inf if query.take_line else time.monotonic() + self._timeout_seconds
@@ -83,8 +75,7 @@ class FileStore:
             self._scan_log_file(path, collector, query.start, deadline)
         is_stale = query.start is not None and read_modification_time(files[0]) < query.start.timestamp()
         remarks = (f"no file of {self._name} was written to within the window",) if is_stale else ()
-        page = replace(collector.build_page(), searched_stores=(self._name,), remarks=remarks)
-        return page, collector.newest_passed_time
+        return replace(collector.build_page(), searched_stores=(self._name,), remarks=remarks)
 
     def check(self) -> str:
         """Return a status text with the number of matching files."""
