@@ -57,17 +57,6 @@ def find_alert_cause(alert: IncidentAlert, problems: Sequence[Problem]) -> Alert
     )
 
 
-def are_problems_those_of_alerts(problems: Sequence[Problem], alert_group: AlertIn) -> bool:
-    """Return whether each alert names an object of an active problem, and each ongoing problem has an alert."""
-    alerts = [alert for alert in alert_group.others if alert.firing] or [alert_group]
-    scopes = [build_diagnosis_scope("", "", "", AlertIn(labels=alert.labels)) for alert in alerts]
-    ongoing_problems = [problem for problem in problems if problem.is_ongoing]
-    if any(problem.state != "active" for problem in ongoing_problems):
-        return False
-    matches = [[_measure_match(scope, problem) for problem in ongoing_problems] for scope in scopes]
-    return all(map(any, matches)) and all(map(any, zip(*matches, strict=True)))
-
-
 def group_alerts_by_cause(alerts: Sequence[IncidentAlert]) -> list[list[IncidentAlert]]:
     """Divide the alerts of one incident by cause. The group of the earliest alert with a cause comes first.
 

@@ -8,18 +8,20 @@ takes the result if that shows the alerts' trouble and no other. Otherwise it di
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
 from pydantic import JsonValue
 
-from interlock.agent.incidents.causes import are_problems_those_of_alerts
+from interlock.agent.context.names import WORKLOAD_KINDS
 from interlock.agent.turn.shared_reads import SharedReads
 from interlock.agent.turn.state import ActiveTurn
+from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
-from interlock.tools.diagnose.inputs.scope import AlertIn, build_diagnosis_scope
-from interlock.tools.diagnose.problem import parse_problems
+from interlock.core.formats.json_view import view_json
+from interlock.tools.diagnose.inputs.scope import AlertIn, OneAlert, build_diagnosis_scope
+from interlock.tools.diagnose.problem import Problem, parse_problems
 
 
 class TriageReads:
@@ -37,14 +39,40 @@ class TriageReads:
                     return diagnosis
         return self._runner.call_tool(name, args)
 
-    def _diagnose_namespace(self, alert: AlertIn) -> Evidence | None:
-        scope = build_diagnosis_scope("", "", "", alert)
-        if len(scope.namespaces) != 1 or not scope.names_by_kind or not alert.firing:
+    def _diagnose_namespace(self, alert_group: AlertIn) -> Evidence | None:
+        namespaces = build_diagnosis_scope("", "", "", alert_group).namespaces
+        if len(namespaces) != 1 or not alert_group.firing:
+            return None
+        alerts = [alert for alert in alert_group.others if alert.firing] or [alert_group]
+        workloads = {self._find_alerted_workload(alert, namespaces[0]) for alert in alerts}
+        if "" in workloads:
             return None
         shared_reads = SharedReads(self._turn, self._runner.resolve_cluster_name(self._cluster))
-        trace = shared_reads.read_for_colleagues("diagnose", {"namespace": scope.namespaces[0]})
-        if not are_problems_those_of_alerts(parse_problems(trace.result.data), alert):
+        trace = shared_reads.read_for_colleagues("diagnose", {"namespace": namespaces[0]})
+        if not _shows_only_trouble_of(parse_problems(trace.result.data), namespaces[0], workloads):
             self._turn.limit_cluster_reads(self._turn.runtime.limits.initial_read_seconds)
             return None
         self._runner.adopt_trace(trace)
         return trace.result
+
+    def _find_alerted_workload(self, alert: OneAlert, namespace: str) -> str:
+        """Return '' if the alert names none. A pod's name does not tell `api` from `api-gateway`, but its owner does."""
+        names_by_kind = build_diagnosis_scope("", "", "", AlertIn(labels=alert.labels)).names_by_kind
+        if "Pod" in names_by_kind:
+            arguments = {"kind": "pod", "namespace": namespace, "name": min(names_by_kind["Pod"])}
+            trace = self._runner.trace_call("kubernetes_get", arguments, is_tentative=True)
+            return get_owning_workload_name(KubeObject(view_json(trace.result.data).raw))
+        return next((min(names_by_kind[kind]) for kind in WORKLOAD_KINDS if kind in names_by_kind), "")
+
+
+def _shows_only_trouble_of(problems: Sequence[Problem], namespace: str, workloads: set[str]) -> bool:
+    """Return whether each workload has an active problem, and each ongoing problem is one of theirs."""
+    explained_workloads: set[str] = set()
+    for problem in problems:
+        if not problem.is_ongoing:
+            continue
+        names = {ref.name for ref in (problem.subject, *problem.affects) if ref.namespace == namespace}
+        if problem.state != "active" or not names & workloads:
+            return False
+        explained_workloads |= names
+    return workloads <= explained_workloads

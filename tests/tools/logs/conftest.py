@@ -44,9 +44,7 @@ def product(tmp_path: Path) -> Iterator[Open]:
     """Opens the product with log sources, and other sections of the settings."""
     with ExitStack() as stack:
 
-        def start(
-            sources: dict[str, Any], principal: Principal = ANA, model: Any = None, **sections: Any
-        ) -> Runtime:
+        def start(sources: dict[str, Any], principal: Principal = ANA, **sections: Any) -> Runtime:
             environment = {
                 "KUBECONFIG": str(tmp_path / "none"),
                 "LOKI_TOKEN": "loki-secret-7f3a",
@@ -60,7 +58,6 @@ def product(tmp_path: Path) -> Iterator[Open]:
                     state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment=environment,
-                    model=model,
                 )
             )
 
