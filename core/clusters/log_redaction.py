@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 
 from interlock.core.clusters.reader import RedactedLog, count_log_bytes, is_log_cut
+from interlock.core.processor_turn import take_processor_turn
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.progress_bars import remove_progress_bars
@@ -34,6 +35,7 @@ def redact_log(log_text: str, redactor: Redactor) -> str:
     )
 
 
+@take_processor_turn()
 def redact_limited_log(log_text: str, limit_bytes: int, redactor: Redactor) -> RedactedLog:
     """Redact a log that the server may have cut at `limit_bytes`."""
     redacted_text = redact_log(log_text, redactor)

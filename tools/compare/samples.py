@@ -11,6 +11,7 @@ from functools import cached_property
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.content_cache import ContentCache, compute_content_key
+from interlock.core.processor_turn import take_processor_turn
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.logs.access_lines import parse_access_log_line
 from interlock.tools.logs.backend import LogLine
@@ -116,6 +117,7 @@ class Stream:
         return samples_by_topic
 
 
+@take_processor_turn()
 def build_samples(redacted_lines: Sequence[LogLine]) -> list[Sample]:
     """Parse lines into samples, in time order. Lines without a time are left out."""
     fingerprints = Fingerprints()

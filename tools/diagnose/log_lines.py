@@ -12,6 +12,7 @@ from functools import cached_property
 
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.processor_turn import take_processor_turn
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.diagnose.stack_traces import iter_informative_line_indexes
@@ -152,6 +153,7 @@ def parse_first_timestamp(text: str) -> datetime | None:
         return None
 
 
+@take_processor_turn()
 def parse_pod_log(
     log_text: str, *, workload: ObjectRef | None, namespace: str, pod: str, container: str, previous: bool
 ) -> list[WorkloadLogLine]:

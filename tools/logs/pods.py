@@ -20,6 +20,7 @@ from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.history.retained_logs import RetainedLog
+from interlock.core.processor_turn import take_processor_turn
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.wording import format_name_list
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
@@ -315,6 +316,7 @@ def _build_tags(namespace: str, node: str, workload: str) -> tuple[str, ...]:
     return (f"namespace:{namespace}", *([f"node:{node}"] if node else []), f"workload:{workload}")
 
 
+@take_processor_turn()
 def _parse_container_log(
     raw_log: str, service: str, pod: str, path: str, tags: tuple[str, ...]
 ) -> list[LogLine]:

@@ -11,6 +11,7 @@ from datetime import datetime
 from functools import lru_cache
 from statistics import median
 
+from interlock.core.processor_turn import take_processor_turn
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.inputs.log_history import TIME_BUCKET_COUNT, LogHistory, MessageGroup
 
@@ -68,6 +69,7 @@ def extract_number_series(message_group: MessageGroup) -> list[Series]:
     return list(attributes["number_series"])
 
 
+@take_processor_turn()
 def _build_number_series(message_group: MessageGroup) -> list[Series]:
     points_by_key: dict[tuple[str, float], list[tuple[datetime, float]]] = defaultdict(list)
     lines = message_group.lines[-_MAX_LINES:]

@@ -15,6 +15,7 @@ from functools import cached_property
 from operator import attrgetter
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.processor_turn import take_processor_turn
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.logs.message import extract_log_message
@@ -165,6 +166,7 @@ def build_log_histories(lines: Iterable[WorkloadLogLine], now: datetime) -> dict
     }
 
 
+@take_processor_turn()
 def _build_workload_log_history(
     workload: ObjectRef, lines: list[WorkloadLogLine], now: datetime
 ) -> LogHistory | None:
