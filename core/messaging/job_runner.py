@@ -17,7 +17,7 @@ from sqlalchemy import Connection
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import Clock
 from interlock.core.errors import InterlockError
-from interlock.core.messaging.leased_jobs import JobEntry, JobKind, JobQueue, OutcomeWrite
+from interlock.core.messaging.leased_jobs import Job, JobEntry, JobKind, JobQueue, OutcomeWrite
 from interlock.core.messaging.runs import Run, Runs
 from interlock.core.slots import WorkSlots
 from interlock.core.store import Store
@@ -97,10 +97,22 @@ class JobRunner:
 
     def renew_leases(self) -> None:
         """Extend the leases of the running jobs, and cancel each job whose lease is lost."""
-        run_by_owner = {run.job.owner: run for run in self._runs if run.job}
-        jobs = [run.job for run in run_by_owner.values() if run.job]
-        for lost_job in self._leases.renew_leases(jobs):
-            run_by_owner[lost_job.owner].stop.set()
+        running_jobs = [(run.job, run) for run in self._runs if run.job]
+        if not running_jobs:
+            return
+        renewed_owners = self._leases.renew_leases([job for job, _ in running_jobs])
+        for job, run in running_jobs:
+            if job.owner in renewed_owners:
+                continue
+            if self._leases.is_lease_lost(job):
+                run.stop.set()
+            elif run.renewal_slots.reserve_slot():
+                self._runs.start_run(Run(run.renewal_slots), partial(self._renew_locked_lease, job))
+
+    def _renew_locked_lease(self, job: Job) -> OutcomeWrite:
+        """In a storm, one webhook after another locks the row of an incident's job, so only waiting gets a turn."""
+        self._leases.renew_leases([job], waits_for_rows=True)
+        return lambda: None
 
     def _start_job(self, name: str, kind: JobKind, slots: WorkSlots) -> None:
         """Lease the row and start its thread in a reserved slot. Each lease has an owner of its own."""

@@ -29,7 +29,6 @@ from interlock.core.cancellation import Stopped, raise_if_stopped
 from interlock.core.clock import Clock, format_stored_time
 from interlock.core.errors import InterlockError, StoreAway, StoreFailed
 from interlock.core.store import Store
-from interlock.core.store.postgres import limit_lock_wait
 from interlock.core.store.tables import job
 
 DEFAULT_LEASE_DURATION = timedelta(minutes=5)
@@ -171,31 +170,25 @@ class JobQueue:
                 return leased_job
         return None
 
-    def renew_leases(self, leased_jobs: Collection[Job]) -> Iterator[Job]:
-        """Extend the leases of jobs that have different owners, and yield the jobs whose lease is lost.
+    def renew_leases(self, leased_jobs: Collection[Job], *, waits_for_rows: bool = False) -> set[str]:
+        """Extend the leases of jobs that have different owners, and return the owners of those that were extended.
 
-        A row that another transaction has locked is renewed afterwards and alone, so it delays no other.
+        Without `waits_for_rows`, a row that another transaction has locked is left out, so that it delays no other.
         """
-        if not leased_jobs:
-            return
-        now = self._clock.now()
-        lease_ends = {leased.owner: format_stored_time(now + leased.lease_duration) for leased in leased_jobs}
-        renewal = update(job).values(leased_until=case(lease_ends, value=job.c.owner))
-        query = select(job.c.owner).where(job.c.owner.in_(lease_ends)).with_for_update(skip_locked=True)
+        durations = {leased_job.owner: leased_job.lease_duration for leased_job in leased_jobs}
+        query = select(job.c.owner).where(job.c.owner.in_(durations))
         with self._store.write() as connection:
-            renewed_owners = set(connection.scalars(query))
-            connection.execute(renewal.where(job.c.owner.in_(renewed_owners)))
-        for leased_job in leased_jobs:
-            if leased_job.owner in renewed_owners:
-                continue
-            with suppress(StoreFailed):
-                with self._store.write() as connection:
-                    limit_lock_wait(connection)
-                    renewed_count = connection.execute(
-                        renewal.where(job.c.owner == leased_job.owner)
-                    ).rowcount
-                if not renewed_count:
-                    yield leased_job
+            owners = set(connection.scalars(query.with_for_update(skip_locked=not waits_for_rows)))
+            now = self._clock.now()
+            lease_ends = {owner: format_stored_time(now + durations[owner]) for owner in owners}
+            if lease_ends:
+                renewal = update(job).values(leased_until=case(lease_ends, value=job.c.owner))
+                connection.execute(renewal.where(job.c.owner.in_(owners)))
+        return owners
+
+    def is_lease_lost(self, leased_job: Job) -> bool:
+        with self._store.read() as connection:
+            return connection.scalar(select(job.c.name).where(job.c.owner == leased_job.owner)) is None
 
     def has_lease(self, connection: Connection, leased_job: Job) -> bool:
         """Return whether this worker still holds the job's lease.

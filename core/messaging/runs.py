@@ -32,6 +32,8 @@ class Run:
     throttled_until: str = ""
     number: int = field(default_factory=_RUN_NUMBERS.__next__)
     stop: Stop = field(default_factory=Stop)
+    renewal_slots: WorkSlots = field(default_factory=lambda: WorkSlots(1))
+    """For the thread that waits to renew the lease, while its row is locked."""
 
 
 class Runs:

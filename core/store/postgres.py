@@ -57,12 +57,6 @@ def lock_until_commit(connection: Connection, key: int) -> None:
         connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": key})
 
 
-def limit_lock_wait(connection: Connection) -> None:
-    """Make the transaction fail if it waits a second for a row."""
-    if connection.dialect.name == "postgresql":
-        connection.exec_driver_sql("SET LOCAL lock_timeout = '1s'")
-
-
 def find_own_schema(connection: Connection) -> str | None:
     """Return the schema that has Interlock's tables, or that will get them. SQLite has none.
 

@@ -252,8 +252,11 @@ def test_a_locked_row_holds_up_neither_another_lease_nor_the_dispatcher(pooled_s
     installation.pass_seconds(10)
     with pooled_store.write() as connection:
         connection.execute(select(job).where(job.c.name.endswith(":a")).with_for_update())
-        assert replica.poll() == 3
+        assert (replica.poll(), replica.poll()) == (4, 4)
     assert installation.read_job("post:b").leased_until > installation.read_job("post:a").leased_until
+    wait_for_locked_row = replica.runs.pop(2)
+    wait_for_locked_row()
+    assert installation.read_job("post:b").leased_until == installation.read_job("post:a").leased_until
     replica.finish_all()
     assert len(installation.done_names) == 4
 
