@@ -60,7 +60,8 @@ class FlatRecordParser:
         at = parse_timestamp_value(record.pop(layout.time_key), self._time_defaults)
         if at is None or not isinstance(message, str):
             return None
-        example_key = (layout, *map(record.get, layout.standard_keys))
+        standard_values = [record[key] for key in layout.standard_keys]
+        example_key = (layout, *standard_values, *map(type, standard_values))  # 30 equals 30.0
         if example_key not in self._examples:
             # Without a level of its own, a record gets that of its message.
             if not any(

@@ -14,7 +14,7 @@ from interlock.tools.logs.times import UTC_DEFAULTS
 VALUES_BY_KEY = {
     "time": ["2026-01-01T10:00:00Z", "2026-01-01 11:00:00", 1767261600, "soon"],
     "msg": ["paid", "ERROR lost", '{"level": "warn"}', "", 7, None],
-    "level": ["info", "error", "loud", 30, ["info"]],
+    "level": ["info", "error", "loud", 30, 30.0, ["info"]],
     "status": [200, 503, "fail", "ok"],
     "route": ["/pay", 1.5, {"id": 7}, [1], True],
     "logger": ["api", " a  b "],
