@@ -16,7 +16,7 @@ from pydantic import JsonValue
 from interlock.agent.context.names import WORKLOAD_KINDS
 from interlock.agent.turn.shared_reads import SharedReads
 from interlock.agent.turn.state import ActiveTurn
-from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
+from interlock.core.clusters.objects import KubeObject, ObjectRef, get_owning_workload_name
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.formats.json_view import view_json
@@ -45,34 +45,40 @@ class TriageReads:
             return None
         alerts = [alert for alert in alert_group.others if alert.firing] or [alert_group]
         workloads = {self._find_alerted_workload(alert, namespaces[0]) for alert in alerts}
-        if "" in workloads:
+        if None in workloads:
             return None
         shared_reads = SharedReads(self._turn, self._runner.resolve_cluster_name(self._cluster))
         trace = shared_reads.read_for_colleagues("diagnose", {"namespace": namespaces[0]})
-        if not _shows_only_trouble_of(parse_problems(trace.result.data), namespaces[0], workloads):
+        if not _shows_only_trouble_of(parse_problems(trace.result.data), workloads):
             self._turn.limit_cluster_reads(self._turn.runtime.limits.initial_read_seconds)
             return None
         self._runner.adopt_trace(trace)
         return trace.result
 
-    def _find_alerted_workload(self, alert: OneAlert, namespace: str) -> str:
-        """Return '' if the alert names none. A pod's name does not tell `api` from `api-gateway`, but its owner does."""
+    def _find_alerted_workload(self, alert: OneAlert, namespace: str) -> ObjectRef | None:
+        """A pod's name does not tell `api` from `api-gateway`, but its owner does."""
         names_by_kind = build_diagnosis_scope("", "", "", AlertIn(labels=alert.labels)).names_by_kind
-        if "Pod" in names_by_kind:
-            arguments = {"kind": "pod", "namespace": namespace, "name": min(names_by_kind["Pod"])}
-            trace = self._runner.trace_call("kubernetes_get", arguments, is_tentative=True)
-            return get_owning_workload_name(KubeObject(view_json(trace.result.data).raw))
-        return next((min(names_by_kind[kind]) for kind in WORKLOAD_KINDS if kind in names_by_kind), "")
+        if "Pod" not in names_by_kind:
+            kinds = (kind for kind in WORKLOAD_KINDS if kind in names_by_kind)
+            return next((ObjectRef(kind, namespace, min(names_by_kind[kind])) for kind in kinds), None)
+        arguments = {"kind": "pod", "namespace": namespace, "name": min(names_by_kind["Pod"])}
+        trace = self._runner.trace_call("kubernetes_get", arguments, is_tentative=True)
+        pod = KubeObject(view_json(trace.result.data).raw)
+        if pod.controller is None:
+            return None
+        owner_kind, _ = pod.controller
+        workload_kind = "Deployment" if owner_kind == "ReplicaSet" else owner_kind
+        return ObjectRef(workload_kind, namespace, get_owning_workload_name(pod))
 
 
-def _shows_only_trouble_of(problems: Sequence[Problem], namespace: str, workloads: set[str]) -> bool:
+def _shows_only_trouble_of(problems: Sequence[Problem], workloads: set[ObjectRef | None]) -> bool:
     """Return whether each workload has an active problem, and each ongoing problem is one of theirs."""
-    explained_workloads: set[str] = set()
+    explained_refs: set[ObjectRef] = set()
     for problem in problems:
         if not problem.is_ongoing:
             continue
-        names = {ref.name for ref in (problem.subject, *problem.affects) if ref.namespace == namespace}
-        if problem.state != "active" or not names & workloads:
+        refs = {problem.subject, *problem.affects}
+        if problem.state != "active" or workloads.isdisjoint(refs):
             return False
-        explained_workloads |= names
-    return workloads <= explained_workloads
+        explained_refs |= refs
+    return workloads <= explained_refs
