@@ -22,6 +22,7 @@ from typing import TypeVar
 from interlock.core.cancellation import BackgroundCall, raise_if_stopped
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import Unreachable
+from interlock.core.stall_clock import STALL_CLOCK
 
 T = TypeVar("T")
 SKIP_SECONDS = 60.0
@@ -48,7 +49,9 @@ _SHORT_DEADLINE: ContextVar[_ShortDeadline | None] = ContextVar("short_deadline"
 
 def limit_source_wait(read_seconds: float, total_seconds: float = math.inf) -> AbstractContextManager[None]:
     """Give each read inside the block `read_seconds`, and all `total_seconds`. An outer limit stays in force."""
-    deadline = _SHORT_DEADLINE.get() or _ShortDeadline(read_seconds, time.monotonic() + total_seconds)
+    deadline = _SHORT_DEADLINE.get() or _ShortDeadline(
+        read_seconds, STALL_CLOCK.read_seconds() + total_seconds
+    )
     return set_for_block(_SHORT_DEADLINE, deadline)
 
 
@@ -56,7 +59,7 @@ def limit_source_wait(read_seconds: float, total_seconds: float = math.inf) -> A
 def hold_lock_within_deadline(lock: RLock, subject: str) -> Iterator[None]:
     """Hold a lock. Raises MissedDeadline if the total time of `limit_source_wait` passes during the wait."""
     deadline = _SHORT_DEADLINE.get()
-    remaining_seconds = deadline.ends_at - time.monotonic() if deadline else math.inf
+    remaining_seconds = deadline.ends_at - STALL_CLOCK.read_seconds() if deadline else math.inf
     if not lock.acquire(timeout=min(max(remaining_seconds, 0), TIMEOUT_MAX)):
         raise MissedDeadline(f"{subject} was still busy", hint="see agent.context_seconds")
     try:
@@ -108,7 +111,7 @@ class OutageTracker:
 
     def _wait_for_read(self, read: Callable[[], T], seconds: float, ends_at: float) -> T:
         self._require_time_left(ends_at)
-        started_at = time.monotonic()
+        started_at = STALL_CLOCK.read_seconds()
         cpu_at_start = time.process_time()
         # A connection attempt and a database driver cannot be aborted, so the read has a thread of its own.
         call = BackgroundCall(read)
@@ -117,7 +120,7 @@ class OutageTracker:
                 raise_if_stopped()
                 self._raise_recent_failure()
                 self._require_time_left(ends_at)
-                elapsed_seconds = time.monotonic() - started_at
+                elapsed_seconds = STALL_CLOCK.read_seconds() - started_at
                 # While this process computes, a response may be waiting for us.
                 idle_seconds = elapsed_seconds - (time.process_time() - cpu_at_start)
                 if max(idle_seconds, elapsed_seconds / _MAX_DEADLINE_EXTENSION) >= seconds:
@@ -131,7 +134,7 @@ class OutageTracker:
         return call.take_result()
 
     def _require_time_left(self, ends_at: float) -> None:
-        if time.monotonic() >= ends_at:
+        if STALL_CLOCK.read_seconds() >= ends_at:
             raise MissedDeadline(f"no time was left for {self._source}", hint="see agent.context_seconds")
 
     def _raise_recent_failure(self) -> None:

@@ -18,6 +18,7 @@ from interlock.core.cancellation import call_with_timeout
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, NoResponse, Reply, Transport
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.stall_clock import STALL_CLOCK
 
 
 class OutOfTime(Unreachable):
@@ -40,7 +41,7 @@ class _WaitBudget:
     @contextmanager
     def count_request(self) -> Iterator[float]:
         """Count the block as waiting, and provide the time by which it must end."""
-        deadline = time.monotonic() + self._change_request_count(1)
+        deadline = STALL_CLOCK.read_seconds() + self._change_request_count(1)
         try:
             yield deadline
         finally:
@@ -73,7 +74,7 @@ class ReadTimeLimits:
 
     def limit_question(self, seconds: float, reason: str) -> None:
         """Let reads run for `seconds` from now. `reason` is the message of the reads that come too late."""
-        self._deadline, self._reason = time.monotonic() + seconds, reason
+        self._deadline, self._reason = STALL_CLOCK.read_seconds() + seconds, reason
 
     def record_interruption(self, cluster: str, reason: str) -> None:
         self.exceeded_reason = reason
@@ -98,7 +99,7 @@ class ReadTimeLimits:
         budget = _CURRENT_WAIT_BUDGET.get() or _WaitBudget(math.inf)
         try:
             with budget.count_request() as cluster_deadline:
-                remaining_seconds = min(self._deadline, cluster_deadline) - time.monotonic()
+                remaining_seconds = min(self._deadline, cluster_deadline) - STALL_CLOCK.read_seconds()
                 reply = call_with_timeout(
                     remaining_seconds, lambda: transport.get(path, params, accept=accept)
                 )

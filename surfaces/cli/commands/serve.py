@@ -55,6 +55,7 @@ def serve(
     machine only.
     """
     from interlock.agent.turn.warm_up import load_question_code
+    from interlock.core.stall_clock import STALL_CLOCK
     from interlock.surfaces.serve_settings import ServeSettings
     from interlock.surfaces.service.allocator import limit_retained_memory
     from interlock.surfaces.service.app import create_app
@@ -93,13 +94,14 @@ def serve(
                 if opens:
                     _open_chat_in_browser(address)
 
-            return run_server(
-                config,
-                settings,
-                log_status,
-                on_ready=announce_chat_address,
-                begin_drain=service.queue.begin_drain,
-            )
+            with STALL_CLOCK.measure_stalls():
+                return run_server(
+                    config,
+                    settings,
+                    log_status,
+                    on_ready=announce_chat_address,
+                    begin_drain=service.queue.begin_drain,
+                )
 
 
 def _triage_demo_alert(runtime: Runtime) -> None:
