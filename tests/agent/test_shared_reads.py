@@ -161,9 +161,13 @@ def test_a_setting_that_can_tell_people_apart_gives_them_other_rights(sections):
 
 @pytest.fixture(scope="module")
 def two_troubles(tmp_path_factory):
-    """The ledger crashes alone in `core`. In `catalog`, the search crashes beside a healthy search-web."""
+    """The ledger crashes alone in `core`. In `catalog`, the search crashes beside a healthy search-web.
+
+    In `cache`, a StatefulSet crashes beside a healthy Deployment of its name.
+    """
     cluster = SmallCluster().workload("ledger", "core", **crashing())
     cluster.workload("search", "catalog", **crashing()).workload("search-web", "catalog")
+    cluster.stateful("redis", "cache", 2, **crashing()).workload("redis", "cache")
     return cluster.write(tmp_path_factory.mktemp("troubles"))
 
 
@@ -194,7 +198,8 @@ def test_a_triage_changes_nobodys_result_and_serves_equal_rights(tmp_path, two_t
 
 
 @pytest.mark.parametrize(
-    ("namespace", "workload"), [("catalog", "search-web"), ("core", "gone"), ("nowhere", "web")]
+    ("namespace", "workload"),
+    [("catalog", "search-web"), ("cache", "redis"), ("core", "gone"), ("nowhere", "web")],
 )
 def test_a_triage_diagnoses_its_alert_if_the_namespace_shows_another_trouble(
     tmp_path, two_troubles, namespace, workload
