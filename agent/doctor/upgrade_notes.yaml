@@ -296,7 +296,7 @@
     - Ollama may no longer truncate a prompt. If answers now say that the context was full, raise `agent.context_tokens`.
     - Claude is now cached behind gateways. For an alias without `claude` in its name, set `base_model`.
 
-- version: unreleased
+- version: 0.7.0
   revision: r0029
   notes:
     - settings: [knowledge.sources, knowledge.folders, terraform.workspaces]

@@ -28,6 +28,7 @@ from evals.lab.merges.score import node
 from evals.lab.programs import run
 from evals.lab.scenarios import App, LabError, load_app
 from evals.places import ROOT
+from interlock import __version__
 from interlock.core.formats.json_view import JsonView
 from interlock.core.settings.load import resolve_cache_dir
 
@@ -36,7 +37,7 @@ BROKEN = "orders"
 """The scenario whose worker is killed for memory since revision 2."""
 NODE_IP = "10.240.0.10"
 BUILT = "registry.example.com/interlock:lab"
-IMAGES = ("docker.io/library/interlock:0.6.0", "registry.example.com/interlock:0.6.0")
+IMAGES = (f"docker.io/library/interlock:{__version__}", f"registry.example.com/interlock:{__version__}")
 """The chart's default as containerd spells it, and the image of the page's values."""
 HELM = "kubernetes-helm=4.2.0"
 _CTR = ("ctr", "-n", "k8s.io")

@@ -8,7 +8,7 @@ from importlib import import_module
 from interlock.core.vendor_calls import disable_vendor_calls
 from interlock.former import install
 
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 
 _API_MODULES = {
     "Client": "interlock.surfaces.python_api",
