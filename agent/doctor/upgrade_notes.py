@@ -6,6 +6,7 @@ from pathlib import Path
 
 import yaml
 
+from interlock import __version__
 from interlock.agent.doctor.setting_uses import has_matching_use, list_setting_uses
 from interlock.agent.health import Health
 from interlock.core.errors import BadInput
@@ -45,8 +46,16 @@ def list_releases_after_version(version: str) -> list[ReleaseNotes]:
     return releases[versions.index(version) + 1 :]
 
 
-def list_releases_after_revision(revision: str) -> list[ReleaseNotes]:
-    return [release for release in load_releases() if release.revision > revision]
+def list_unread_releases(earlier_revision: str, dismissed_version: str) -> list[ReleaseNotes]:
+    """List the releases after the dismissed version. Without one, start after the first release with that schema."""
+    if dismissed_version == __version__:
+        return []
+    releases = load_releases()
+    if any(release.version == dismissed_version for release in releases):
+        return list_releases_after_version(dismissed_version)
+    later_releases = [release for release in releases if release.revision >= earlier_revision]
+    has_released_schema = any(release.revision == earlier_revision for release in later_releases)
+    return later_releases[1:] if has_released_schema else later_releases
 
 
 def select_upgrade_notes(releases: list[ReleaseNotes], settings: Settings) -> list[Health]:

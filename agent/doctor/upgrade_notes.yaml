@@ -321,7 +321,6 @@
       change: Outside Slack, a private channel's turns and findings need a process that can look up the channel's members.
       action: Set slack.bot_token in each chat process that shows them.
   details:
-    - After an upgrade from 0.6.0, run `interlock doctor --since 0.6.0`. Both versions have the same database schema, so the doctor cannot tell that you upgraded.
     - Install again with [`constraints.txt`](docs/start/your-cluster.md#install), also in the GitHub recipe, to get the tested libraries.
     - A review gives `review` if a protection that was unknown is switched off, or if `prevent_destroy` is lifted. That usually fails `--fail-on danger`.
     - A review gives `review` if a policy loses a condition. That fails `--fail-on danger`.

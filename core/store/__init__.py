@@ -24,7 +24,7 @@ from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFail
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.settings import Settings
-from interlock.core.store.earlier_revision import record_earlier_revision
+from interlock.core.store.earlier_revision import dismiss_upgrade_notes, record_earlier_revision
 from interlock.core.store.postgres import (
     create_postgres_engine,
     find_own_schema,
@@ -187,11 +187,16 @@ def open_store(url: str, *, wait_seconds: float = 0) -> Store:
     try:
         revision = _read_schema_revision(engine)
         earlier_revision = revision or HEAD_REVISION
-        if revision is None and engine.dialect.name == "sqlite":
+        is_new = revision is None
+        if is_new and engine.dialect.name == "sqlite":
             _create_sqlite_baseline(engine)
             revision = _read_schema_revision(engine)
         if revision != HEAD_REVISION:
             _migrate_to_latest_schema(engine, earlier_revision)
+        if is_new:
+            with store.write() as connection:
+                lock_until_commit(connection, MIGRATION_LOCK_KEY)
+                dismiss_upgrade_notes(connection)
     except SQLAlchemyError as error:
         store.close()
         raise _convert_to_store_error(error) from error

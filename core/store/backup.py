@@ -23,7 +23,7 @@ from sqlalchemy import Connection, LargeBinary, Table, delete, func, insert, sel
 
 from interlock.core.errors import BadInput, StoreFailed
 from interlock.core.store import Store
-from interlock.core.store.earlier_revision import forget_earlier_revision, record_earlier_revision
+from interlock.core.store.earlier_revision import forget_upgrade_state, record_earlier_revision
 from interlock.core.store.marker_key import MARKER_KEY_NAME
 from interlock.core.store.stored_secrets import mask_stored_secrets
 from interlock.core.store.tables import HEAD_REVISION, attached_file, metadata, noted, typed_value
@@ -115,7 +115,7 @@ def copy_database(source: Store, target: Store) -> int:
 def _fill_empty_database(connection: Connection, rows: Iterable[tuple[Table, Mapping[str, Any]]]) -> int:
     # Any command creates a key. The copied markers need the one that made them.
     connection.execute(delete(noted).where(noted.c.name == MARKER_KEY_NAME))
-    forget_earlier_revision(connection)
+    forget_upgrade_state(connection)
     for table in metadata.sorted_tables:
         if connection.execute(select(func.count()).select_from(table)).scalar():
             raise BadInput(f"the database is not empty: {table.name} has rows", hint="use a new database")

@@ -120,17 +120,17 @@ def _write_report(path: Path | None, findings: list[Health], settings: Settings)
 
 
 def _list_upgrade_notes(runtime: Runtime, releases: list[ReleaseNotes] | None) -> list[Health]:
-    """Without `releases`, take those since the schema from which the database was upgraded."""
-    from interlock.agent.doctor.upgrade_notes import list_releases_after_revision, select_upgrade_notes
+    """Without `releases`, take those whose notes the database records as unread."""
+    from interlock.agent.doctor.upgrade_notes import list_unread_releases, select_upgrade_notes
     from interlock.agent.health import Health
-    from interlock.core.store.earlier_revision import read_earlier_revision
+    from interlock.core.store.earlier_revision import read_dismissed_version, read_earlier_revision
 
     if releases is not None:
         return select_upgrade_notes(releases, runtime.settings)
     if runtime.store_problem or runtime.demo:
         return []
     with runtime.store.read() as connection:
-        releases = list_releases_after_revision(read_earlier_revision(connection))
+        releases = list_unread_releases(read_earlier_revision(connection), read_dismissed_version(connection))
     notes = select_upgrade_notes(releases, runtime.settings)
     if notes:
         hint = "when you have acted on them, run `interlock doctor --dismiss-notes`"
@@ -194,7 +194,7 @@ def _run_health_checks(
     The checks of Slack and of shared keys are then skipped.
     """
     from interlock.agent.doctor.plan_trials import finish_plan_trials
-    from interlock.core.store.earlier_revision import forget_earlier_revision
+    from interlock.core.store.earlier_revision import dismiss_upgrade_notes
     from interlock.surfaces.health import collect_health_findings
 
     try:
@@ -203,7 +203,7 @@ def _run_health_checks(
             findings += _list_upgrade_notes(runtime, releases)
             if dismiss_notes and not runtime.store_problem:
                 with runtime.store.write() as connection:
-                    forget_earlier_revision(connection)
+                    dismiss_upgrade_notes(connection)
             return findings, runtime.settings
     except InterlockError as error:
         from interlock.agent.doctor.checks import run_health_checks

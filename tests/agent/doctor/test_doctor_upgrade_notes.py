@@ -13,7 +13,13 @@ from interlock.core.settings import Settings
 from interlock.core.store.tables import HEAD_REVISION
 
 pytestmark = pytest.mark.system
-VERSION_BY_RELEASE = {"e134f64b": "0.4.0", "9d8add9e": "0.3.0", "140b97ea": "0.2.0", "82ca05ea": "0.1.0"}
+VERSION_BY_RELEASE = {
+    "83c85b85e": "0.6.0",
+    "e134f64b": "0.4.0",
+    "9d8add9e": "0.3.0",
+    "140b97ea": "0.2.0",
+    "82ca05ea": "0.1.0",
+}
 
 
 def list_notes(interlock, *options):

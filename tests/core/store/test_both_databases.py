@@ -168,12 +168,13 @@ def test_a_damaged_or_cut_backup_is_refused_and_nothing_of_it_kept(
     filled(either_store)
     write_database_backup(either_store, tmp_path / "b")
     content = gzip.decompress((tmp_path / "b").read_bytes())
+    counts_before = counts(other_store)
     for number, wrong in enumerate((content[:-80], content.replace(b"local:bo", b"local:xx"), b"", b"{}\n")):
         broken = tmp_path / f"broken{number}"
         broken.write_bytes(gzip.compress(wrong))
         with pytest.raises(BadInput):
             restore_database_backup(other_store, broken)
-    assert not any(counts(other_store).values())
+    assert counts(other_store) == counts_before
 
 
 def test_a_backup_never_goes_over_what_is_there(either_store: Store, tmp_path: Path) -> None:

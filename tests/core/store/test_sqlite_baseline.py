@@ -8,6 +8,7 @@ from alembic.config import Config
 from sqlalchemy import create_engine
 
 from interlock.core.store import MIGRATIONS_DIR, open_store
+from interlock.core.store.earlier_revision import dismiss_upgrade_notes
 from interlock.core.store.tables import HEAD_REVISION
 
 
@@ -23,6 +24,7 @@ def test_a_new_database_equals_one_that_ran_every_migration(tmp_path):
     with engine.begin() as connection:
         config.attributes["connection"] = connection
         command.upgrade(config, "head")
+        dismiss_upgrade_notes(connection)
     engine.dispose()
     open_store(f"sqlite:///{tmp_path / 'new.db'}").close()
     assert dump_database(tmp_path / "new.db") == dump_database(tmp_path / "migrated.db")
