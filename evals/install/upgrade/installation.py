@@ -28,12 +28,12 @@ from interlock.core.formats.mappings import merge_mappings
 from tests.fakes import forges
 from tests.fakes.openai_server import Json, serving
 
-RELEASE_COMMIT = "493dcdc05"
+RELEASE_COMMIT = "83c85b85e"
 CHAT_PODS = ("interlock-chat-0", "interlock-chat-1")
 APPROVALS_POD = "interlock-approvals-0"
 FORGE_URL = "https://forge.example.com"
 MANIFEST_PATH = "apps/prices.yaml"
-_RELEASE_IMAGE = "registry.example.com/interlock:0.5.0"
+_RELEASE_IMAGE = "registry.example.com/interlock:0.6.0"
 _WATCH_SECONDS = 60
 """In place of the product's ten minutes."""
 
@@ -78,10 +78,11 @@ class Installation:
     def apply_new_settings(self) -> None:
         """Add today's values of the manual, and the channel's audience, as `init` writes them."""
         report("applying the new settings")
-        audiences = {CHANNEL: {"group": "sre", "allow_public": True}}
+        audiences = {CHANNEL: {"group": "sre", "allow_public": True, "all_posts": True}}
         self.values["settings"]["alerts"]["audiences"] = audiences
         manual_values = yaml.safe_load(page.block(TEAM, "yaml"))
         self.values.update(merge_mappings(self.values, manual_values))
+        self.values["changes"] = manual_values["changes"]
         self._run_helm(page.block("Upgrade"))
 
     def open_session(self, name: str, service: str = CHAT) -> Client:
@@ -184,6 +185,7 @@ def _build_release_values(lab: Lab, slack_values: Json) -> Json:
     values: Json = yaml.safe_load(page.block(TEAM, "yaml", lab.home / "release"))
     values |= yaml.safe_load(page.block(SERVICES, "yaml"))
     values = merge_mappings(values, slack_values)
+    del values["settings"]["redaction"]["word_search"]  # The upgrade must not switch it on.
     values["settings"]["agent"] = {"advice": True}
     values["settings"]["slack"]["hear_replies"] = True
     values["settings"] |= {"alerts": {"channel": CHANNEL}, "approvals": {"watch_seconds": _WATCH_SECONDS}}

@@ -14,6 +14,7 @@ from evals.install.upgrade.installation import (
     Installation,
 )
 from evals.lab.cluster import report
+from interlock import __version__
 from interlock.core.drafts.model import Draft, DraftFile, Hunk
 from tests.fakes.forges import REPOSITORY
 
@@ -26,6 +27,11 @@ def check_doctor(installation: Installation) -> Iterator[Figure]:
         output = installation.run_interlock(pod, "doctor")
         report(output)
         yield fact(f"doctor passes in {pod}", output.endswith("exit 0"))
+
+
+def check_upgrade_notes(installation: Installation) -> Iterator[Figure]:
+    output = installation.run_interlock(CHAT_PODS[0], "doctor")
+    yield fact("doctor shows this release's security notes", f"{__version__}, security" in output)
 
 
 def check_audit_log(installation: Installation, moment: str) -> Iterator[Figure]:

@@ -37,7 +37,7 @@ from evals.result import current_result
     help="The size of a day in the log store. A search scans the newest 100,000 lines.",
 )
 def main(cache: Path | None, log_line_count: int) -> int:
-    """Upgrade 0.5.0 with its data, end an incident twice, and kill a replica. Needs root, buildah, debootstrap and Chromium."""
+    """Upgrade 0.6.0 with its data, end an incident twice, and kill a replica. Needs root, buildah, debootstrap and Chromium."""
     result = current_result()
     result.model = "scripted"
     result.cases = f"upgraded from {RELEASE_COMMIT}; Slack and the forge are stand-ins"
@@ -61,6 +61,7 @@ def _check_upgrade(installation: Installation) -> Iterator[Figure]:
     released_data = create_released_data(installation)
     installation.upgrade_release()
     yield from pods.measure_pods(installation.lab, "after the upgrade")
+    yield from pods.check_upgrade_notes(installation)
     yield from check_released_data(installation, released_data)
     yield from pods.check_audit_log(installation, "after the upgrade")
     yield from check_limited_search(installation)
