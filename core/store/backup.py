@@ -24,6 +24,7 @@ from sqlalchemy import Connection, LargeBinary, Table, delete, func, insert, sel
 from interlock.core.errors import BadInput, StoreFailed
 from interlock.core.store import Store
 from interlock.core.store.earlier_revision import forget_upgrade_state, record_earlier_revision
+from interlock.core.store.key_value import WRITE_PROBE_NAME
 from interlock.core.store.marker_key import MARKER_KEY_NAME
 from interlock.core.store.stored_secrets import mask_stored_secrets
 from interlock.core.store.tables import HEAD_REVISION, attached_file, metadata, noted, typed_value
@@ -113,8 +114,8 @@ def copy_database(source: Store, target: Store) -> int:
 
 
 def _fill_empty_database(connection: Connection, rows: Iterable[tuple[Table, Mapping[str, Any]]]) -> int:
-    # Any command creates a key. The copied markers need the one that made them.
-    connection.execute(delete(noted).where(noted.c.name == MARKER_KEY_NAME))
+    # Any command creates a key, and the doctor tries a write. The copied markers need the key that made them.
+    connection.execute(delete(noted).where(noted.c.name.in_([MARKER_KEY_NAME, WRITE_PROBE_NAME])))
     forget_upgrade_state(connection)
     for table in metadata.sorted_tables:
         if connection.execute(select(func.count()).select_from(table)).scalar():

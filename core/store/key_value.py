@@ -16,6 +16,7 @@ from sqlalchemy import JSON, bindparam, select, text
 from interlock.core.store import Store
 from interlock.core.store.tables import noted
 
+WRITE_PROBE_NAME = "ready"
 _UPSERT_STATEMENT = text(
     "INSERT INTO noted (name, value) VALUES (:name, :value) ON CONFLICT (name) DO UPDATE SET value = excluded.value"
 ).bindparams(bindparam("value", type_=JSON()))
@@ -50,7 +51,7 @@ def write_stored_value(store: Store, name: str, value: JsonValue) -> None:
 def probe_writes(store: Store, now: datetime) -> None:
     """Write one row, without waiting for the end of an outage. Raises StoreFailed if the store refuses it."""
     impatient_store = Store(store.engine) if store.is_shared else store
-    write_stored_value(impatient_store, "ready", now.isoformat())
+    write_stored_value(impatient_store, WRITE_PROBE_NAME, now.isoformat())
 
 
 @contextmanager

@@ -66,3 +66,10 @@ def test_only_a_setting_in_use_adds_its_note():
     assert select_notes(history={"enabled": True}, approvals={"enabled": False}) == select_notes()
     (note,) = select_notes(agent={"max_tokens": 50_000}) - select_notes()
     assert "token budgets" in note.hint
+
+
+def test_a_backup_is_restored_after_the_doctor_tried_the_new_database(interlock, repo_root):
+    assert list_notes(interlock) == []
+    backup = repo_root / "tests/compat/releases/83c85b85e/interlock.backup"
+    assert "restored" in interlock("store", "restore", str(backup)).out
+    assert any("A review without a plan" in note for note in list_notes(interlock))
