@@ -137,8 +137,7 @@
       security: true
       change: A draft could change the wrong person's address, or destroy data or grant rights with one approver.
       action: Check merged drafts, and request open ones again.
-    - settings: [knowledge.sources, knowledge.folders]
-      change: A review could pass what it had not rendered. It is now incomplete, so `--fail-on review` can newly fail.
+    - change: A review could pass what it had not rendered. It is now incomplete, so `--fail-on review` can newly fail.
       action: List remote charts and modules in upstream.prefixes, and check their upgrades that you merged after a pass.
     - change: A search for an e-mail address or an IBAN could miss matches, and old markers now match nobody.
       action: Repeat the searches that you relied on, and save notes about people again.
@@ -275,7 +274,7 @@
       action: Post the plans instead, and revoke that token.
     - security: true
       change: A secret could stay unredacted in a CSV cell, a query's table, Grafana's secureJsonData or a log, and a review could show a sensitive Terraform variable.
-      action: Rotate such secrets. The changelog's security fixes name each case.
+      action: Rotate such secrets. `interlock manual security-fixes` names each case.
     - settings: [approvals.enabled]
       security: true
       change: A token without the scope request could request or withdraw a change in words.
@@ -299,11 +298,9 @@
 - version: 0.7.0
   revision: r0029
   notes:
-    - settings: [knowledge.sources, knowledge.folders, terraform.workspaces]
-      change: Reviews are stricter. A lost protection or condition, or a suspended backup, is `review`. A change that no rule judged is `incomplete`.
+    - change: Reviews are stricter. A lost protection or condition, or a suspended backup, is `review`. A change that no rule judged is `incomplete`.
       action: Check whether your pipelines still pass. `interlock manual upgrade-notes` lists the verdicts.
-    - settings: [knowledge.sources, knowledge.folders, terraform.workspaces]
-      security: true
+    - security: true
       change: A review without a plan could pass a harmful change that it had not evaluated, or that no rule had judged.
       action: Review open pull requests again.
     - security: true
