@@ -156,8 +156,8 @@ def roll_back(company: Company, requester: browser.Tab, approver: browser.Tab) -
     browser.ask(requester, stand_ins.ROLL_BACK)
     if not company.sql("SELECT id FROM change"):  # Under `request_by_press`, the answer only offers it.
         requester.script("document.querySelector('#newest .offers button').focus()")
-        requester.submit()
-    [change] = company.sql("SELECT id FROM change")
+        requester.press("Enter")
+    [change] = until("the request", lambda: company.sql("SELECT id FROM change"))
     until("the dry run", lambda: company.sql("SELECT state FROM change") == ["PROPOSED"])
     requester.open(f"{CHAT}/changes/{change}")
     link = requester.script("document.querySelector('.decide a').href")

@@ -11,6 +11,11 @@ targets:
       - tests/core/policy/test_changes_properties.py
       - tests/core/policy/test_changes_small_teams.py
       - tests/core/policy/test_changes_patterns.py
+      - tests/core/policy/test_typing_mistakes.py
+      - tests/core/policy/test_unmatched_restrictions.py
+      - tests/approvals/policy/test_policy_terms.py
+      - tests/approvals/policy/test_urgent_fixes.py
+      - tests/approvals/policy/test_request_by_press.py
   - module: interlock.core.policy.change_rules
     tests: *changes
   - module: interlock.core.policy.windows
@@ -30,6 +35,7 @@ targets:
     tests: &edits
       - tests/approvals/edits/test_rule_edges.py
       - tests/approvals/edits/test_rules.py
+      - tests/approvals/policy/test_urgent_fixes.py -k "variable or new_value or ordinary"
   - module: interlock.approvals.edits.privileges
     tests: *edits
   - module: interlock.approvals.edits.field_rules
@@ -44,6 +50,10 @@ targets:
     tests:
       - tests/approvals/policy/test_proposal_checks.py
       - tests/approvals/policy/test_approver_checks.py
+      - tests/approvals/policy/test_policy_terms.py
+      - tests/approvals/policy/test_authors.py
+      - tests/approvals/policy/test_request_by_press.py
+      - tests/approvals/policy/test_urgent_fixes.py
   - module: interlock.approvals.state.proposal
     tests:
       - tests/approvals/state/test_signatures.py
@@ -62,6 +72,9 @@ targets:
       - tests/approvals/policy/test_policy_loading.py
       - tests/approvals/policy/test_live_rules.py -k "not postgres"
       - tests/approvals/policy/test_source_readers.py
+      - tests/approvals/policy/test_request_by_press.py
+      - tests/approvals/policy/test_policy_terms.py
+      - tests/approvals/policy/test_target_record.py
   - module: interlock.approvals.clusters.access_review
     tests:
       - tests/approvals/clusters/test_access_review.py
@@ -105,6 +118,9 @@ targets:
       - tests/approvals/edits/test_routine_changes.py::test_without_the_switch_a_proposal_is_as_before
       - tests/approvals/tasks/test_request_cards.py
       - tests/approvals/edits/test_routine_changes.py::test_the_card_of_a_routine_change_names_the_quorum_of_medium_risk
+      - tests/approvals/policy/test_request_by_press.py
+      - tests/approvals/policy/test_urgent_fixes.py
+      - tests/approvals/review/test_joining.py
   - module: interlock.approvals.execution.recorder
     tests:
       - tests/approvals/execution/test_recorder.py
