@@ -132,6 +132,7 @@ def open_company(lab: Lab, *, has_provider: bool = True) -> Iterator[Company]:
     )
     lab.kubectl(*_DATABASE, "apply", "-f", str(HERE / "postgres.yaml"))
     with ExitStack() as stack:
+        stack.callback(lab.uninstall_release, "database")
         stack.enter_context(_ingress(company))
         if has_provider:
             stack.enter_context(_identity_provider(company))
