@@ -4,6 +4,7 @@
 
 Works on a copy of the tree. Points without an entry have no guard of ours to take away: header and body that differ (3),
 answers and states of the client's own making (13 to 15) are the SDK's, and the caller's token is kept nowhere (6).
+A cluster's records are redacted when they are read and again as evidence, so point 22 removes both.
 """
 
 from __future__ import annotations
@@ -83,8 +84,9 @@ GUARDS = (
     _one("20", "injection", "point_20", ("surfaces/mcp/results.py", "secrets.token_hex(3)", '"000000"')),
     _one("21", "injection", "point_21",
          ("surfaces/mcp/resources.py", "        runtime = self.get_runtime()\n        evidence =", _LIBRARY + _OPEN_FILE)),
-    _one("22 results", "data", "point_22", (REGISTRY, _READ_CLEAN, _READ_RAW)),
-    _one("22 errors", "data", "point_22", (REGISTRY, "            error.message = self._redact_text(error.message)\n", "")),
+    _one("22 results", "data", "point_22", (REGISTRY, _READ_CLEAN, _READ_RAW),
+         (REGISTRY, "reader = RedactingReader(reader, self.redaction.redactor)", "pass")),
+    _one("22 errors", "data", "point_22", (REGISTRY, "error.message = self._redact_text(error.message)\n        error.hint =", "error.hint =")),
     _one("23", "data", "point_23_what",
          ("surfaces/mcp/tool.py", 'build_error_result("something failed inside", "see the server\'s log")', "build_error_result(str(error))")),
     _one("24", "data", "point_24_a_large", ("core/text/truncation.py", "    if len(text.encode()) <= max_bytes:", "    if True:")),
