@@ -13,9 +13,7 @@ targets:
       - tests/core/policy/test_changes_patterns.py
       - tests/core/policy/test_typing_mistakes.py
       - tests/core/policy/test_unmatched_restrictions.py
-      - tests/approvals/policy/test_policy_terms.py
-      - tests/approvals/policy/test_urgent_fixes.py
-      - tests/approvals/policy/test_request_by_press.py
+      - tests/core/policy/test_changes_terms.py
   - module: interlock.core.policy.change_rules
     tests: *changes
   - module: interlock.core.policy.windows

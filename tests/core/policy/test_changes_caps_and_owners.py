@@ -101,3 +101,14 @@ def test_what_gitops_owns_is_changed_by_hand_only_where_every_environment_of_the
     case: ChangeAttributes = replace(CASE, environments=frozenset(environments))
     assert owned_allowed(ChangePolicy.model_validate({"gitops_owned": ["dev", "lab"]}), case) is allowed
     assert not owned_allowed(ChangePolicy(), case)
+
+
+def test_urgent_fixes_lift_only_the_built_in_pod_cap():
+    large_change = replace(CASE, pods=500)
+    assert over_cap(ChangePolicy(urgent_fixes=True), large_change, [], NOW) is None
+    assert over_cap(ChangePolicy(urgent_fixes=True, defaults={"pods": 60}), large_change, [], NOW)
+
+
+def test_a_cap_applies_if_it_names_one_environment_of_the_cluster():
+    shared_cluster_change = replace(CASE, environments=frozenset({"prod", "dev"}))
+    assert over_cap(caps({"pods": 1, "environments": ["prod"]}), shared_cluster_change, [], NOW)

@@ -182,3 +182,27 @@ def test_dropping_a_teams_pod_cap_under_urgent_fixes_is_a_loosening():
 def test_request_by_press_needs_a_second_signature_both_ways():
     assert list_loosenings({}, {"request_by_press": True}) == ["the switch request_by_press is turned on"]
     assert list_loosenings({"request_by_press": True}, {}) == ["the switch request_by_press is turned off"]
+
+
+@pytest.mark.parametrize(
+    ("old_changes", "new_changes", "count"),
+    [
+        ({"request_by_press": True}, {"request_by_press": True}, 0),
+        ({"request_by_press": True}, {}, 1),
+        ({"urgent_fixes": True}, {"urgent_fixes": True}, 0),
+        (
+            {"urgent_fixes": True, "defaults": {"pods": 60}},
+            {"urgent_fixes": True, "defaults": {"pods": 60}},
+            0,
+        ),
+        ({"urgent_fixes": True, "defaults": {"pods": 60}}, {"urgent_fixes": True}, 1),
+        ({}, {"urgent_fixes": True}, 1),
+    ],
+)
+def test_a_lost_press_or_pod_cap_is_named_once(old_changes, new_changes, count):
+    assert len(list_loosenings(old_changes, new_changes)) == count
+
+
+def test_a_cap_that_drops_one_of_its_namespaces_is_looser():
+    old_cap = {"name": "few", "pods": 5, "namespaces": ["shop", "bank"]}
+    assert list_loosenings({"caps": [old_cap]}, {"caps": [old_cap | {"namespaces": ["shop"]}]})
