@@ -164,6 +164,7 @@ explained:
   ": SealKind = Literal[\"card\", \"plan\"]: 'plan' -> 'XXplan'": *type
   ": BundleFingerprint = tuple[tuple[str, int, int, int, int], ...]: BundleFingerprint = None": *type
   ": FieldPath = tuple[str, ...]: FieldPath = None": *type
+  "compute_terms_digest: night_rule = None: night_rule = None": the mutant is the same code
   "PolicyReloader.__call__: self._cached = None: self._cached = None": the mutant is the same code
   "_fingerprint_folder_files: return (): return -> return None": fingerprints are only compared with each other, and an empty folder gives no policy to keep
   "ChangeTransaction._insert_outbox_event: event=event.model_dump(mode=\"json\"),: without mode='json'": &text all of it is text, numbers and mappings already, which are the same in either mode

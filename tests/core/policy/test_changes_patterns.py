@@ -6,6 +6,7 @@ import pytest
 
 from interlock.core.errors import UnknownName
 from interlock.core.policy.bundle import PolicyManifest
+from interlock.core.policy.change_rules import is_pattern, matches_any_pattern
 from interlock.core.policy.changes import ChangePolicy, check_actions, need
 from interlock.core.policy.loosening import iter_change_rule_loosenings
 from tests.support.change_attributes import CASE
@@ -55,3 +56,8 @@ def test_only_a_pattern_that_surely_covers_the_old_name_needs_no_signature(old_n
     old_manifest = PolicyManifest(version=1, name="a", changes=build_changes(namespaces=[old_name]))
     new_manifest = PolicyManifest(version=1, name="a", changes=build_changes(namespaces=[new_name]))
     assert any(iter_change_rule_loosenings(old_manifest, new_manifest)) == is_loosened
+
+
+def test_a_name_with_brackets_matches_itself():
+    assert matches_any_pattern("shop[1]", ["shop[1]"])
+    assert not is_pattern("Xmas")

@@ -7,7 +7,7 @@ from datetime import timedelta
 
 import pytest
 
-from interlock.core.policy.change_rules import ChangePolicy
+from interlock.core.policy.change_rules import ChangePolicy, ImpliedAction
 from interlock.core.policy.changes import compute_terms_digest, need
 from tests.support.change_attributes import CASE
 
@@ -99,6 +99,7 @@ def test_approval_days_bind_a_change_that_waits_longer_than_usual():
 def test_only_urgent_fixes_trade_the_pod_cap_for_a_second_approver():
     assert need(ChangePolicy(), LARGE_CASE).quorum == 1
     assert need(ChangePolicy(urgent_fixes=True), LARGE_CASE).quorum == 2
+    assert need(ChangePolicy(urgent_fixes=True), LARGE_CASE).rule == "default, large workload"
     assert need(ChangePolicy(urgent_fixes=True), replace(LARGE_CASE, pods=LARGE_CASE.pods - 1)).quorum == 1
 
 
@@ -108,3 +109,13 @@ def test_only_urgent_fixes_trade_the_pod_cap_for_a_second_approver():
 def test_only_urgent_fixes_lower_the_quorum_of_an_undo(urgent_fixes, undo_quorum, quorum):
     undo = replace(CASE, risk="high", undo_quorum=undo_quorum)
     assert need(ChangePolicy(urgent_fixes=urgent_fixes), undo).quorum == quorum
+
+
+def test_an_edit_stays_bound_when_it_implies_another_action():
+    edit = replace(CASE, action="patch-object", implied_actions=(ImpliedAction("scale", "medium", "shop"),))
+    assert compute_digest({"urgent_fixes": True}, edit) != compute_digest({}, edit)
+
+
+def test_an_undo_is_bound_to_the_switch_that_gave_its_quorum():
+    undo = replace(CASE, undo_quorum=1)
+    assert compute_digest({"one_approver_for_routine": True}, undo) != compute_digest({}, undo)
