@@ -42,6 +42,8 @@ def measure(entry: Entry, arguments: Sequence[str], *, unseen: bool) -> tuple[in
     commit, begun = commit_of_checkout(ROOT), time.monotonic()
     with collecting() as result:
         code = launch(entry, [*fetched, *arguments])
+    if entry.kind == "proof" and not all(figure.holds for figure in result.figures):
+        code = code or 1  # click drops what a command returns
     judged_by_exit_code = entry.kind == "proof" and code in (0, 1)
     if entry.kind == "tool" or not (result.counts or result.figures or judged_by_exit_code):
         return code, None

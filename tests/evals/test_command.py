@@ -58,6 +58,13 @@ def test_the_row_of_a_bench_has_its_figures(tmp_path: Path) -> None:
     assert row.passed is False and row.counts is None and row.arguments == ("--calls", "2")
 
 
+def test_a_proof_that_misses_a_target_ends_with_1(tmp_path):
+    script = tmp_path / "proof.py"
+    script.write_text("from evals.bench.report import *; report([Figure('lost', 1, 'rows', '0', '', False)])")
+    code, row = measure(Entry("proof", "loss", "A proof", str(script)), [], unseen=False)
+    assert (code, row.passed) == (1, False)
+
+
 def test_help_and_bad_usage_write_no_row(tmp_path: Path) -> None:
     assert "--runs" in evals(tmp_path, "run", "bench-terraform", "--help").output
     assert evals(tmp_path, "run", "bench-hidden-values").exit_code == 2
