@@ -225,8 +225,8 @@ def _check_fix(
 def _check_confinement(company: Company) -> Figure:
     output = company.lab.kubectl("exec", "interlock-approvals-0", "--", "python", "-c", _CONFINEMENT_PROBE)
     problem, plain_length, confined_length = output.strip().split(";")
-    is_confined = bool(problem) and int(plain_length) > 0 and int(confined_length) == 0
-    return fact("a renderer gets no token", is_confined, f"bubblewrap in the pod: {problem}")
+    is_confined = not problem and int(plain_length) > 0 and int(confined_length) == 0
+    return fact("a renderer gets no token", is_confined, problem)
 
 
 def propose_memory_limit(company: Company, requester: Client, namespace: str, name: str, memory: str) -> str:

@@ -101,10 +101,11 @@ class Setup:
 
 
 def ask_runtime(runtime, question, *, continued=False):
-    """Return the short answer, which every surface shows first, and the cells of its tables."""
+    """Return the short answer, which every surface shows first, and its tables and steps."""
     answer = list(runtime.ask(question, continued=continued))[-1].answer
     rows = [" | ".join(row) for part in answer["parts"] for row in part.get("rows", ())]
-    return "\n".join([answer["brief"], *rows])
+    steps = [step for part in answer["parts"] for step in part.get("steps", ())]
+    return "\n".join([answer["brief"], *rows, *steps])
 
 
 def open_recording_runtime(setup, name):
