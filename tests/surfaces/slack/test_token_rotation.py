@@ -77,10 +77,11 @@ def test_a_process_that_starts_after_the_stored_token_expired_renews_it(
 
 
 def test_a_backup_holds_no_token(slack: Slack, either_store: Store, tmp_path: Path) -> None:
+    rows_before = write_database_backup(either_store, tmp_path / "new").rows
     api = process(slack, slack.rotation.settings(), either_store)
     slack.rotation.expire()
     who(api)
-    assert write_database_backup(either_store, tmp_path / "backup").rows == 1
+    assert write_database_backup(either_store, tmp_path / "backup").rows == rows_before + 1
     content = gzip.decompress((tmp_path / "backup").read_bytes()).decode()
     assert not any(token in content for token in slack.rotation.issued)
 
