@@ -153,7 +153,7 @@ class Change:
         decisions = tuple(replace(decision, reason="") for decision in self.decisions)
         approval = self.night_approval
         if approval and approval.review:
-            approval = replace(approval, review=replace(approval.review, reason=""))
+            approval = replace(approval, review=approval.review.model_copy(update={"reason": ""}))
         is_denied = any(decision.verdict == "deny" for decision in decisions)
         return replace(
             self, decisions=decisions, night_approval=approval, note="" if is_denied else self.note

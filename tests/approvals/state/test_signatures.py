@@ -13,7 +13,13 @@ import pytest
 from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.state.cap_delay import CapDelay
 from interlock.approvals.state.card import Card
-from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change, Outcome
+from interlock.approvals.state.changes import (
+    HIDDEN_REASON_NOTICE,
+    NOT_WORKING_NOTE,
+    REPLACEMENT_NOTE_PREFIX,
+    Change,
+    Outcome,
+)
 from interlock.approvals.state.decisions import SignedDecision, Signer, parse_unverified_decision
 from interlock.approvals.state.follow_ups import FollowUp, Milestone, Stage
 from interlock.approvals.state.night_approvals import NightApproval, NightReview
@@ -108,6 +114,22 @@ def test_bytes_that_nothing_can_be_made_of_are_no_proposal(kept: bytes) -> None:
     for bytes_ in (kept, PROPOSAL.to_canonical_json().replace(b'"replicas":2', b'"replicas":' + kept)):
         with pytest.raises(PolicyDenied, match="not what its digest names"):
             parse_and_verify_proposal(bytes_, PROPOSAL.digest)
+
+
+def test_a_proposal_that_uses_no_later_field_keeps_the_form_of_the_first_release() -> None:
+    """Another key would change the digests of the open proposals."""
+    assert json.loads(PROPOSAL.to_canonical_json()).keys() == {
+        "id", "action", "args", "target", "risk", "source", "preconditions", "diff", "pods", "requesters", "automated",
+        "break_glass", "owned", "solo", "policy", "record", "made_at", "expires_at", "nonce", "v",
+    }  # fmt: skip
+
+
+def test_a_joiner_leaves_the_digest_as_it_is() -> None:
+    assert proposal(joiners=("cho",)).digest == PROPOSAL.digest
+
+
+def test_the_authors_of_a_request_are_its_first_requester_and_the_co_authors() -> None:
+    assert replace(REQUEST, co_authors=("cho",)).authors == ("ana", "cho")
 
 
 def test_a_value_that_canonical_json_cannot_hold_is_in_no_proposal() -> None:
@@ -500,3 +522,74 @@ def test_a_waiting_change_shows_what_holds_it_up():
 def test_a_task_that_changed_nothing_still_shows_its_output(output, last_line):
     outcome = Outcome(changed=False, verified=False, evidence=output)
     assert change_of(state="FAILED", action="run-task", outcome=outcome).render_text("").endswith(last_line)
+
+
+def test_the_stored_note_of_a_replaced_request_keeps_its_text():
+    assert REPLACEMENT_NOTE_PREFIX == "replaced by "
+
+
+def test_a_hidden_reason_is_marked_as_hidden():
+    document = change_of(reason=HIDDEN_REASON_NOTICE, is_reason_hidden=True).to_json()
+    assert document["reason_hidden"] is True
+    assert document["reason"].startswith("The reason is hidden")
+
+
+def test_a_change_is_neither_held_nor_stopped_unless_it_says_so():
+    assert change_of().is_held is False
+    assert change_of(state="FAILED", stopped_by="ben").render_text("").splitlines()[1] == "stopped by ben"
+
+
+@pytest.mark.parametrize(
+    ("state", "args", "can_request"),
+    [("STALE", {}, True), ("STALE", {"draft": {}}, False), ("EXPIRED", {}, False)],
+)
+def test_only_a_stale_change_that_is_no_draft_can_be_requested_again(state, args, can_request):
+    assert change_of(state=state, args=args).can_be_requested_again is can_request
+
+
+@pytest.mark.parametrize(
+    ("outcome", "follow_up", "can_request"),
+    [
+        (UNVERIFIED_OUTCOME, None, True),
+        (UNVERIFIED_OUTCOME, FollowUp(is_symptom_gone=True), True),
+        (UNVERIFIED_OUTCOME, FollowUp(replaced_by="chg-2"), False),
+        (replace(UNVERIFIED_OUTCOME, inverse=None), None, False),
+        (None, None, False),
+    ],
+)
+def test_an_undo_can_be_requested_until_a_later_fix_replaces_the_change(outcome, follow_up, can_request):
+    assert change_of(outcome=outcome, follow_up=follow_up).can_request_undo is can_request
+
+
+def test_hiding_the_reasons_of_decisions_hides_the_note_of_a_denial_too():
+    approved_change = change_of(note="it waits for a cap")
+    assert approved_change.hide_decision_reasons() == replace(
+        approved_change, decisions=(decision("cho", reason=""),)
+    )
+    denied_change = change_of(decisions=(decision("cho"), decision("dan", "deny")), note="looks right")
+    assert "looks right" not in json.dumps(denied_change.hide_decision_reasons().to_json())
+    assert denied_change.hide_decision_reasons().note == ""
+
+
+def test_hiding_the_reasons_of_decisions_hides_that_of_a_night_review():
+    approval = NightApproval("chg-1", "ana", "", at=NOW, review_due_at=NOW)
+    assert change_of(night_approval=approval).hide_decision_reasons().night_approval == approval
+    review = NightReview(principal="ben", verdict="agree", reason="it was right", at=NOW)
+    hidden_change = change_of(night_approval=replace(approval, review=review)).hide_decision_reasons()
+    assert hidden_change.night_approval.review == review.model_copy(update={"reason": ""})
+
+
+@pytest.mark.parametrize(
+    ("matcher_fields", "namespaces"),
+    [
+        ({}, ["shop", "billing"]),
+        ({"is_equal": True, "is_regex": False}, ["shop", "billing"]),
+        ({"is_equal": False}, ["shop"]),
+        ({"is_regex": True}, ["shop"]),
+        ({"name": "team"}, ["shop"]),
+    ],
+)
+def test_a_viewer_must_read_the_namespace_that_a_silence_names_exactly(matcher_fields, namespaces):
+    silence_args = {"matchers": [{"name": "namespace", "value": "billing", **matcher_fields}]}
+    assert change_of(args=silence_args).namespaces == namespaces
+    assert change_of(args={"steps": [{"args": silence_args}]}).namespaces == namespaces
