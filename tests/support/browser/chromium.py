@@ -58,13 +58,14 @@ class Tab:
     complaints: list[str] = field(default_factory=list)
     asked: list[str] = field(default_factory=list)
     loads: int = 0
+    earlier_loads_by_navigation: dict[str, int] = field(default_factory=dict)
 
     def open(self, url: str) -> None:
-        """Go there and wait until it is loaded."""
-        before = self.loads
-        failed = self.send("Page.navigate", url=url).get("errorText")
-        assert not failed, f"{url}: {failed}"
-        self.loaded_after(before)
+        """Go there and wait until it is loaded. A late load of the page before does not count."""
+        navigation = self.send("Page.navigate", url=url)
+        assert not navigation.get("errorText"), f"{url}: {navigation['errorText']}"
+        self.browser.wait(lambda: navigation["loaderId"] in self.earlier_loads_by_navigation)
+        self.loaded_after(self.earlier_loads_by_navigation[navigation["loaderId"]])
 
     def loaded_after(self, before: int) -> None:
         """Wait for a page after the one before."""
@@ -126,6 +127,8 @@ class Tab:
         """An event of this page."""
         if method == "Page.loadEventFired":
             self.loads += 1
+        elif method == "Page.frameNavigated":
+            self.earlier_loads_by_navigation[params["frame"]["loaderId"]] = self.loads
         elif method == "Network.requestWillBeSent":
             self.asked.append(str(params["request"]["url"]))
         elif method == "Log.entryAdded":
