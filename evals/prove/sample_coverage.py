@@ -16,6 +16,14 @@ import click
 from evals.places import ROOT
 
 GUARD_PACKAGES = ("approvals", "core/policy", "core/redaction", "core/process")
+_OWN_TESTS = tuple(f"tests/{package}" for package in GUARD_PACKAGES)
+_WITHOUT_OWN_TESTS = tuple(f"--ignore={folder}" for folder in _OWN_TESTS)
+CI_PARTS = (
+    _OWN_TESTS,
+    (*_WITHOUT_OWN_TESTS, "-m", "matrix and not prove"),
+    (*_WITHOUT_OWN_TESTS, "-m", "not matrix and not prove"),
+)
+"""The tests of CI, with those first that reach the most in the least time. A part runs only if something is missing."""
 
 
 def measure_coverage(*pytest_arguments: str) -> set[str]:
@@ -41,11 +49,14 @@ def measure_coverage(*pytest_arguments: str) -> set[str]:
 @click.argument("pytest_arguments", nargs=-1)
 def main(pytest_arguments: tuple[str, ...]) -> None:
     """Compare the tests of CI with the whole matrices. Name test files to compare only those."""
-    ci_locations = measure_coverage(*pytest_arguments)
     matrix_locations = measure_coverage("--whole-matrices", "-m", "matrix and not prove", *pytest_arguments)
-    lost_locations = sorted(matrix_locations - ci_locations)
-    click.echo(
-        f"CI reaches {len(ci_locations)} lines and branches; the whole matrices add {len(lost_locations)}"
-    )
-    if lost_locations:
-        raise click.ClickException("add a test that reaches these:\n" + "\n".join(lost_locations))
+    lost_locations = set(matrix_locations)
+    for ci_part in [pytest_arguments] if pytest_arguments else CI_PARTS:
+        lost_locations -= measure_coverage(*ci_part)
+        click.echo(
+            f"{len(lost_locations)} of the matrices' {len(matrix_locations)} lines and branches are missing"
+        )
+        if not lost_locations:
+            return
+        click.echo("\n".join(sorted(lost_locations)))
+    raise click.ClickException("add tests that reach the lines and branches above")
