@@ -1,5 +1,6 @@
 # What is broken, which tests have to notice, and why a mutant that none notices is no gap.
 # `explained` is by `function: code: change`, as the run prints it; an entry that no longer survives is reported.
+# An option of pytest applies to all tests of its module, so it stands on a line of its own.
 targets:
   - module: interlock.core.policy.changes
     tests: &changes
@@ -33,7 +34,7 @@ targets:
     tests: &edits
       - tests/approvals/edits/test_rule_edges.py
       - tests/approvals/edits/test_rules.py
-      - tests/approvals/policy/test_urgent_fixes.py -k "variable or new_value or ordinary"
+      - tests/approvals/edits/test_variable_values.py
   - module: interlock.approvals.edits.privileges
     tests: *edits
   - module: interlock.approvals.edits.field_rules
@@ -52,12 +53,13 @@ targets:
       - tests/approvals/policy/test_authors.py
       - tests/approvals/policy/test_request_by_press.py
       - tests/approvals/policy/test_urgent_fixes.py
+      - -k "not postgres"
   - module: interlock.approvals.state.proposal
     tests:
       - tests/approvals/state/test_signatures.py
   - module: interlock.approvals.state.decisions
     tests:
-      - tests/approvals/execution/test_signed_writes.py -k guesses
+      - tests/approvals/execution/test_signed_writes.py::test_a_stored_write_digest_tests_no_guesses_without_the_key
       - tests/approvals/state/test_signatures.py
   - module: interlock.approvals.state.changes
     tests:
@@ -68,7 +70,8 @@ targets:
       - tests/approvals/policy/test_proposal_checks.py
       - tests/approvals/policy/test_approver_checks.py
       - tests/approvals/policy/test_policy_loading.py
-      - tests/approvals/policy/test_live_rules.py -k "not postgres"
+      - tests/approvals/policy/test_live_rules.py
+      - -k "not postgres"
       - tests/approvals/policy/test_source_readers.py
       - tests/approvals/policy/test_request_by_press.py
       - tests/approvals/policy/test_policy_terms.py
@@ -79,7 +82,11 @@ targets:
   - module: interlock.approvals.execution.preflight
     tests:
       - tests/approvals/execution/test_preflight.py
-      - tests/approvals/execution/test_signed_writes.py -k "stale or earlier"
+      - tests/approvals/execution/test_checked_calls.py
+      - tests/approvals/policy/test_urgent_fixes.py::test_one_approval_does_not_cover_a_workload_that_has_become_large
+      - tests/approvals/execution/test_signed_writes.py::test_a_bug_sends_nothing_for_a_proposal_of_an_earlier_version_either
+      - tests/approvals/execution/test_signed_writes.py::test_a_run_that_an_earlier_version_began_sends_nothing_more
+      - tests/approvals/execution/test_signed_writes.py::test_another_write_with_the_same_diff_makes_the_proposal_stale
       - tests/approvals/framework/test_same_on_every_route.py::test_a_harm_that_appears_after_the_approval_makes_the_change_stale
       - tests/approvals/framework/test_same_on_every_route.py::test_a_live_figure_that_moves_after_the_approval_voids_nothing
       - tests/approvals/framework/test_same_on_every_route.py::test_a_change_waits_while_it_would_hit_far_more_pods_than_its_approvers_saw
@@ -119,6 +126,9 @@ targets:
       - tests/approvals/policy/test_request_by_press.py
       - tests/approvals/policy/test_urgent_fixes.py
       - tests/approvals/review/test_joining.py
+      - tests/approvals/policy/test_target_record.py::test_small_changes_add_up_until_a_full_quorum_approves
+      - tests/approvals/tasks/test_helm_rollback.py::test_a_rollback_signs_the_workloads_of_its_release_for_locking
+      - -k "not postgres"
   - module: interlock.approvals.execution.recorder
     tests:
       - tests/approvals/execution/test_recorder.py
@@ -128,13 +138,17 @@ targets:
     tests:
       - tests/approvals/sequences/test_steps.py
       - tests/approvals/sequences/test_stuck_pod.py
+      - tests/approvals/execution/test_checked_calls.py::test_each_later_step_waits_for_its_turn_on_the_targets_that_are_left
+      - tests/approvals/execution/test_locks.py::test_a_step_stops_at_a_harm_that_arose_during_an_earlier_step
       - tests/approvals/execution/test_waiting.py::test_a_running_change_names_its_step_and_its_deadline
   - module: interlock.approvals.framework.autoscaling
     tests: [tests/approvals/framework/test_autoscaled_fields.py]
   - module: interlock.approvals.framework.undo_binding
     tests: [tests/approvals/framework/test_bound_objects.py]
   - module: interlock.approvals.framework.assessment
-    tests: [tests/approvals/framework/test_write_findings.py]
+    tests:
+      - tests/approvals/framework/test_write_findings.py
+      - tests/approvals/execution/test_locks.py::test_a_policy_that_is_being_deleted_covers_no_other
   - module: interlock.core.assessment.rights
     tests:
       - tests/core/assessment/test_gained_rights.py
@@ -144,8 +158,11 @@ targets:
       - tests/core/policy/test_night_rule.py
   - module: interlock.approvals.policy.night_gate
     tests:
-      - tests/approvals/policy/test_night_rule.py -m "not system"
+      - tests/approvals/policy/test_night_rule.py
       - tests/approvals/policy/test_night_gate.py
+      - tests/approvals/policy/test_target_record.py::test_a_colleagues_denial_is_on_the_card_and_ends_self_approval_for_a_day
+      - tests/approvals/policy/test_target_record.py::test_a_requesters_own_denial_keeps_the_night_rule
+      - -m "not system"
   - module: interlock.approvals.policy.source_readers
     tests:
       - tests/approvals/policy/test_source_readers.py
@@ -205,3 +222,14 @@ explained:
   "ProposalBuilder.build_proposal: card, quorum=f\"{card.quorum}; {_explain_quorum(requirements.quorum, routine_reason)}\": '; ' -> 'XX; '": only the punctuation between two phrases of a card
   "_describe_host_access: return f\"an unknown value for {key}, and so perhaps {text}\": 'an unknown value for ' -> 'XXan unknown value for '": only the wording of a right that is reported either way
   "_describe_host_access: if text == template and is_filled_in_later(value):: text == template and is_filled_in_later(value) -> is_filled_in_later(value)": only the wording of a right that is reported either way
+  "PolicyReloader._load_effective_policy: if self._settings.get_section(: if -> if True": the condition only saves the import of Cedar
+  "PolicyReloader._load_effective_policy: if isinstance(policy, CedarPolicy):: if -> if True": the condition only narrows the type, because a bundle gives a Cedar policy or an error
+  "ChangeRow.load_proposal: return replace(proposal, joiners=tuple(joiners)) if joiners else proposal: replace(proposal, joiners=tuple(joiners)) if joiners else proposal -> replace(proposal, joiners=tuple(joiners))": the condition only saves a copy
+  "ProposalBuilder.build_proposal: canonical_args = encode_canonical_json(args.model_dump(mode=\"json\", exclude_unset=True)): without mode='json'": *text
+  "ProposalBuilder.build_proposal: canonical_args = encode_canonical_json(args.model_dump(mode=\"json\", exclude_unset=True)): 'json' -> 'XXjson'": *text
+  "ProposalBuilder.build_proposal: quorum_reason = \"\": quorum_reason = None": it is only tested for whether it is true
+  "ProposalBuilder.build_proposal: card, quorum=f\"{card.quorum}; {_explain_quorum(requirements.quorum, quorum_reason)}\": '; ' -> 'XX; '": only the punctuation between two phrases of a card
+  "SignedSender._fetch_locked_object: live_object = self._context.cluster.get(write.kind, write.name, write.namespace or None): write.namespace or None -> write.namespace": the reader of a cluster takes an empty namespace for none
+  "SequenceRun.list_unwritten_targets: pairs = zip(self._validated.operations, self._records, strict=True): without strict=True": a planned run has one record for each step
+  "SequenceRun.list_unwritten_targets: pairs = zip(self._validated.operations, self._records, strict=True): True -> False": a planned run has one record for each step
+  "_find_denied_change: return \"\": return -> return None": the night rule only tests whether it is true

@@ -11,6 +11,7 @@ from interlock.approvals.clusters.access_review import (
     ACCESS_REVIEW_PATH,
     CLUSTER_RIGHTS_RULE,
     Access,
+    NamespaceAccessReviewer,
     NoOpAccessReviewer,
     SubjectAccessReviewer,
     list_required_permissions,
@@ -325,3 +326,13 @@ def test_what_an_assessment_added_to_a_proposal_reaches_the_rules() -> None:
 def test_a_person_whom_the_provider_confirms_may_ask() -> None:
     policy = effective_policy(FakePolicy(may={"stray": {"request"}}), is_confirmed_by_provider=lambda _: True)
     authorize_change_request(policy, Principal("stray"), WHAT, break_glass=False)
+
+
+def test_a_listed_namespace_still_needs_the_cluster_and_another_is_refused_without_it() -> None:
+    reviewer = NamespaceAccessReviewer(["shop"], SubjectAccessReviewer(lambda path, body: {}, {"ana": "ana"}))
+    listed_access, other_access = (Access("patch", "pods", namespace) for namespace in ("shop", "billing"))
+    with pytest.raises(PolicyDenied) as cluster_refusal:
+        reviewer.require_access("ana", (), [listed_access])
+    assert cluster_refusal.value.rule == CLUSTER_RIGHTS_RULE
+    with pytest.raises(PolicyDenied, match="Interlock changes only shop, so it may not patch pods"):
+        reviewer.require_access("ana", (), [listed_access, other_access])

@@ -13,6 +13,7 @@ from sqlalchemy import select, update
 from interlock.approvals.execution.journal import (
     LEASE_DURATION,
     LEASE_SAFETY_MARGIN,
+    MAX_IN_FLIGHT_TIME,
     SqlStepJournal,
     load_step_states,
 )
@@ -303,3 +304,17 @@ def test_a_stopped_sequence_stores_its_results_and_sends_no_further_step(stop_na
 def test_an_intent_is_read_as_it_was_kept() -> None:
     bare = replace(INTENT, inverse=UndoRequest(None, reason="nothing"))
     assert parse_write_intent(serialize_write_intent(bare)) == bare
+
+
+def test_a_withdrawal_stops_a_write_but_not_the_record_of_one_that_was_sent(journal, change_store):
+    with change_store.open_transaction("chg-1") as transaction:
+        transaction.record_event("withdraw", actor="oidc:ana", note="", audit_fields={})
+    with pytest.raises(RunInterrupted, match="cancelled"):
+        journal.record_write_intent(INTENT)
+    assert change_store.get("chg-1")[0].intent is None
+    journal.record_step_state("cordon", "done", "")
+    assert journal.load_step_state("cordon") == "done"
+
+
+def test_a_lost_write_is_awaited_beyond_the_default_timeout_of_the_api_server():
+    assert MAX_IN_FLIGHT_TIME.total_seconds() == 75

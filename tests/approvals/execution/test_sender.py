@@ -160,3 +160,37 @@ def test_a_json_patch_is_not_sent_unless_the_locked_version_was_read(board):
     with pytest.raises(NotSent, match="does not answer"):
         sender.send(JSON_SCALING, "7")
     assert mutator.calls == []
+
+
+@pytest.mark.parametrize(
+    ("name", "response"), [("silence", {"silenceID": "s2"}), ("expire", {"id": "s1"}), ("close", {})]
+)
+def test_the_action_gets_what_the_server_answered_or_what_it_can_verify(name, response):
+    write, _ = CASES[name]
+    sender = build_sender(RecordingMutator(response={"silenceID": "s2"}), None, STAMP, [write])
+    assert sender.send(write) == response
+
+
+def test_a_write_without_a_version_is_locked_to_none():
+    mutator = RecordingMutator(response={})
+    write, _ = CASES["evict"]
+    build_sender(mutator, None, STAMP, [write]).send(write)
+    assert not mutator.calls[0][2]["resource_version"]
+
+
+def test_one_sent_write_does_not_use_up_another():
+    writes = [CASES[name][0] for name in ("branch", "commit")]
+    mutator = RecordingMutator(response={})
+    sender = build_sender(mutator, None, STAMP, writes)
+    for write in writes:
+        sender.send(write)
+    assert len(mutator.calls) == 2
+
+
+def test_no_branch_is_made_from_a_base_that_is_gone():
+    write, _ = CASES["branch"]
+    repository = SimpleNamespace(name="shop/deploy", fetch_branch_head=lambda base: None)
+    context = SimpleNamespace(forges=SimpleNamespace(get_repository_by_name=lambda *names: repository))
+    sender = build_sender(RecordingMutator(), context, STAMP, [write.omit_commit()])
+    with pytest.raises(NotSent, match="not among its last"):
+        sender.send(write)

@@ -136,3 +136,11 @@ def test_a_person_votes_once_under_all_linked_ids() -> None:
 def test_an_unlisted_person_whom_the_provider_confirms_is_known() -> None:
     policy = effective_policy(is_confirmed_by_provider=lambda alias: alias == "oidc:ben")
     require_known_person(decider(known=False), policy)
+
+
+def test_somebody_who_requested_an_equal_change_may_only_deny() -> None:
+    repeated_proposal = proposal(earlier_authors=("slack:ben",))
+    require_authorized_approver(decider("ben"), repeated_proposal, effective_policy(), "deny", NOW)
+    with pytest.raises(PolicyDenied, match="ben requested an equal change") as refusal:
+        require_authorized_approver(decider("ben"), repeated_proposal, effective_policy(), "approve", NOW)
+    assert refusal.value.rule == "earlier-request"

@@ -63,3 +63,7 @@ def test_a_requester_needs_the_night_rule_except_in_solo_mode():
     attempt = NightAttempt(PROPOSAL, "ana", "web", login_at=NOW, at=NOW)
     assert find_night_attempt(decider("ana"), PROPOSAL, team_policy, NOW) == attempt
     assert find_night_attempt(decider("ana"), PROPOSAL, solo_policy, NOW) is None
+
+
+def test_a_new_value_of_a_variable_is_an_effect_of_its_own():
+    assert judge_effect(sets_variable=True) == "sets-variable"

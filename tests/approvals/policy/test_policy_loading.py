@@ -107,3 +107,15 @@ def test_a_loaded_policy_follows_the_current_readers_of_a_source(world):
     stored_rules = [SourceAccess("payroll", readers=())]
     assert reloader().can_read_sources(Principal("oidc:ana", groups=("finance",)), stored_rules) is True
     assert reloader().can_read_sources(Principal("oidc:ana"), stored_rules) is False
+
+
+@pytest.mark.parametrize(("is_on", "version"), [(True, "solo-press"), (False, "solo")])
+def test_the_switch_for_requests_by_press_is_part_of_the_solo_policy(world, is_on, version):
+    policy = load_policy(world, {"policy": {"changes": {"request_by_press": is_on}}}, solo=True)
+    assert (policy.changes.request_by_press, policy.version) == (is_on, version)
+
+
+def test_the_deciders_of_access_and_of_a_bundle_are_part_of_the_terms(world):
+    policy = load_policy(world, {"policy": {"access": {"ask": ["dev"], "approve": ["sre"]}}})
+    assert policy.decider_rules == ("sre",)
+    assert world.rules().decider_rules

@@ -13,9 +13,12 @@ from interlock.approvals.policy.checks import (
     NoAnswer,
     ProposalInvalid,
     RetryLater,
+    collect_counted_approvers,
+    compute_proposal_terms,
     describe_missing_approvals,
     enforce_freezes_and_caps,
     get_proposal_approval_requirements,
+    has_same_terms,
     require_requester_still_authorized,
     require_valid_proposal,
 )
@@ -281,3 +284,57 @@ def test_a_change_is_routine_only_if_it_was_signed_so_and_no_later_finding_exclu
     assert scope.apply_assessment(Assessment()).is_routine
     assert not scope.apply_assessment(Assessment(findings=(finding,))).is_routine
     assert not ActionScope("scale", "high", "prod", "shop").apply_assessment(Assessment()).is_routine
+
+
+def test_the_earlier_vote_of_somebody_who_requested_an_equal_change_does_not_count():
+    repeated_proposal = proposal(earlier_authors=("slack:ben",))
+    decisions = [decision("ben"), decision("cho")]
+    assert collect_counted_approvers(repeated_proposal, decisions, effective_policy()).keys() == {"cho"}
+
+
+@pytest.mark.parametrize(
+    ("fields", "person_id", "login_at"),
+    [
+        ({"alias": "slack:ana", "login_at": NOW - HOUR}, "ana", NOW - HOUR),
+        ({"login_at": None}, "ben", NOW),
+    ],
+)
+def test_the_signed_groups_are_compared_with_that_persons_sign_ins_since_the_login(
+    fields, person_id, login_at
+):
+    lookups = []
+
+    def find_newest_groups(*lookup):
+        lookups.append(lookup)
+        return ("sre", "admins")
+
+    policy = FakePolicy()
+    rules = effective_policy(policy, update_login_groups=find_newest_groups)
+    decisions = [decision("ben", groups=("sre", "dba"), **fields), decision("cho")]
+    collect_counted_approvers(proposal(requesters=("dan",)), decisions, rules)
+    assert lookups == [(person_id, ("sre", "dba"), login_at)]
+    assert {principal.id: principal.groups for principal, _ in policy.asked} == {
+        person_id: ("sre",),
+        "cho": (),
+    }
+
+
+@pytest.mark.parametrize(("decider_rules", "is_same"), [(("sre",), True), (("dba",), False)])
+def test_a_proposal_outlasts_a_new_policy_only_under_the_same_deciders(decider_rules, is_same):
+    terms = compute_proposal_terms(proposal(), effective_policy(decider_rules=("sre",)))
+    new_policy = effective_policy(version="v2", decider_rules=decider_rules)
+    assert has_same_terms(proposal(terms=terms), new_policy) is is_same
+    assert has_same_terms(proposal(terms=terms, solo=True), new_policy) is False
+
+
+def test_a_joiner_counts_as_a_requester():
+    assert effective_policy().collect_requester_ids(proposal(joiners=("slack:ben",))) == {"ana", "ben"}
+
+
+def test_the_rules_see_the_quorum_of_the_change_that_an_undo_reverts():
+    assert effective_policy().build_attributes_from_proposal(proposal(undo_quorum=1)).undo_quorum == 1
+
+
+def test_growth_beyond_the_bound_is_not_routine():
+    scope = ActionScope("scale", "high", "prod", "shop", is_routine=True)
+    assert scope.apply_assessment(Assessment(exceeds_routine_growth=True)).is_routine is False

@@ -102,3 +102,8 @@ def test_a_withdrawal_by_a_colleague_who_joined_counts_as_a_denial(shop):
     shop.scale("ben", 20)
     shop.change_client.withdraw_change(shop.who("ben"), change.id, note="withdrawn")
     assert "night_rule" not in shop.scale("ana", 20).card.need
+
+
+def test_a_requesters_own_denial_keeps_the_night_rule(shop):
+    shop.say("ana", shop.scale("ana", 20), "deny")
+    assert shop.say("ana", shop.scale("ana", 21)).state == "APPROVED"

@@ -81,3 +81,13 @@ def test_one_unreadable_step_hides_every_field_that_was_read_from_the_cluster():
     assert [name for name in change_fields if getattr(view, name)] == []
     assert view.outcome == Outcome(changed=True, verified=True, evidence="")
     assert view.note.startswith("the details are left out")
+
+
+@pytest.mark.parametrize(("name", "is_hidden"), [("ana", False), ("ben", True)])
+def test_without_the_right_to_read_only_the_requester_sees_the_reason(name, is_hidden):
+    with open_gate(build_version("scratch")) as gate:
+        gate.bundle(HEADER, RULES + READ_BAN)
+        change = gate.request_action(build_edit(build_version("scratch"), build_version("other")))
+        view = select_change_view(gate.rules().policy, gate.who(name), replace(change, reason=PRIVATE_TEXT))
+    assert view.is_reason_hidden is is_hidden
+    assert (PRIVATE_TEXT not in view.reason) is is_hidden

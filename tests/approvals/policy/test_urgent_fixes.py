@@ -172,7 +172,7 @@ def test_an_exact_undo_runs_with_the_quorum_of_its_change(gate, request_):
     ]  # A kept revision would excuse the lower limit.
     undo = gate.request_undo(run_request(gate, request_))
     assert (undo.card.risk, undo.card.need["quorum"]) == ("high", 1)
-    assert "exactly undoes" in undo.card.quorum
+    assert "; one approver is enough, because it exactly undoes" in undo.card.quorum
     assert gate.run_change(undo).outcome.changed
 
 

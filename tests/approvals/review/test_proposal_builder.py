@@ -7,6 +7,8 @@ from typing import Any
 
 import pytest
 
+from interlock.approvals.framework.writes import Patch
+from interlock.approvals.policy.checks import compute_proposal_terms
 from interlock.approvals.policy.effective_policy import EffectivePolicy
 from interlock.approvals.review.proposal_builder import ProposalBuilder, ProposalDraft
 from interlock.approvals.state.proposal import ChangeRequest
@@ -174,3 +176,11 @@ def test_a_change_of_the_cluster_neither_waits_for_days_nor_counts_as_a_repeated
     change = world.scale(replicas=5)
     assert change.expires_at - change.requested_at == timedelta(hours=1)
     assert change.card.warnings == ()
+
+
+def test_a_proposal_signs_its_write_its_bounds_and_its_terms(world: World) -> None:
+    proposal = drafted(world, request()).proposal
+    write = Patch("deployments.apps", "shop", "web", {"spec": {"replicas": 2}})
+    assert proposal.writes == (world.signer.compute_write_digest(proposal.nonce, write),)
+    assert [bound.path for bound in proposal.bounds] == [("spec", "replicas")]
+    assert proposal.terms == compute_proposal_terms(proposal, effective_policy())

@@ -15,6 +15,7 @@ from interlock.approvals.state.states import (
     State,
     TransitionNotAllowed,
     get_next_state,
+    has_ended_without_write,
 )
 
 # Written down once more, from the design: from where an event leads where.
@@ -83,6 +84,14 @@ def test_what_can_still_come_to_an_execution_is_open() -> None:
 @pytest.mark.parametrize("state", sorted(ENDS))
 def test_nothing_leads_out_of_an_end(state: str) -> None:
     assert not [event for before, event in TRANSITIONS if before == state]
+
+
+@pytest.mark.parametrize("outcome", [None, {}, {"changed": True}, {"changed": False}])
+def test_a_failure_counts_as_unwritten_only_if_its_outcome_says_so(outcome: object) -> None:
+    expected_states = {"DENIED", "EXPIRED", "REVOKED", "STALE"}
+    if outcome == {"changed": False}:
+        expected_states.add("FAILED")
+    assert {state for state in STATES if has_ended_without_write(state, outcome)} == expected_states
 
 
 @settings(deadline=None)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import timedelta
 from typing import Any
 
@@ -635,3 +636,95 @@ def test_only_a_process_with_outdated_settings_advises_a_restart(change_store, c
     )
     assert change_store.add_restart_advice("refused") == "refused"
     assert outdated_store.add_restart_advice("refused").startswith("refused. The process that decided this")
+
+
+# Joined and withdrawn.
+
+
+def list_told_events(change_store):
+    return [
+        (row["conversation"], row["event"]["change"], row["event"]["state"], row["event"]["text"])
+        for row in rows(change_store, outbox)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("card", "joiners"),
+    [({"requesters": ["ana", "cho"]}, ("cho",)), ({"requesters": ["ana"]}, ()), (["ana"], ())],
+)
+def test_the_joiners_of_a_proposal_are_the_further_requesters_on_its_card(change_store, card, joiners):
+    add(change_store)
+    put(change_store, proposal=proposal().to_canonical_json(), digest=proposal().digest, card=card)
+    row, _ = change_store.get("chg-1")
+    assert row.load_proposal() == proposal(joiners=joiners)
+
+
+def test_a_joined_request_ends_silently_and_leads_to_the_other_change(change_store, checkpoint_store):
+    add(change_store)
+    add(change_store, "chg-2", conversation="c2")
+    with change_store.open_transaction("chg-1") as transaction:
+        transaction.include_change("chg-2").end_as_joined(transaction.row, REQUEST)
+    assert change_store.follow_join("chg-2") == change_store.follow_join("chg-1") == change_store.get("chg-1")
+    note = "joined chg-1, which asks for the same"
+    assert newest(change_store) == (
+        "change.revoke",
+        {
+            "change": "chg-2",
+            "state": "REVOKED",
+            "by": "oidc:ana",
+            "digest": "",
+            "note": note,
+            "joined": "chg-1",
+        },
+    )
+    assert checkpoint_store.sizes == [1, 2, 3]
+    assert list_told_events(change_store) == []
+
+
+@pytest.mark.parametrize(("state", "joined_change"), [("REQUESTED", "chg-1"), ("REVOKED", "")])
+def test_a_request_that_did_not_end_by_joining_leads_nowhere_else(change_store, state, joined_change):
+    add(change_store)
+    add(change_store, "chg-2", request=replace(REQUEST, joined_change=joined_change))
+    put(change_store, "chg-2", state=state)
+    assert change_store.follow_join("chg-2") == change_store.get("chg-2")
+
+
+def test_a_proposed_change_cannot_join_another(change_store):
+    add(change_store)
+    put(change_store, state="PROPOSED")
+    with change_store.open_transaction("chg-1") as transaction, pytest.raises(TransitionNotAllowed):
+        transaction.end_as_joined(transaction.row, REQUEST)
+
+
+def test_a_conversation_that_joins_is_told_at_once_under_the_id_of_its_request(change_store):
+    add(change_store)
+    joined_request = replace(REQUEST, joined_conversations={"c" * 65: "chg-2"})
+    with change_store.open_transaction("chg-1") as transaction:
+        transaction.update_columns(request=joined_request.to_json())
+        transaction.notify_conversations("PROPOSED", "it waits")
+    assert list_told_events(change_store) == [
+        ("c1", "chg-1", "PROPOSED", "it waits"),
+        ("c" * 64, "chg-2", "PROPOSED", "it waits"),
+    ]
+
+
+def test_an_announcement_and_an_event_for_the_notifiers_have_no_text(change_store):
+    add(change_store)
+    add(change_store, "chg-2", conversation="")
+    change_store.announce_change(change_store.get("chg-1")[0])
+    with change_store.open_transaction("chg-2") as transaction:
+        transaction.ensure_notifiers_are_told()
+    assert list_told_events(change_store) == [
+        ("c1", "chg-1", "REQUESTED", ""),
+        ("", "chg-2", "REQUESTED", ""),
+    ]
+
+
+def test_a_change_with_a_withdrawal_in_its_history_cannot_be_claimed(change_store):
+    add(change_store)
+    put(change_store, state="APPROVED", digest="d" * 64)
+    with change_store.open_transaction("chg-1") as transaction:
+        transaction.record_event("withdraw", actor="oidc:ana", note="", audit_fields={})
+    with pytest.raises(PolicyDenied, match="withdrew"), change_store.open_transaction("chg-1") as transaction:
+        transaction.claim_execution(owner="executor", lease_until=change_store.clock.now(), audit_fields={})
+    assert rows(change_store, execution) == []

@@ -6,6 +6,7 @@ import pytest
 
 from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.offers.action_list import describe_enabled_actions
+from interlock.approvals.framework.model import Target
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.manifests import build_task_manifests
 from interlock.core.clock import format_time
@@ -129,3 +130,8 @@ def test_the_card_and_the_button_say_which_release_goes_back(helm_gate, paramete
         assert not [line for line in lines if "(not set)" in line or "Run `helm rollback`" in line]
     other_args = {"task": "notify", "parameters": {"release": "store"}}
     assert describe_change_request("run-task", other_args) == "run notify (release store)"
+
+
+def test_a_rollback_signs_the_workloads_of_its_release_for_locking(helm_gate):
+    row, _ = helm_gate.change_store.get(request_rollback(helm_gate).id)
+    assert row.load_proposal().other_targets == (Target("prod", "deployments.apps", "shop", "web"),)

@@ -140,6 +140,7 @@ def test_an_annotation_names_a_secret_unless_it_only_restarts_pods(key, texts):
         ("certificateRefs", [{"namespace": "ca", "name": "a"}], Right("secret", "ca/a", "the Secret ca/a")),
         ("clientSecret", "text", Right("secret", "text", "a new secret under clientSecret")),
         ("remoteRef", {"key": "db"}, Right("secret", "remoteRef/db", "the entry db of a secret store")),
+        ("secretStoreRef", {"name": "vault"}, Right("secret", "vault", "the secret store vault")),
         ("extract", {"key": "db"}, Right("secret", "extract/db", "the entry db of a secret store")),
         ("serviceAccountName", "admin", Right("account", "admin", "the ServiceAccount admin")),
     ],

@@ -54,6 +54,11 @@ def build_uses(*ages, review_due_at=None):
 
 
 REFUSALS = [
+    (
+        {"change": {"undo_quorum": 1}},
+        "quorum",
+        "this change already needs fewer approvers, because it is an undo",
+    ),
     ({"groups": frozenset({"sre"})}, "group", "it is only for the group on-call"),
     ({"change": {"automated": True}}, "requester", "it never covers an automated or emergency request"),
     ({"change": {"break_glass": True}}, "requester", "it never covers an automated or emergency request"),
