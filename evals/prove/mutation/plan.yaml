@@ -126,7 +126,7 @@ targets:
       - tests/approvals/policy/test_request_by_press.py
       - tests/approvals/policy/test_urgent_fixes.py
       - tests/approvals/review/test_joining.py
-      - tests/approvals/policy/test_target_record.py::test_small_changes_add_up_until_a_full_quorum_approves
+      - tests/approvals/policy/test_target_record.py::test_taking_back_growth_of_the_last_day_is_routine
       - tests/approvals/tasks/test_helm_rollback.py::test_a_rollback_signs_the_workloads_of_its_release_for_locking
       - -k "not postgres"
   - module: interlock.approvals.execution.recorder
@@ -233,3 +233,5 @@ explained:
   "SequenceRun.list_unwritten_targets: pairs = zip(self._validated.operations, self._records, strict=True): without strict=True": a planned run has one record for each step
   "SequenceRun.list_unwritten_targets: pairs = zip(self._validated.operations, self._records, strict=True): True -> False": a planned run has one record for each step
   "_find_denied_change: return \"\": return -> return None": the night rule only tests whether it is true
+  "_sets_literal_value: return False: return -> return None": the filter only tests whether it is true
+  "_collect_expanded_names: unread_texts.append(value_by_name.pop(name, \"\")): '' -> 'XX'": neither text refers to a variable

@@ -17,19 +17,19 @@ from interlock.core.text.untrusted import Untrusted
 from tests.approvals.tasks.gate import (
     SETTINGS,
     TEMPLATE,
-    TaskGate,
     build_edit_step,
     build_scale_step,
     build_task_step,
 )
 from tests.support.change_routes import open_store
+from tests.support.gate.action_cases import CLUSTER_REQUESTS, FurnishedGate
 from tests.support.gate.board import Writes
 
 
 @pytest.fixture
 def gate():
     with open_store() as place:
-        yield TaskGate(*place)
+        yield FurnishedGate(*place)
 
 
 def build_validator(gate):
@@ -53,12 +53,12 @@ def test_an_equal_job_that_the_card_showed_does_not_stop_the_next(gate):
     assert gate.run_change(gate.request_action(build_task_step())).state == "SUCCEEDED"
 
 
-def test_an_equal_job_that_was_claimed_but_never_started_does_not_stop_the_next(gate):
+def test_an_equal_job_that_was_cancelled_before_it_started_does_not_stop_the_next(gate):
     sequence = gate.approve_change(gate.request_steps(build_task_step("eu"), build_task_step("us")))
     task = gate.approve_change(gate.request_action(build_task_step("eu")))
     with gate.change_store.open_transaction(task.id) as transaction:
         transaction.claim_execution(owner="executor", lease_until=gate.clock.now(), audit_fields={})
-        transaction.apply_transition("stale", actor="executor")
+        transaction.apply_transition("stale", actor="executor", cancelled_by="oidc:cho")
     assert validate_change(gate, sequence).proposal.id == sequence.id
 
 
@@ -117,3 +117,11 @@ def test_each_later_step_waits_for_its_turn_on_the_targets_that_are_left(gate):
     run = SequenceRun(validated, journal, wait_for_turn=awaited_targets.append)
     run.run_remaining_steps(sender, lambda *_: EffectStatus("verified", Untrusted("")), lambda _: "")
     assert awaited_targets == [validated.locked_targets[1:], validated.locked_targets[2:]]
+
+
+def test_another_change_of_a_cronjob_is_no_run_of_it(gate):
+    change = gate.approve_change(gate.request_action(CLUSTER_REQUESTS["cronjob-run"]))
+    gate.run_change(gate.request_action(CLUSTER_REQUESTS["cronjob-suspend"]))
+    with pytest.raises(ProposalInvalid) as refusal:
+        validate_change(gate, change)
+    assert "did the same" not in refusal.value.message

@@ -28,6 +28,9 @@ from interlock.core.errors import BadInput, InterlockError, NotServed, PolicyDen
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.store import open_store
 from interlock.core.text.untrusted import Untrusted
+from tests.approvals.tasks.gate import build_edit_step, build_scale_step, build_task_step
+from tests.support import change_routes
+from tests.support.gate.action_cases import CLUSTER_REQUESTS, FurnishedGate
 from tests.support.gate.board import DryRuns
 from tests.support.gate.world import World
 
@@ -530,3 +533,30 @@ def test_the_run_gets_the_policy_that_was_loaded_after_the_dry_run(stage):
     stage.world.board.reached = lambda _: stage.under(login_groups=frozenset({"newer"}))
     validated = stage.judge.validate_for_execution(stage.row, stage.signed)
     assert validated.effective_policy.login_groups == {"newer"}
+
+
+@pytest.fixture
+def gate():
+    with change_routes.open_store() as place:
+        yield FurnishedGate(*place)
+
+
+def reseal_and_validate(gate, request, **proposal_fields):
+    change = gate.request_action(request)
+    stage = Stage(gate, *gate.change_store.get(change.id), gate.rules, gate)
+    stage.reseal(**proposal_fields)
+    return stage.judge.validate_for_execution(stage.row, stage.signed)
+
+
+def test_the_quorum_of_an_undo_holds_only_while_the_undo_is_known_to_be_safe(gate):
+    assert reseal_and_validate(gate, build_scale_step(4), undo_quorum=1).proposal.undo_quorum == 1
+    with pytest.raises(ProposalInvalid, match="stricter rules"):
+        reseal_and_validate(gate, build_task_step(), undo_quorum=1)
+
+
+def test_a_change_may_be_rated_lower_than_it_was_signed_but_not_higher(gate):
+    with pytest.raises(ProposalInvalid, match="stricter rules"):
+        reseal_and_validate(gate, CLUSTER_REQUESTS["cronjob-suspend"], risk="low")
+    gate.changes(rate_by_effect=True, defaults={"high": {"quorum": 1}})
+    sequence = {"action": "steps", "args": {"steps": [build_edit_step("new"), build_scale_step(4)]}}
+    assert reseal_and_validate(gate, sequence, risk="high").proposal.risk == "high"

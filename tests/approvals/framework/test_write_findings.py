@@ -138,3 +138,24 @@ def test_a_kept_revision_does_not_excuse_a_safeguard_removed_outside_its_templat
 def test_a_write_whose_neighbours_were_all_read_has_nothing_to_report():
     versions = (WORKLOAD, patch_object(WORKLOAD, spec={"minReadySeconds": 5}))
     assert assess_versions(versions, board=Board()) == WriteFindings()
+
+
+def test_a_config_map_that_a_finalizer_keeps_still_exists():
+    board = Board()
+    namespace = WORKLOAD["metadata"]["namespace"]
+    board.put(
+        "configmaps",
+        namespace,
+        "flags",
+        kind="ConfigMap",
+        metadata={"deletionTimestamp": "2026-11-23T12:00:00Z"},
+    )
+    assert assess_versions((WORKLOAD, build_workload(container=CONFIG_READER)), board=board).findings == ()
+
+
+def test_network_policies_that_may_not_be_read_are_a_warning():
+    def refuse_read(_):
+        raise Forbidden("nothing may be listed")
+
+    policy = build_object("NetworkPolicy", spec={"podSelector": {}, "policyTypes": ["Ingress"]})
+    assert assess_versions((policy, {}), board=Board(reached=refuse_read)).warnings

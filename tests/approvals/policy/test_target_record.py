@@ -107,3 +107,10 @@ def test_a_withdrawal_by_a_colleague_who_joined_counts_as_a_denial(shop):
 def test_a_requesters_own_denial_keeps_the_night_rule(shop):
     shop.say("ana", shop.scale("ana", 20), "deny")
     assert shop.say("ana", shop.scale("ana", 21)).state == "APPROVED"
+
+
+def test_taking_back_growth_of_the_last_day_is_routine(shop):
+    del shop.board.objects["resourcequotas", "shop", "web"]
+    run_edits(shop, "memory", 32_000)
+    change = shop.request_action(AMOUNT_BY_NAME["memory"].build_requests(9000)[-1])
+    assert "it takes back growth of the last 24 hours" in change.card.quorum

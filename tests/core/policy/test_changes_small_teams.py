@@ -9,7 +9,7 @@ import pytest
 from pydantic import ValidationError
 
 from interlock.core.policy.bundle import PolicyManifest
-from interlock.core.policy.change_rules import STARTING_SWITCHES, ChangePolicy, NightRule
+from interlock.core.policy.change_rules import STARTING_SWITCHES, ChangePolicy, ChangeSwitches, NightRule
 from interlock.core.policy.changes import compute_long_lifetime, need
 from interlock.core.policy.loosening import iter_change_rule_loosenings
 from tests.support.change_attributes import CASE
@@ -206,3 +206,7 @@ def test_a_lost_press_or_pod_cap_is_named_once(old_changes, new_changes, count):
 def test_a_cap_that_drops_one_of_its_namespaces_is_looser():
     old_cap = {"name": "few", "pods": 5, "namespaces": ["shop", "bank"]}
     assert list_loosenings({"caps": [old_cap]}, {"caps": [old_cap | {"namespaces": ["shop"]}]})
+
+
+def test_no_switch_that_is_off_enters_the_version_of_a_policy():
+    assert ChangeSwitches().model_dump() == {}
