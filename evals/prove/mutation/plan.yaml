@@ -127,6 +127,7 @@ targets:
       - tests/approvals/policy/test_urgent_fixes.py
       - tests/approvals/review/test_joining.py
       - tests/approvals/policy/test_target_record.py::test_taking_back_growth_of_the_last_day_is_routine
+      - tests/approvals/policy/test_target_record.py::test_small_changes_add_up_until_a_full_quorum_approves
       - tests/approvals/tasks/test_helm_rollback.py::test_a_rollback_signs_the_workloads_of_its_release_for_locking
       - -k "not postgres"
   - module: interlock.approvals.execution.recorder
@@ -218,8 +219,6 @@ explained:
   "EffectivePolicy.require_readable_sources: if not stored_rules:: if -> if False": the condition only saves a query, because without sources nothing can refuse
   "PreflightValidator.validate_for_execution: if any(decision.night_alert for decision in decisions):: if -> if True": without a night decision, the call repeats a check that has just passed
   "SequenceRun._replace_pods: return step: return -> return None": the step has failed, so the caller stops at the same step when it tries to finish it
-  "ProposalBuilder.build_proposal: routine_reason = \"\": routine_reason = None": it is only tested for whether it is true
-  "ProposalBuilder.build_proposal: card, quorum=f\"{card.quorum}; {_explain_quorum(requirements.quorum, routine_reason)}\": '; ' -> 'XX; '": only the punctuation between two phrases of a card
   "_describe_host_access: return f\"an unknown value for {key}, and so perhaps {text}\": 'an unknown value for ' -> 'XXan unknown value for '": only the wording of a right that is reported either way
   "_describe_host_access: if text == template and is_filled_in_later(value):: text == template and is_filled_in_later(value) -> is_filled_in_later(value)": only the wording of a right that is reported either way
   "PolicyReloader._load_effective_policy: if self._settings.get_section(: if -> if True": the condition only saves the import of Cedar

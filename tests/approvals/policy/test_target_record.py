@@ -110,7 +110,6 @@ def test_a_requesters_own_denial_keeps_the_night_rule(shop):
 
 
 def test_taking_back_growth_of_the_last_day_is_routine(shop):
-    del shop.board.objects["resourcequotas", "shop", "web"]
-    run_edits(shop, "memory", 32_000)
-    change = shop.request_action(AMOUNT_BY_NAME["memory"].build_requests(9000)[-1])
+    run_edits(shop, "quota", 400)
+    change = shop.request_action(AMOUNT_BY_NAME["quota"].build_requests(120)[-1])
     assert "it takes back growth of the last 24 hours" in change.card.quorum
