@@ -81,8 +81,11 @@ def check_killed_replica(installation: Installation) -> Iterator[Figure]:
             model.release.set()
         exchanges = [exchange for future in futures for exchange in future.result()]
     lab.kubectl("wait", f"pod/{CHAT_PODS[1]}", "--for=condition=Ready", "--timeout=300s")
-    exit_code = lab.read_container_status(CHAT_PODS[1]).get_int("lastState", "terminated", "exitCode")
-    yield fact("the replica died of SIGKILL", exit_code == 137)
+    status = lab.read_container_status(CHAT_PODS[1])
+    exit_code = status.get_int("lastState", "terminated", "exitCode")
+    # The kubelet loses the exit code if it collects garbage while the new container starts.
+    was_killed = status.get_int("restartCount") == 1 and exit_code in (137, None)
+    yield fact("the replica died of SIGKILL", was_killed, f"exit code: {exit_code}")
     for surface in dict.fromkeys(_SURFACES):
         own_exchanges = [exchange for exchange in exchanges if exchange.surface == surface]
         yield from _count_outcomes(
