@@ -334,3 +334,7 @@
     - A replica's wait for the processor now counts towards the default `agent.max_seconds`. If answers say that it was used up, give the replica more CPU.
     - The packages of `interlock.tools` are now in its groups `sources`, `analysis` and `iac`. Former import paths work, with a `DeprecationWarning`. `mock.patch` and `python -m` need the new ones.
     - A variable of one line loses its final line break, as a secret file does. `TF_VAR_` variables stay exact.
+
+- version: unreleased
+  revision: r0030
+  notes: []

@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0029"
+HEAD_REVISION = "r0030"
 metadata = MetaData()
 
 evidence = Table(
@@ -53,7 +53,10 @@ outbox = Table(
     Column("conversation", String(64), nullable=False),
     Column("at", String(40), nullable=False),
     Column("event", JSON, nullable=False),
+    Column("delivered_at", String(40)),
+    Column("position", Integer),
     Index("outbox_conversation", "conversation", "id"),
+    Index("outbox_undelivered", "delivered_at", "conversation"),
 )
 turn = Table(
     "turn",
@@ -105,6 +108,7 @@ job = Table(
     Column("attempts", Integer, nullable=False),
     Column("error", Text),
     Column("payload", JSON, nullable=False),
+    Column("crashes", Integer),
 )
 cursor = Table(
     "cursor",

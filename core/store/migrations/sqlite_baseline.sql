@@ -1,10 +1,11 @@
--- The schema that the migrations up to r0029 create on SQLite, one statement per line.
+-- The schema that the migrations up to r0030 create on SQLite, one statement per line.
 -- A new database starts from it. Add each new migration here too, or every first start loads Alembic.
 CREATE TABLE alembic_version ( version_num VARCHAR(32) NOT NULL, CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num) );
 CREATE TABLE evidence ( id VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, tool VARCHAR(128) NOT NULL, taken_at VARCHAR(40) NOT NULL, body JSON NOT NULL, handle VARCHAR(40), full_text TEXT, compressed BLOB, PRIMARY KEY (id), UNIQUE (handle) );
 CREATE TABLE audit ( seq INTEGER NOT NULL, at VARCHAR(40) NOT NULL, kind VARCHAR(64) NOT NULL, body BLOB NOT NULL, previous VARCHAR(64) NOT NULL, hash VARCHAR(64) NOT NULL, PRIMARY KEY (seq), UNIQUE (hash) );
-CREATE TABLE outbox ( id INTEGER NOT NULL, conversation VARCHAR(40) NOT NULL, at VARCHAR(40) NOT NULL, event JSON NOT NULL, PRIMARY KEY (id) );
+CREATE TABLE outbox ( id INTEGER NOT NULL, conversation VARCHAR(40) NOT NULL, at VARCHAR(40) NOT NULL, event JSON NOT NULL, delivered_at VARCHAR(40), position INTEGER, PRIMARY KEY (id) );
 CREATE INDEX outbox_conversation ON outbox (conversation, id);
+CREATE INDEX outbox_undelivered ON outbox (delivered_at, conversation);
 CREATE TABLE turn ( id INTEGER NOT NULL, conversation VARCHAR(40) NOT NULL, principal VARCHAR(256) NOT NULL, at VARCHAR(40) NOT NULL, question TEXT NOT NULL, answer JSON NOT NULL, origins JSON, "key" VARCHAR(200), question_fields JSON, PRIMARY KEY (id) );
 CREATE INDEX turn_principal ON turn (principal, id);
 CREATE TRIGGER audit_no_update BEFORE UPDATE ON audit BEGIN SELECT RAISE(ABORT, 'audit is append-only'); END;
@@ -12,7 +13,7 @@ CREATE TRIGGER audit_no_delete BEFORE DELETE ON audit BEGIN SELECT RAISE(ABORT, 
 CREATE TRIGGER audit_in_order BEFORE INSERT ON audit WHEN NEW.seq != (SELECT COALESCE(MAX(seq), 0) + 1 FROM audit) BEGIN SELECT RAISE(ABORT, 'audit is append-only'); END;
 CREATE TABLE person ( pseudonym VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, PRIMARY KEY (pseudonym), UNIQUE (principal) );
 CREATE TABLE hold ( id INTEGER NOT NULL, subject VARCHAR(256) NOT NULL, reason TEXT NOT NULL, placed_by VARCHAR(256) NOT NULL, at VARCHAR(40) NOT NULL, released_at VARCHAR(40), PRIMARY KEY (id) );
-CREATE TABLE job ( name VARCHAR(128) NOT NULL, due_at VARCHAR(40) NOT NULL, every_seconds INTEGER, owner VARCHAR(128), leased_until VARCHAR(40), attempts INTEGER NOT NULL, error TEXT, payload JSON NOT NULL, PRIMARY KEY (name) );
+CREATE TABLE job ( name VARCHAR(128) NOT NULL, due_at VARCHAR(40) NOT NULL, every_seconds INTEGER, owner VARCHAR(128), leased_until VARCHAR(40), attempts INTEGER NOT NULL, error TEXT, payload JSON NOT NULL, crashes INTEGER, PRIMARY KEY (name) );
 CREATE TABLE cursor ( name VARCHAR(256) NOT NULL, seq INTEGER NOT NULL, at VARCHAR(40) NOT NULL, error TEXT, PRIMARY KEY (name) );
 CREATE TABLE policy_version ( id INTEGER NOT NULL, digest VARCHAR(64) NOT NULL, at VARCHAR(40) NOT NULL, body JSON NOT NULL, PRIMARY KEY (id) );
 CREATE TABLE token ( id VARCHAR(12) NOT NULL, hash VARCHAR(64) NOT NULL, principal VARCHAR(256) NOT NULL, kind VARCHAR(16) NOT NULL, scopes JSON NOT NULL, created_at VARCHAR(40) NOT NULL, expires_at VARCHAR(40) NOT NULL, revoked_at VARCHAR(40), PRIMARY KEY (id) );
@@ -67,4 +68,4 @@ CREATE TABLE receipt ( id VARCHAR(40) NOT NULL, principal VARCHAR(256) NOT NULL,
 CREATE TABLE attached_file ( conversation VARCHAR(64) NOT NULL, digest VARCHAR(64) NOT NULL, principal VARCHAR(256) NOT NULL, name TEXT NOT NULL, at VARCHAR(40) NOT NULL, preview TEXT NOT NULL, unread_reason TEXT NOT NULL, content BLOB NOT NULL, PRIMARY KEY (conversation, digest) );
 CREATE TABLE turn_subject ( subject VARCHAR(32) NOT NULL, turn INTEGER NOT NULL, PRIMARY KEY (subject, turn) );
 CREATE INDEX turn_subject_turn ON turn_subject (turn);
-INSERT INTO alembic_version VALUES ('r0029');
+INSERT INTO alembic_version VALUES ('r0030');
