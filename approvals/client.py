@@ -12,7 +12,6 @@ Guarantee: no code in this module sends a dry run, decides or executes a change.
 
 from __future__ import annotations
 
-import secrets
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from datetime import timedelta
@@ -50,6 +49,7 @@ from interlock.approvals.state.changes import (
     HIDDEN_REASON_NOTICE,
     REPLACEMENT_NOTE_PREFIX,
     Change,
+    generate_change_id,
     list_shown_namespaces,
 )
 from interlock.approvals.state.holds import RELEASE_EVENT, read_holding_messages
@@ -218,7 +218,7 @@ class ChangeClient(ChangeViewer):
                 dict.fromkeys(principal_id for principal_id in all_ids if principal_id not in requester_ids)
             ),
         )
-        change_id = change_id or f"chg-{secrets.token_hex(6)}"
+        change_id = change_id or generate_change_id()
         self._change_store.add_request(
             change_id,
             change_request,
@@ -328,6 +328,7 @@ class ChangeClient(ChangeViewer):
         conversation: str = "",
         co_requester_ids: Sequence[str] = (),
         alias_ids: Sequence[str] = (),
+        request_id: str = "",
     ) -> Change:
         """Request the change that undoes an executed change. It is handled like any other request.
 
@@ -349,9 +350,12 @@ class ChangeClient(ChangeViewer):
             conversation=conversation,
             co_requester_ids=co_requester_ids,
             alias_ids=alias_ids,
+            change_id=request_id,
         )
 
-    def request_again(self, principal: Principal, change_id: str, *, alias_ids: Sequence[str] = ()) -> Change:
+    def request_again(
+        self, principal: Principal, change_id: str, *, alias_ids: Sequence[str] = (), request_id: str = ""
+    ) -> Change:
         """Request a stale change anew. It gets a new preview and new votes.
 
         It keeps its requesters, except under `request_by_press`.
@@ -384,6 +388,7 @@ class ChangeClient(ChangeViewer):
             co_author_ids=request.authors,
             alias_ids=alias_ids,
             automated=request.automated,
+            change_id=request_id,
         )
 
     def is_change_author(self, principal: Principal, change: Change) -> bool:

@@ -2,8 +2,8 @@
 
 Threat: a button press makes a change, or requests something different from its label.
 
-Mechanism: a press identifies only a stored turn and an index into its offers, and this module has access only
-to the change client.
+Mechanism: a press names a stored turn, the digest of its offers and an index into them. This module has access only
+to the change client. With a `change_id`, a repeated call finds what its first attempt requested.
 
 Guarantee: the person whose press makes the request, and everyone whose words shaped the offer, are
 requesters. Under `request_by_press`, words count for nothing. A colleague's later press joins the request, unless
@@ -38,7 +38,7 @@ from interlock.agent.visibility.audience import VisibilityServices, can_all_see_
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX
+from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX, generate_change_id
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.state.targets import RECORD_PERIOD
@@ -77,11 +77,12 @@ class Submission:
 def request_offered_change(
     runtime: RequestServices,
     principal: Principal,
-    turn_number: int,
+    turn_reference: str,
     offer_index: int,
     alias_ids: Sequence[str] = (),
     *,
     audience: Sequence[Principal] = (),
+    change_id: str = "",
 ) -> tuple[Change, bool]:
     """Request the change of one offer in a stored turn. Return the change and whether it is new.
 
@@ -93,10 +94,11 @@ def request_offered_change(
     are off.
     """
     client = _require_change_client(runtime)
-    turn, offer = load_offer(runtime, principal, turn_number, offer_index, alias_ids, audience=audience)
+    turn, offer = load_offer(runtime, principal, turn_reference, offer_index, alias_ids, audience=audience)
     pending_change = _find_identical_pending_change(runtime, principal, offer.action, offer.args)
     if (
         pending_change
+        and pending_change.id != change_id
         and pending_change.conversation == turn.conversation
         and not _can_join(client, principal, pending_change)
     ):
@@ -132,6 +134,8 @@ def request_offered_change(
         co_requester_ids=participant_ids,
         co_author_ids=sorted(wishing_ids),
         alias_ids=alias_ids,
+        change_id=change_id,
+        first_attempt=_find_first_attempt(client, principal, change_id),
     )
     return submission.change, submission.is_new
 
@@ -139,7 +143,7 @@ def request_offered_change(
 def load_offer(
     runtime: RequestServices,
     principal: Principal,
-    turn_number: int,
+    turn_reference: str,
     offer_index: int,
     alias_ids: Sequence[str],
     *,
@@ -149,10 +153,13 @@ def load_offer(
 
     `audience` stands for the channel that showed the whole offer to the principal.
     """
-    turn = runtime.conversations.find_turn_by_number(turn_number)
+    turn = runtime.conversations.find_turn_by_reference(turn_reference)
     offers = parse_answer_offers(turn.answer) if turn else []
     if turn is None or not 0 <= offer_index < len(offers):
-        raise NotFound("this answer is no longer stored", hint="ask again")
+        raise NotFound(
+            "this button is older than an upgrade, or its answer is no longer stored",
+            hint="ask again, and press what is offered then",
+        )
     offer = offers[offer_index]
     if turn.principal not in (principal.id, *alias_ids) and not can_see_answer(
         runtime, principal, turn.answer
@@ -216,15 +223,18 @@ def submit_request(
     co_author_ids: Sequence[str] = (),
     alias_ids: Sequence[str] = (),
     change_id: str = "",
+    first_attempt: Change | None = None,
 ) -> Submission:
     """Request a change as the record's reader, and withdraw their open requests that it corrects.
 
-    Only those who may see the results of `read_calls` get its reason.
+    Only those who may see the results of `read_calls` get its reason. `first_attempt` is not requested again.
     Without `symptom`, the follow-up diagnoses the target. Raises the errors of `ChangeClient.request_change`.
     """
     client = _require_change_client(runtime)
-    change = _find_identical_pending_change(runtime, record.reader, request.action, request.args)
-    is_new = False
+    change = first_attempt or _find_identical_pending_change(
+        runtime, record.reader, request.action, request.args
+    )
+    is_new = change is not None and change.id == change_id
     old_drafts: list[Change] = []
     args = request.args
     if request.action == PULL_REQUEST_DRAFT:
@@ -234,7 +244,7 @@ def submit_request(
             if _is_own_request(runtime, record.reader, earlier, record.conversation)
         ]
         args, old_drafts = link_corrected_drafts(args, own_changes, change)
-    if change is None or _should_join(runtime, change, record, co_requester_ids):
+    if change is None or (not first_attempt and _should_join(runtime, change, record, co_requester_ids)):
         poll_for_stop()
         _require_spare_approver(client, record.reader, request.action, request.args)
         change = client.request_change(
@@ -289,7 +299,12 @@ def withdraw_own_request(
 
 
 def request_undo(
-    runtime: RequestServices, principal: Principal, change_id: str, alias_ids: Sequence[str] = ()
+    runtime: RequestServices,
+    principal: Principal,
+    earlier_id: str,
+    alias_ids: Sequence[str] = (),
+    *,
+    change_id: str = "",
 ) -> tuple[Change, bool]:
     """Request the undo of a change, in that change's conversation.
 
@@ -298,7 +313,10 @@ def request_undo(
     Raises NotServed if changes are off, and the same errors as `ChangeClient.request_undo`.
     """
     client = _require_change_client(runtime)
-    change = client.get(principal, change_id)
+    change_id = change_id or generate_change_id()
+    if first_attempt := _find_first_attempt(client, principal, change_id):
+        return _follow_new_request(runtime, first_attempt, change_id, SymptomToEnd())
+    change = client.get(principal, earlier_id)
     inverse = (change.outcome.inverse if change.outcome else None) or {}
     args = inverse.get("args")
     pending_change = None
@@ -307,7 +325,7 @@ def request_undo(
         if pending_change and not _can_join(client, principal, pending_change):
             return pending_change, False
         _require_spare_approver(client, principal, str(inverse["action"]), args)
-    reason = f"undoes {change_id}"
+    reason = f"undoes {earlier_id}"
     follow_up = change.follow_up or FollowUp()
     if follow_up.is_symptom_gone or follow_up.is_last_check_clean or follow_up.stage in ("gone", "held"):
         reason += ". Warning: the symptom was gone after that change, so the fault may return."
@@ -318,25 +336,32 @@ def request_undo(
         participant_ids = tuple(filter(is_service_id, participant_ids))
     undo_change = client.request_undo(
         principal,
-        change_id,
+        earlier_id,
         reason=reason,
         conversation=change.conversation,
         co_requester_ids=participant_ids,
         alias_ids=alias_ids,
+        request_id=change_id,
     )
-    if pending_change and pending_change.id == undo_change.id:
-        return undo_change, False
     # An undo only restores the earlier state, so it is not evaluated as a fix.
-    start_change_follow_up(runtime.store, undo_change.id, SymptomToEnd())
-    return undo_change, True
+    return _follow_new_request(runtime, undo_change, change_id, SymptomToEnd())
 
 
 def request_stale_change_again(
-    runtime: RequestServices, principal: Principal, change_id: str, alias_ids: Sequence[str] = ()
+    runtime: RequestServices,
+    principal: Principal,
+    earlier_id: str,
+    alias_ids: Sequence[str] = (),
+    *,
+    change_id: str = "",
 ) -> tuple[Change, bool]:
     """Return the new request and whether it is new. Raises the errors of `ChangeClient.request_again`."""
     client = _require_change_client(runtime)
-    stale_change = client.get(principal, change_id)
+    change_id = change_id or generate_change_id()
+    _, symptom = FollowUpStore(runtime.store, SystemClock()).get(earlier_id)
+    if first_attempt := _find_first_attempt(client, principal, change_id):
+        return _follow_new_request(runtime, first_attempt, change_id, symptom)
+    stale_change = client.get(principal, earlier_id)
     pending_change = _find_identical_pending_change(
         runtime, principal, stale_change.action, stale_change.args
     )
@@ -344,12 +369,24 @@ def request_stale_change_again(
         if not _can_join(client, principal, pending_change):
             return pending_change, False
         client.require_spare_approver(principal, pending_change, keeps_requesters=True)
-    change = client.request_again(principal, change_id, alias_ids=alias_ids)
-    if pending_change and pending_change.id == change.id:
-        return change, False
-    _, symptom = FollowUpStore(runtime.store, SystemClock()).get(stale_change.id)
-    start_change_follow_up(runtime.store, change.id, symptom)
-    return change, True
+    change = client.request_again(principal, earlier_id, alias_ids=alias_ids, request_id=change_id)
+    return _follow_new_request(runtime, change, change_id, symptom)
+
+
+def _find_first_attempt(client: ChangeClient, principal: Principal, change_id: str) -> Change | None:
+    try:
+        return client.get_requested_change(principal, change_id) if change_id else None
+    except NotFound:
+        return None
+
+
+def _follow_new_request(
+    runtime: RequestServices, change: Change, requested_id: str, symptom: SymptomToEnd | None
+) -> tuple[Change, bool]:
+    """Return the change and whether it is new. A request that joined another gets that one's id."""
+    if change.id == requested_id:
+        start_change_follow_up(runtime.store, change.id, symptom)
+    return change, change.id == requested_id
 
 
 def _can_join(client: ChangeClient, principal: Principal, change: Change) -> bool:

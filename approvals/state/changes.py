@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import secrets
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, replace
 from datetime import datetime
+from hashlib import sha256
 
 from pydantic import JsonValue
 
@@ -26,6 +28,11 @@ NOT_WORKING_NOTE = "made and not working"
 REPLACEMENT_NOTE_PREFIX = "replaced by "
 """The stored note of a corrected request is this prefix and the id of the new one."""
 HIDDEN_REASON_NOTICE = "The reason is hidden here, because it may repeat data that not every reader may see."
+
+
+def generate_change_id(key: str = "") -> str:
+    """Return the same id for the same key, and a random one without a key."""
+    return f"chg-{sha256(key.encode()).hexdigest()[:12] if key else secrets.token_hex(6)}"
 
 
 @dataclass(frozen=True)

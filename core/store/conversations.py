@@ -11,10 +11,12 @@ A conversation in a chat thread has no single owner. The surface that knows the 
 
 from __future__ import annotations
 
+import json
 import secrets
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import timedelta
+from hashlib import sha256
 from typing import Any
 
 from pydantic import JsonValue
@@ -28,6 +30,7 @@ from interlock.core.store.postgres import lock_until_commit
 from interlock.core.store.tables import TURN_FIELD, outbox, thread, turn, turn_subject
 
 _NEW_TURN_LOCK_KEY = 0x7475726E
+_MAX_NUMBER_DIGITS = 10
 MAX_CONVERSATION_ID_LENGTH = 64
 INCIDENT_CONVERSATION_PREFIX = "cv_of_"
 """With an incident's id, it names that incident's conversation. Only its triage or its thread may start it."""
@@ -57,6 +60,21 @@ class Turn:
     """The text, alert and cluster that `question` combines. None in turns of version 0.2 and earlier."""
     subject_keys: tuple[str, ...] = field(default=(), compare=False)
     """The keys under which the turn is filed when it is stored. They are not read back."""
+
+    @property
+    def digest(self) -> str:
+        """Tells this turn and its offers from whatever gets the same number after a restore or an erasure."""
+        identity = json.dumps([self.conversation, self.at, self.answer.get("offers")], sort_keys=True)
+        return sha256(identity.encode()).hexdigest()[:16]
+
+    @property
+    def reference(self) -> str:
+        """Names this turn outside the database, as in a button."""
+        return format_turn_reference(self.number, self.digest)
+
+
+def format_turn_reference(turn_number: int, digest: str) -> str:
+    return f"{turn_number}-{digest}"
 
 
 def generate_conversation_id() -> str:
@@ -170,6 +188,13 @@ class Conversations:
         The calling surface must check who may see it.
         """
         return self._find_newest_matching_turn(turn.c.id == turn_number)
+
+    def find_turn_by_reference(self, reference: str) -> Turn | None:
+        """Return exactly the turn that gave this reference, or None. The caller must check who may see it."""
+        number = reference.partition("-")[0]
+        is_number = number.isascii() and number.isdecimal() and len(number) < _MAX_NUMBER_DIGITS
+        stored_turn = self.find_turn_by_number(int(number)) if is_number else None
+        return stored_turn if stored_turn and stored_turn.reference == reference else None
 
     def list_latest_conversation_turns(self, principal: Principal, *, max_turns: int = 10) -> list[Turn]:
         """Return the last `max_turns` turns of the principal's most recently active conversation.

@@ -48,11 +48,11 @@ def prompt_for_offered_change(runtime: Runtime, answer: Mapping[str, JsonValue])
             click.echo(escape_invisible_chars(f"{offer.label}: {command}", multiline=False))
         return
     if (offer_index := _prompt_for_offer_index(runtime, parse_stored_answer(answer))) is not None:
-        request_and_print_offer(runtime, turns[-1].number, offer_index)
+        request_and_print_offer(runtime, turns[-1].reference, offer_index)
 
 
 def request_and_print_offer(
-    runtime: Runtime, turn_number: int, offer_index: int, *, is_stored: bool = True
+    runtime: Runtime, turn_reference: str, offer_index: int, *, is_stored: bool = True
 ) -> None:
     """Request an offer of a stored turn as the user of this terminal, and print the change.
 
@@ -68,7 +68,7 @@ def request_and_print_offer(
 
     person = resolve_current_user(runtime)
     change, is_new = request_offered_change(
-        runtime, person.principal, turn_number, offer_index, (person.alias,)
+        runtime, person.principal, turn_reference, offer_index, (person.alias,)
     )
     summary = summarize_request(change, load_display_names(runtime.store, runtime.people))
     lead = "Requested" if is_new else "Already requested"

@@ -67,7 +67,7 @@ from interlock.surfaces.slack.interruptions import Interruptions, format_message
 from interlock.surfaces.slack.message_links import link_message_times
 from interlock.surfaces.slack.notes import build_note_blocks, build_note_button
 from interlock.surfaces.slack.offers import build_offer_buttons
-from interlock.surfaces.slack.people import SlackPeople, SlackPerson
+from interlock.surfaces.slack.people import SlackPeople, SlackPerson, format_refusal
 from interlock.surfaces.slack.posted_alerts import RESTRICTED_TRIAGE_MESSAGE, PostedAlerts
 from interlock.surfaces.slack.poster import SlackPoster
 from interlock.surfaces.slack.progress import ThreadProgress
@@ -167,6 +167,7 @@ class Answerer:
         if question.via == VIA_ALERT:
             self._triage_alert_post(question)
         elif delivery.kind == REWRITE_KIND:
+            self._interruptions.move_to_joined_question(delivery)
             self._rewrite_question(question, JsonView(delivery.body))
         elif delivery.kind == APP_MESSAGE_KIND:
             self._refuse_app_message(question, str(delivery.body["bot_id"]))
@@ -189,10 +190,11 @@ class Answerer:
             self._audit_and_send_refusal(message, denial)
 
     def _rewrite_question(self, message: ThreadQuestion, body: JsonView) -> None:
-        if not (conversation := self._threads.find_conversation_id(message.thread)):
+        conversation = self._threads.find_conversation_id(message.thread)
+        if not conversation and not message.thread.channel.startswith("D"):
             return
         author_id = self._people.get_slack_alias(message.user)
-        turn_count = replace_question_text(
+        conversations = replace_question_text(
             self._runtime.store,
             conversation,
             key=body.get_text("question_key"),
@@ -200,9 +202,9 @@ class Answerer:
             old_text=message.text,
             new_text=body.get_text("new_text") or DELETED_TEXT,
         )
-        if turn_count:
+        if conversations:
             self._runtime.audit.note(
-                "question.rewritten", {"principal": author_id, "conversation": conversation}
+                "question.rewritten", {"principal": author_id, "conversation": conversations[0]}
             )
 
     def _answer_edit(self, delivery: Delivery, edit: ThreadQuestion) -> None:
@@ -684,6 +686,4 @@ class Answerer:
         self.audit_refusal(question, denial.rule)
         if question.via == VIA_REPLY:
             return
-        reason = denial.message.removesuffix(f" (rule: {denial.rule})")
-        text = f"Sorry, {reason}." + (f"\nThe way in: {denial.hint}." if denial.hint else "")
-        self._send_ephemeral_reply(question, text)
+        self._send_ephemeral_reply(question, format_refusal(denial))

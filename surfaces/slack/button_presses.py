@@ -8,7 +8,8 @@ thread.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 
 from pydantic import JsonValue
@@ -20,22 +21,27 @@ from interlock.agent.offers.requests import request_stale_change_again, request_
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.visibility.thread_answers import load_thread_answers
-from interlock.approvals.state.changes import Change
+from interlock.approvals.state.changes import Change, generate_change_id
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, StoreFailed, Unreachable
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.inbox import Delivery
+from interlock.core.messaging.inbox import Delivery, Inbox
 from interlock.core.text.wording import format_count
 from interlock.surfaces.postmortem import render_postmortem_markdown
 from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import build_detail_message, build_text_message
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.deliveries import AGAIN_ACTION, OFFER_ACTION_PREFIX, RELEASE_ACTION, UNDO_ACTION
 from interlock.surfaces.slack.details import PART_ACTION_PREFIX, build_part_message
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
-from interlock.surfaces.slack.feedback import RATE_ACTION_PREFIX, store_rating_and_build_reply
+from interlock.surfaces.slack.feedback import (
+    OUTDATED_BUTTON_MESSAGE,
+    RATE_ACTION_PREFIX,
+    store_rating_and_build_reply,
+)
 from interlock.surfaces.slack.incident_threads import IncidentThreads
 from interlock.surfaces.slack.notes import (
     NOTE_ACTION_PREFIX,
@@ -44,7 +50,7 @@ from interlock.surfaces.slack.notes import (
     handle_note_press,
 )
 from interlock.surfaces.slack.offers import request_shown_offer
-from interlock.surfaces.slack.people import SlackPeople, SlackPerson
+from interlock.surfaces.slack.people import SlackPeople, SlackPerson, format_refusal
 from interlock.surfaces.slack.poster import POSTMORTEM_ACTION, SlackPoster
 from interlock.surfaces.slack.progress import STOP_ACTION
 from interlock.surfaces.slack.stops import RequestStopper
@@ -52,6 +58,7 @@ from interlock.surfaces.slack.watch_runner import STOP_WATCH_ACTION, handle_stop
 
 EXPIRED_MESSAGE = "This has passed its retention, and is no longer stored."
 ACCESS_DENIED_MESSAGE = "This rests on things that you may not see."
+_NOTICE_FIELD = "notice"
 _REQUEST_BY_ACTION = {UNDO_ACTION: request_undo, AGAIN_ACTION: request_stale_change_again}
 
 
@@ -66,19 +73,20 @@ class ButtonPressHandler:
         channels: SlackChannels,
         stop_delivery: Callable[[str, str], bool],
         discussions: DiscussionReader,
+        inbox: Inbox,
     ) -> None:
         """Set up the handler.
 
         `stop_delivery` takes a delivery key and a user id, and asks the worker of that delivery to stop.
         """
-        self._discussions = discussions
-        self._runtime, self._poster, self._people, self._stop_delivery = (
-            runtime,
-            poster,
-            people,
-            stop_delivery,
-        )
+        self._runtime = runtime
+        self._poster = poster
+        self._people = people
         self._channels = channels
+        self._stop_delivery = stop_delivery
+        self._discussions = discussions
+        self._inbox = inbox
+        self._stopper = RequestStopper(runtime, poster, channels)
 
     def handle_press(self, delivery: Delivery) -> None:
         """Run the action of the pressed button.
@@ -87,96 +95,97 @@ class ButtonPressHandler:
         """
         payload = JsonView(delivery.body)
         thread, user = Thread(payload.get_text("channel"), payload.get_text("root")), payload.get_text("user")
+        action, value = payload.get_text("action"), payload.get_text("value")
         try:
             person = self._people.resolve_person(user)
-        except PolicyDenied as denied:
-            self._poster.post_ephemeral_message(
-                thread, user, build_text_message(f"Sorry, {denied.message}.", bold=False)
-            )
+        except PolicyDenied as denial:
+            self._post_notice(thread, user, format_refusal(denial))
             return
-        self._run_action(delivery, thread, user, person)
-
-    def _run_action(self, delivery: Delivery, thread: Thread, user: str, person: SlackPerson) -> None:
-        payload = JsonView(delivery.body)
-        action, value = payload.get_text("action"), payload.get_text("value")
-        if action == STOP_ACTION:
-            self._stop_delivery(value, user)
-            stopper = RequestStopper(self._runtime, self._poster, self._channels)
-            stopper.withdraw_requests(thread, person.principal)
-            stopper.report_requests(thread, person.principal, user=user, key=delivery.key)
-        elif action == STOP_WATCH_ACTION:
-            outcome = handle_stop_watch_press(self._runtime, person.principal, value)
-            self._poster.post_ephemeral_message(thread, user, build_text_message(outcome, bold=False))
-        elif action.startswith(NOTE_ACTION_PREFIX) and value.isdecimal():
-            outcome = handle_note_press(self._runtime, person.principal, action, int(value))
-            self._poster.post_ephemeral_message(thread, user, build_text_message(outcome, bold=False))
-        elif action == POSTMORTEM_ACTION:
+        if action == POSTMORTEM_ACTION:
             self._send_postmortem(thread, user, person, value, delivery.key)
-        elif action == RELEASE_ACTION:
-            self._release_hold(thread, user, value)
-        elif action in _REQUEST_BY_ACTION:
-            self._request_change(
-                thread,
-                user,
-                person,
-                partial(_REQUEST_BY_ACTION[action], self._runtime, person.principal, value),
-            )
-        elif (
-            action.startswith(OFFER_ACTION_PREFIX)
-            and value.isdecimal()
-            and action.removeprefix(OFFER_ACTION_PREFIX).isdecimal()
-        ):
-            turn_and_offer_numbers = int(value), int(action.removeprefix(OFFER_ACTION_PREFIX))
-            group_reader = self._channels.find_group_reader(thread.channel)
-            audience = self._channels.list_reader_principals(thread.channel) if group_reader else None
-            request = partial(request_shown_offer, self._runtime, person.principal, *turn_and_offer_numbers)
-            self._request_change(thread, user, person, partial(request, audience=audience or ()))
+        elif action.startswith(PART_ACTION_PREFIX):
+            self._show_answer_part(thread, user, person, value, action.removeprefix(PART_ACTION_PREFIX))
         elif action.startswith(RATE_ACTION_PREFIX):
             reply_thread, reply = store_rating_and_build_reply(
                 self._runtime, person.principal, thread, action, value
             )
             self._poster.post_ephemeral_message(reply_thread, user, reply)
-        elif action.startswith(PART_ACTION_PREFIX) and value.isdecimal():
-            self._show_answer_part(thread, user, person, int(value), action.removeprefix(PART_ACTION_PREFIX))
+        elif notice := self._run_action_once(delivery, thread, person):
+            self._post_notice(thread, user, notice)
+        elif action == STOP_ACTION:
+            self._stopper.report_requests(thread, person.principal, user=user, key=delivery.key)
 
-    def _release_hold(self, thread: Thread, user: str, change_id: str) -> None:
+    def _run_action_once(self, delivery: Delivery, thread: Thread, person: SlackPerson) -> str:
+        """Return the notice for the person. The press keeps it, so that a retry repeats only its post."""
+        notice = delivery.body.get(_NOTICE_FIELD)
+        if notice is None:
+            notice = self._run_action(delivery, thread, person)
+            self._inbox.rewrite_delivery(replace(delivery, body={**delivery.body, _NOTICE_FIELD: notice}))
+        return str(notice)
+
+    def _run_action(self, delivery: Delivery, thread: Thread, person: SlackPerson) -> str:
+        payload = JsonView(delivery.body)
+        action, value, user = payload.get_text("action"), payload.get_text("value"), payload.get_text("user")
+        offer_index = action.removeprefix(OFFER_ACTION_PREFIX)
+        if action == STOP_ACTION:
+            self._stop_delivery(value, user)
+            self._stopper.withdraw_requests(thread, person.principal)
+        elif action == STOP_WATCH_ACTION:
+            return handle_stop_watch_press(self._runtime, person.principal, value)
+        elif action.startswith(NOTE_ACTION_PREFIX) and value.isdecimal():
+            return handle_note_press(self._runtime, person.principal, action, int(value))
+        elif action == RELEASE_ACTION:
+            return self._release_hold(user, value)
+        elif action in _REQUEST_BY_ACTION:
+            request = partial(_REQUEST_BY_ACTION[action], self._runtime, person.principal, value)
+            return self._request_change(delivery, thread, person, request)
+        elif action.startswith(OFFER_ACTION_PREFIX) and offer_index.isdecimal():
+            group_reader = self._channels.find_group_reader(thread.channel)
+            audience = self._channels.list_reader_principals(thread.channel) if group_reader else None
+            request = partial(request_shown_offer, self._runtime, person.principal, value, int(offer_index))
+            return self._request_change(delivery, thread, person, partial(request, audience=audience or ()))
+        return ""
+
+    def _release_hold(self, user: str, change_id: str) -> str:
         approvals = self._runtime.approvals
-        text = "No message of yours holds this change."
         if approvals and approvals.change_client.release_hold(self._people.get_slack_alias(user), change_id):
-            text = f"Your messages so far no longer hold {change_id}."
-        self._poster.post_ephemeral_message(thread, user, build_text_message(text, bold=False))
+            return f"Your messages so far no longer hold {change_id}."
+        return "No message of yours holds this change."
 
     def _request_change(
         self,
+        delivery: Delivery,
         thread: Thread,
-        user: str,
         person: SlackPerson,
-        submit_request: Callable[[Sequence[str]], tuple[Change, bool]],
-    ) -> None:
-        """Submit a change request, and report a problem, a delay or a duplicate only to the user who pressed.
+        submit_request: Callable[..., tuple[Change, bool]],
+    ) -> str:
+        """Submit a change request, and return the notice of a problem, a delay or a duplicate.
 
-        The preview of a new change is posted to the thread separately.
+        The change's id follows from the press, so an attempt after a crash finds it. Its card is posted separately.
         """
         try:
             if not thread.channel.startswith("D"):
                 self._channels.require_permission_to_ask(thread.channel, person.principal)
-            change, is_new = submit_request(person.ids)
+        except (NotPosted, PolicyDenied) as refusal:
+            return self._describe_refused_request(refusal)
+        try:
+            change, is_new = submit_request(person.ids, change_id=generate_change_id(delivery.key))
         except StoreFailed:
             raise
         except InterlockError as error:
-            text = "\n".join(filter(None, [f"Not requested: {error.message}.", error.hint]))
-            if isinstance(error, Unreachable):
-                text = f"I cannot tell whether it is requested: {error.message}.\nPress again: it is requested once at most."
-            text = load_display_names(self._runtime.store, self._runtime.people).replace_ids(text)
-            self._poster.post_ephemeral_message(thread, user, build_text_message(text, bold=False))
-            return
-        if not is_new or change.state == "REQUESTED":
-            state = (
-                "is requested, and waits for its preview" if is_new else "is the same, and under way already"
-            )
-            self._poster.post_ephemeral_message(
-                thread, user, build_text_message(f"{change.id} {state}.", bold=False)
-            )
+            return self._describe_refused_request(error)
+        if not is_new:
+            return f"{change.id} is the same, and under way already."
+        return f"{change.id} is requested, and waits for its preview." if change.state == "REQUESTED" else ""
+
+    def _describe_refused_request(self, error: InterlockError) -> str:
+        text = "\n".join(filter(None, [f"Not requested: {error.message}.", error.hint]))
+        if isinstance(error, Unreachable):
+            text = f"I cannot tell whether it is requested: {error.message}.\nPress again: it is requested once at most."
+        return load_display_names(self._runtime.store, self._runtime.people).replace_ids(text)
+
+    def _post_notice(self, thread: Thread, user: str, text: str) -> None:
+        self._poster.post_ephemeral_message(thread, user, build_text_message(text, bold=False))
 
     def _send_postmortem(
         self, thread: Thread, user: str, person: SlackPerson, incident_id: str, key: str
@@ -189,7 +198,7 @@ class ButtonPressHandler:
             postmortem = IncidentClient(self._runtime).build_postmortem(person.principal, incident_id)
         except (NotFound, PolicyDenied) as error:
             reason = EXPIRED_MESSAGE if isinstance(error, NotFound) else ACCESS_DENIED_MESSAGE
-            self._poster.post_ephemeral_message(thread, user, build_text_message(reason, bold=False))
+            self._post_notice(thread, user, reason)
             return
         incident = postmortem.incident
         discussion = self._discussions.read_discussion(thread, incident.ended_at or SystemClock().now())
@@ -222,21 +231,19 @@ class ButtonPressHandler:
         return lines
 
     def _show_answer_part(
-        self, thread: Thread, user: str, person: SlackPerson, turn_id: int, part: str
+        self, thread: Thread, user: str, person: SlackPerson, turn_reference: str, part: str
     ) -> None:
-        turn = self._runtime.conversations.find_turn_by_number(turn_id)
+        turn = self._runtime.conversations.find_turn_by_reference(turn_reference)
         answer = parse_stored_answer(turn.answer if turn else {})
-        if part == NOTE_PART and answer.note:
-            content: dict[str, JsonValue] | None = build_note_message(answer.brief, answer.note, turn_id)
+        if turn and part == NOTE_PART and answer.note:
+            content: dict[str, JsonValue] | None = build_note_message(answer.brief, answer.note, turn.number)
         else:
             content = build_part_message(answer, part)
         if turn is None or content is None:
-            self._poster.post_ephemeral_message(thread, user, build_text_message(EXPIRED_MESSAGE, bold=False))
+            self._post_notice(thread, user, OUTDATED_BUTTON_MESSAGE)
         elif turn.principal != person.principal.id and not can_see_answer(
             self._runtime, person.principal, turn.answer
         ):
-            self._poster.post_ephemeral_message(
-                thread, user, build_text_message(ACCESS_DENIED_MESSAGE, bold=False)
-            )
+            self._post_notice(thread, user, ACCESS_DENIED_MESSAGE)
         else:
             self._poster.post_ephemeral_message(thread, user, content)

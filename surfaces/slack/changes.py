@@ -390,12 +390,12 @@ def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Butt
     for turn in turns:
         answer = parse_stored_answer(turn.answer)
         if answer.note:
-            buttons.append(build_note_preview_button(turn.number))
+            buttons.append(build_note_preview_button(turn))
             continue
         blocks.append(build_text_block(answer.brief))
         if answer.charts:  # The brief has the values that the chart's summary would repeat.
             blocks += build_chart_blocks(answer.charts[0].model_copy(update={"summary": ""}))
-        buttons += build_evidence_buttons(answer, turn.number)
+        buttons += build_evidence_buttons(answer, turn)
     return blocks, buttons
 
 

@@ -24,7 +24,6 @@ from interlock.tools.analysis.sql.result import TOOL_NAME as SQL_TOOL
 PART_ACTION_PREFIX = "part_"
 _EVIDENCE_PART = "evidence"
 _TITLE_BY_PART = {
-    "whole": "Whole answer",
     "preview": "Preview",
     "patch": "Patch",
     "query": "Query",
@@ -48,7 +47,6 @@ def _format_text_parts(answer: Answer) -> dict[str, str]:
     text_by_title = {
         section.title: "\n".join(f"- {line}" for line in section.sentences) for section in answer.sections
     }
-    text_by_title["Whole answer"] = "" if answer.is_built_in else answer.answer
     text_by_title["Query"] = "\n\n".join(
         f"-- {evidence.id}\n{evidence.args.get('query')}"
         for evidence in answer.evidence
@@ -66,23 +64,21 @@ def _format_text_parts(answer: Answer) -> dict[str, str]:
     return {name: text for name, text in parts.items() if text.strip()}
 
 
-def build_evidence_buttons(answer: Answer, turn_number: int) -> list[Button]:
+def build_evidence_buttons(answer: Answer, turn: Turn) -> list[Button]:
     """Return a list with the button that opens the answer's evidence. The list is empty if it has none."""
     if not answer.evidence:
         return []
-    return [Button("Evidence", PART_ACTION_PREFIX + _EVIDENCE_PART, str(turn_number))]
+    return [Button("Evidence", PART_ACTION_PREFIX + _EVIDENCE_PART, turn.reference)]
 
 
 def build_detail_and_rating_buttons(turn: Turn) -> Sequence[Button]:
     """Build one button for each non-empty detail, such as the evidence, followed by the rating buttons."""
-    answer, turn_number = parse_stored_answer(turn.answer), str(turn.number)
-    buttons = build_evidence_buttons(answer, turn.number)
+    answer = parse_stored_answer(turn.answer)
+    buttons = build_evidence_buttons(answer, turn)
     if answer.outdated_runbook:
-        buttons.append(Button(RUNBOOK_CORRECTION_LABEL, CORRECTION_ACTION, turn_number))
-    # The message already shows the whole answer. Only messages from earlier releases have that button.
+        buttons.append(Button(RUNBOOK_CORRECTION_LABEL, CORRECTION_ACTION, turn.reference))
     buttons += [
-        Button(_TITLE_BY_PART[name], PART_ACTION_PREFIX + name, turn_number, is_secondary=True)
+        Button(_TITLE_BY_PART[name], PART_ACTION_PREFIX + name, turn.reference, is_secondary=True)
         for name in _format_text_parts(answer)
-        if name != "whole"
     ]
     return [*buttons, *build_rating_buttons(turn)]

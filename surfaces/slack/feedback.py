@@ -21,14 +21,16 @@ RATE_ACTION_PREFIX = "rate:"
 """Prefix of the action id of a rating button (`rate:RATING`) and of the reason field
 (`rate:RATING:TURN:THREAD`).
 """
-_EXPIRED_MESSAGE = "This answer has passed its retention."
+OUTDATED_BUTTON_MESSAGE = (
+    "This button is older than an upgrade, or its answer is no longer stored. Ask again."
+)
 
 
 def build_rating_buttons(turn: Turn) -> list[Button]:
     """Build the thumbs-up and thumbs-down buttons for a turn."""
     return [
-        Button("👍", f"{RATE_ACTION_PREFIX}up", str(turn.number), is_secondary=True),
-        Button("👎", f"{RATE_ACTION_PREFIX}down", str(turn.number), is_secondary=True),
+        Button("👍", f"{RATE_ACTION_PREFIX}up", turn.reference, is_secondary=True),
+        Button("👎", f"{RATE_ACTION_PREFIX}down", turn.reference, is_secondary=True),
     ]
 
 
@@ -41,12 +43,12 @@ def store_rating_and_build_reply(
     """
     rating_name, _, reason_target = action.removeprefix(RATE_ACTION_PREFIX).partition(":")
     rating: Rating = "up" if rating_name == "up" else "down"
-    turn_number, _, root = (reason_target or value).partition(":")
+    turn_reference, _, root = (reason_target or value).partition(":")
     # The field is in an ephemeral message, whose timestamp does not identify a thread.
     thread = Thread(thread.channel, root or thread.root)
-    turn = runtime.conversations.find_turn_by_number(int(turn_number)) if turn_number.isdecimal() else None
+    turn = runtime.conversations.find_turn_by_reference(turn_reference)
     if turn is None:
-        return thread, build_text_message(_EXPIRED_MESSAGE, bold=False)
+        return thread, build_text_message(OUTDATED_BUTTON_MESSAGE, bold=False)
     try:
         FeedbackClient(runtime).rate_answer(principal, turn, rating, value if reason_target else "", "slack")
     except (BadInput, PolicyDenied) as refusal:
@@ -54,7 +56,7 @@ def store_rating_and_build_reply(
     if reason_target:
         return thread, build_text_message("Thank you. Your reason is stored.", bold=False)
     return thread, _build_reason_input_message(
-        rating, f"{RATE_ACTION_PREFIX}{rating}:{turn_number}:{thread.root}"
+        rating, f"{RATE_ACTION_PREFIX}{rating}:{turn_reference}:{thread.root}"
     )
 
 

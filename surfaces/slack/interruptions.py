@@ -1,7 +1,8 @@
 """Applies the asker's later messages to a question that has no answer yet.
 
 Such a message cancels the run. The delivery then starts again, as after a restart, and absorbs the message in one
-transaction. All state is in the inbox, so it does not matter which replica received the message.
+transaction. The deletion of any of its messages restarts it without that one. All state is in the inbox, so it
+does not matter which replica received the message.
 
 With `slack.hear_replies`, a new direct message also corrects the running question, and a remark to a
 colleague is left out. After an edit of an older message, the model is told that the later ones still stand.
@@ -13,6 +14,9 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 
+from pydantic import JsonValue
+
+from interlock.agent.question.edits import DELETED_TEXT
 from interlock.agent.question.interruptions import can_join_message, join_messages
 from interlock.core.cancellation import Stopped, stop_when
 from interlock.core.formats.json_view import JsonView
@@ -29,6 +33,7 @@ from interlock.surfaces.slack.deliveries import (
 )
 from interlock.surfaces.slack.thread_question import ThreadQuestion
 
+_Part = dict[str, JsonValue]
 _EDIT_LABEL = "[edits an earlier message, which now reads]"
 _OLDER_EDIT_LABEL = (
     "[edits an older message. Later messages came after it and still stand,"
@@ -54,23 +59,30 @@ class Interruptions:
             delivery = replace(delivery, lane=format_thread_lane(thread.channel, thread.root))
             self._inbox.rewrite_delivery(delivery)
         if self._is_interrupted(delivery):
-            self._absorb_later_messages(delivery, is_aside)
+            delivery = self._absorb_later_messages(delivery, is_aside)
+            if deleted_keys := self._list_deleted_keys(delivery):
+                self._inbox.rewrite_delivery(_blank_messages(delivery, deleted_keys))
             raise Stopped
         with stop_when(
-            lambda: self._is_interrupted(delivery) or self.is_question_deleted(delivery),
+            lambda: self._is_interrupted(delivery),
             poll_seconds=POLL_SECONDS,
             is_poll_needed=lambda: self._queue.has_later_deliveries(delivery),
         ):
             yield
 
     def is_question_deleted(self, delivery: Delivery) -> bool:
-        """A question that has absorbed a later message has another text, and still needs its answer."""
-        return any(
-            f"{delivery.key}:".startswith(f"{message.body['question_key']}:")
-            and _get_text(message) == _get_text(delivery)
-            for message in self._list_messages_of_author(delivery, delivery.lane)
-            if message.kind == REWRITE_KIND and not message.body["new_text"]
-        )
+        """A question still needs its answer while one of its messages remains."""
+        deleted_keys = self._list_deleted_keys(delivery)
+        return all(part["key"] in deleted_keys or part.get("is_deleted") for part in _list_parts(delivery))
+
+    def move_to_joined_question(self, rewrite: Delivery) -> None:
+        """Raise Stopped after moving the rewrite of a direct message to the running question that it joined."""
+        channel_lanes = format_thread_lane(rewrite.body["channel"], "")
+        for question in self._list_messages_of_author(rewrite, channel_lanes):
+            has_joined = any(_is_rewrite_of(rewrite, part) for part in _list_parts(question))
+            if has_joined and question.kind == QUESTION_KIND and question.lane != rewrite.lane:
+                self._inbox.rewrite_delivery(replace(rewrite, lane=question.lane))
+                raise Stopped
 
     def stop_earlier_work(self, stop_message: Delivery, threads: Sequence[Thread]) -> bool:
         """Stop the author's earlier questions in threads or a whole channel. Return whether there was one.
@@ -128,18 +140,38 @@ class Interruptions:
         return [message for message in messages if message.id < delivery.id and message.kind == QUESTION_KIND]
 
     def _is_interrupted(self, delivery: Delivery) -> bool:
-        return bool(self._list_interrupting_messages(delivery) or self._inbox.read_stop_requester(delivery))
+        return bool(
+            self._list_interrupting_messages(delivery)
+            or self._list_deleted_keys(delivery)
+            or self._inbox.read_stop_requester(delivery)
+        )
 
-    def _absorb_later_messages(self, delivery: Delivery, is_aside: Callable[[ThreadQuestion], bool]) -> None:
+    def _list_deleted_keys(self, delivery: Delivery) -> list[JsonValue]:
+        """List the messages of a question that are deleted, and whose text it still holds."""
+        deletions = [
+            message
+            for message in self._list_messages_of_author(delivery, delivery.lane)
+            if message.kind == REWRITE_KIND and not message.body["new_text"]
+        ]
+        return [
+            part["key"]
+            for part in _list_parts(delivery)
+            if not part.get("is_deleted") and any(_is_rewrite_of(deletion, part) for deletion in deletions)
+        ]
+
+    def _absorb_later_messages(
+        self, delivery: Delivery, is_aside: Callable[[ThreadQuestion], bool]
+    ) -> Delivery:
         for message in self._list_interrupting_messages(delivery):
             if self._inbox.read_stop_requester(delivery):
-                return  # what follows a stop is a new question
+                break  # what follows a stop is a new question
             if message.kind == STOP_KIND:  # its own worker withdraws the requests
                 self._inbox.request_delivery_stop(delivery.key, str(message.body["user"]))
-                return
+                break
             if not is_aside(ThreadQuestion.from_delivery(message)):
-                delivery = _join_deliveries(delivery, message)
+                delivery = _join_parts(delivery, [*_list_parts(delivery), *_list_parts(message)])
             self._inbox.rewrite_delivery(delivery, absorbed=message)
+        return delivery
 
     def _list_interrupting_messages(self, delivery: Delivery) -> list[Delivery]:
         messages = self._list_messages_of_author(delivery, delivery.lane)
@@ -178,10 +210,27 @@ def _get_text(delivery: Delivery) -> str:
     return JsonView(delivery.body).get_text("text")
 
 
-def _join_deliveries(delivery: Delivery, later_delivery: Delivery) -> Delivery:
-    messages = [JsonView(delivery.body), JsonView(later_delivery.body)]
+def _list_parts(delivery: Delivery) -> list[_Part]:
+    """Return the messages that a question consists of, each with its delivery's key."""
+    parts = [dict(part.raw) for part in JsonView(delivery.body).get_children("parts")]
+    return parts or [{**delivery.body, "key": delivery.key}]
+
+
+def _is_rewrite_of(rewrite: Delivery, part: _Part) -> bool:
+    return f"{part['key']}:".startswith(f"{rewrite.body['question_key']}:")
+
+
+def _blank_messages(delivery: Delivery, keys: Sequence[JsonValue]) -> Delivery:
+    blank: _Part = {"text": DELETED_TEXT, "attached": [], "typed_values": [], "is_deleted": True}
+    return _join_parts(
+        delivery, [part | blank if part["key"] in keys else part for part in _list_parts(delivery)]
+    )
+
+
+def _join_parts(delivery: Delivery, parts: Sequence[_Part]) -> Delivery:
+    messages = [JsonView(part) for part in parts]
     messages.sort(key=lambda message: message.get_text("message"))  # Slack may deliver them in either order
-    body = dict(delivery.body)
+    body: dict[str, JsonValue] = {**delivery.body, "parts": list(parts)}
     newest_ts = max(map(_get_original_ts, messages))
     texts = [
         format_message_text(message, is_older=_get_original_ts(message) < newest_ts) for message in messages

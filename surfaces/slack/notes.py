@@ -9,6 +9,7 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.identity import Principal
+from interlock.core.store.conversations import Turn
 from interlock.surfaces.slack.blocks import (
     Button,
     build_footnote_block,
@@ -37,8 +38,8 @@ def build_note_button(proposal: NoteProposal, turn_number: int) -> Button:
     return Button(proposal.button_label, NOTE_ACTION_PREFIX + proposal.digest, str(turn_number))
 
 
-def build_note_preview_button(turn_number: int) -> Button:
-    return Button("Remember this fix", PART_ACTION_PREFIX + NOTE_PART, str(turn_number))
+def build_note_preview_button(turn: Turn) -> Button:
+    return Button("Remember this fix", PART_ACTION_PREFIX + NOTE_PART, turn.reference)
 
 
 def build_note_message(question: str, proposal: NoteProposal, turn_number: int) -> dict[str, JsonValue]:

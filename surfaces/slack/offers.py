@@ -31,7 +31,7 @@ def build_offer_buttons(runtime: Runtime, turn: Turn, skipped_indexes: Sequence[
         button = Button(
             _format_label(f"Request: {offer.label}"),
             f"{OFFER_ACTION_PREFIX}{index}",
-            str(turn.number),
+            turn.reference,
             primary=not index,
             is_secondary=index > 0,
         )
@@ -48,21 +48,27 @@ def build_offer_buttons(runtime: Runtime, turn: Turn, skipped_indexes: Sequence[
 def request_shown_offer(
     runtime: Runtime,
     principal: Principal,
-    turn_number: int,
+    turn_reference: str,
     offer_index: int,
     alias_ids: Sequence[str],
     *,
     audience: Sequence[Principal],
+    change_id: str,
 ) -> tuple[Change, bool]:
     """Slack also reports the press of a link, so refuse an offer that only its page shows."""
-    if not requires_press(runtime):
-        return request_offered_change(runtime, principal, turn_number, offer_index, alias_ids)
-    turn, offer = load_offer(runtime, principal, turn_number, offer_index, alias_ids, audience=audience)
-    if needs_own_page(offer):
-        url = _build_page_url(runtime, turn, offer_index)
-        hint = url or "Ask in the browser or a terminal, or have serve.public_url set."
-        raise BadInput("read and confirm this change on its page", hint=hint)
-    return request_offered_change(runtime, principal, turn_number, offer_index, alias_ids, audience=audience)
+    if requires_press(runtime):
+        turn, offer = load_offer(
+            runtime, principal, turn_reference, offer_index, alias_ids, audience=audience
+        )
+        if needs_own_page(offer):
+            url = _build_page_url(runtime, turn, offer_index)
+            hint = url or "Ask in the browser or a terminal, or have serve.public_url set."
+            raise BadInput("read and confirm this change on its page", hint=hint)
+    else:
+        audience = ()
+    return request_offered_change(
+        runtime, principal, turn_reference, offer_index, alias_ids, audience=audience, change_id=change_id
+    )
 
 
 def _format_label(text: str) -> str:

@@ -39,6 +39,11 @@ class SlackPerson:
     ids: tuple[str, ...]
 
 
+def format_refusal(denial: PolicyDenied) -> str:
+    reason = denial.message.removesuffix(f" (rule: {denial.rule})")
+    return f"Sorry, {reason}." + (f"\nThe way in: {denial.hint}." if denial.hint else "")
+
+
 class SlackPeople:
     """Resolves the users of one Slack workspace to principals. Thread-safe."""
 

@@ -138,7 +138,13 @@ def open_slack_service(
         runtime, poster, channels, threads, workers.inbox
     )
     press_handler = ButtonPressHandler(
-        runtime, poster, people, channels, workers.request_delivery_stop, discussions=discussions
+        runtime,
+        poster,
+        people,
+        channels,
+        workers.request_delivery_stop,
+        discussions=discussions,
+        inbox=workers.inbox,
     )
     app = _build_http_events_app(runtime, settings, workers, bot_user_id) if settings.signing_secret else None
     listener = _build_socket_listener(runtime, settings, bot_user_id, workers.wake_idle_workers)

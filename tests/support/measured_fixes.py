@@ -86,7 +86,7 @@ class Shop:
         return ask(self.runtime, "how do I get the orders moving?")
 
     def follow_fix(self, before, after):
-        change, _ = request_offered_change(self.runtime, Principal(ANA), self.offer_fix().number, 0)
+        change, _ = request_offered_change(self.runtime, Principal(ANA), self.offer_fix().reference, 0)
         assert change.reason.startswith("Waiting orders: 900 (healthy is at most 10)")
         clock = self.clock = FollowUpClock(self.runtime)
         for self.backlog in before:

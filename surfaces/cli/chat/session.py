@@ -59,7 +59,7 @@ class ChatSession:
             )
         self._conversation = turns[-1].conversation if turns else generate_conversation_id()
         self._answers = [parse_stored_answer(turn.answer) for turn in turns]
-        self._last_turn_number = turns[-1].number if turns else 0
+        self._last_turn_reference = turns[-1].reference if turns else ""
         self._is_offer_shown = False
         self._chosen_model = ""
 
@@ -198,7 +198,7 @@ class ChatSession:
         )
         answer = self._answer_with_later_lines(question)
         self._answers = [*self._answers[-_MAX_KEPT_ANSWERS:], answer]
-        self._last_turn_number = self._find_turn_number_of_offers(answer)
+        self._last_turn_reference = self._find_turn_of_offers(answer)
         self._print_last_answer(full=False)
         if answer.note:
             prompt_for_note(self._runtime, answer.note, self._conversation)
@@ -234,13 +234,13 @@ class ChatSession:
         with closing(stream_events_from_thread(forward_events)) as events:
             yield from events
 
-    def _find_turn_number_of_offers(self, answer: Answer) -> int:
-        """Return the number of the stored turn that has this answer's offers, or 0 if there is none."""
+    def _find_turn_of_offers(self, answer: Answer) -> str:
+        """Return the reference of the stored turn that has this answer's offers, or '' if there is none."""
         with suppress(StoreFailed):
             turn = self._runtime.conversations.find_latest_turn(self._conversation) if answer.offers else None
             if turn and parse_stored_answer(turn.answer).offers == answer.offers:
-                return turn.number
-        return 0
+                return turn.reference
+        return ""
 
     def _print_last_answer(self, *, full: bool) -> None:
         answer = self._get_last_answer()
@@ -254,7 +254,7 @@ class ChatSession:
         click.echo(
             "\n".join(lay_out_answer(answer, full=full, hints=hints, shows_author=not answer.is_built_in))
         )
-        self._is_offer_shown = bool(answer.offers and self._last_turn_number)
+        self._is_offer_shown = bool(answer.offers and self._last_turn_reference)
         if self._is_offer_shown:
             click.echo()
             for number, offer in enumerate(answer.offers, 1):
@@ -274,7 +274,7 @@ class ChatSession:
             raise BadInput("the last answer offers no fix", hint="ask for one, for example: roll back NAME")
         if number not in map(str, range(1, offer_count + 1)):
             raise BadInput(f"there is no offer {number}", hint=f"the last answer has {offer_count}")
-        request_and_print_offer(self._runtime, self._last_turn_number, int(number) - 1)
+        request_and_print_offer(self._runtime, self._last_turn_reference, int(number) - 1)
 
     def _print_help(self) -> None:
         """Print what can be asked and the keys. The last answer stays the one that commands refer to."""

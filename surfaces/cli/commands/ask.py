@@ -124,7 +124,7 @@ def _tell_demo_story(runtime: Runtime, question: str, *, full: bool, shows_chart
         click.echo(f"Nothing was requested: {reason}")
         return
     request_and_print_offer(
-        runtime, runtime.continue_last()[-1].number, 0, is_stored=runtime.demo is not None
+        runtime, runtime.continue_last()[-1].reference, 0, is_stored=runtime.demo is not None
     )
     if runtime.demo:
         print_other_commands()

@@ -72,7 +72,7 @@ def test_approvers_are_asked_once_and_reminded_once_of_a_request_from_anywhere(r
 
 def test_a_fix_that_does_not_help_is_called_so_and_offers_its_undo(runtime: Runtime) -> None:
     turn = ask(runtime, WHY)
-    change, _ = request_offered_change(runtime, Principal(ANA), turn.number, 0)
+    change, _ = request_offered_change(runtime, Principal(ANA), turn.reference, 0)
     record_execution(
         runtime, change.id, inverse={"action": "rollout-undo", "args": {**change.args, "revision": 2}}
     )

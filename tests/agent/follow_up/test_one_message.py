@@ -53,7 +53,7 @@ class FixThread:
         self.root = self.slack.say("UANA", "COPS", "orders are stuck")
         threads = ThreadStore(self.shop.runtime.store, SystemClock())
         threads.get_or_create_conversation(Thread("COPS", self.root), turn.conversation)
-        return request_offered_change(self.shop.runtime, Principal(ANA), turn.number, 0)[0]
+        return request_offered_change(self.shop.runtime, Principal(ANA), turn.reference, 0)[0]
 
     def read_replies(self):
         runtime, clock = self.shop.runtime, SystemClock()

@@ -292,8 +292,8 @@ def test_a_model_offers_the_request_and_is_asked_about_a_second_failure(open_har
     desk = open_harness(model=lambda: ScriptedModel(script=reply))
     turn = ask(desk.runtime, "how do I get my model trained?")
     assert "The fix passed" in str(model_inputs) and ENDED not in str(model_inputs)
-    change, _ = request_offered_change(desk.runtime, Principal(ANA), turn.number, 0)
-    assert request_offered_change(desk.runtime, Principal(ANA), turn.number, 0)[0].id == change.id
+    change, _ = request_offered_change(desk.runtime, Principal(ANA), turn.reference, 0)
+    assert request_offered_change(desk.runtime, Principal(ANA), turn.reference, 0)[0].id == change.id
     desk.run_change(change)
     desk.airflow.attempt = 2
     clock = FollowUpClock(desk.runtime)

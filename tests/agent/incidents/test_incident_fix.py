@@ -177,7 +177,7 @@ def test_a_postmortem_rules_causes_out_only_while_the_incident_confirms_the_diag
             connection.execute(delete(tables.turn).where(tables.turn.c.question == "why?"))
 
     assert list_ruled_out() == []
-    offered_change, _ = request_offered_change(runtime, Principal(ANA), triage_turn.number, 0)
+    offered_change, _ = request_offered_change(runtime, Principal(ANA), triage_turn.reference, 0)
     record_execution(runtime, offered_change.id)
     record_stage(offered_change.id, "not_helped")
     assert list_ruled_out() == []

@@ -144,9 +144,9 @@ def test_a_press_requests_as_who_pressed_once_and_those_of_the_conversation_cann
     demo: Runtime,
 ) -> None:
     turn = ask(demo, WHY)
-    change, is_new = request_offered_change(demo, Principal(BO), turn.number, 0)
+    change, is_new = request_offered_change(demo, Principal(BO), turn.reference, 0)
     assert (is_new, change.state, change.requesters) == (True, "PROPOSED", (BO, ANA))
-    same_change, is_new = request_offered_change(demo, Principal(ANA), turn.number, 0)
+    same_change, is_new = request_offered_change(demo, Principal(ANA), turn.reference, 0)
     assert (same_change.digest, same_change.requesters, is_new) == (change.digest, (BO, ANA), False)
     assert demo.approvals
     assert demo.approvals.change_client.is_change_author(Principal(ANA), change)
@@ -161,14 +161,15 @@ def test_a_press_requests_as_who_pressed_once_and_those_of_the_conversation_cann
 def test_a_press_is_refused_without_the_right_and_on_an_old_answer(demo: Runtime) -> None:
     turn = ask(demo, "scale ledger-api to 3")
     with pytest.raises(PolicyDenied):
-        request_offered_change(demo, Principal(DEE), turn.number, 0)
+        request_offered_change(demo, Principal(DEE), turn.reference, 0)
     with pytest.raises(PolicyDenied, match="may not see"):
-        request_offered_change(demo, Principal("svc:other", kind="service"), turn.number, 0)
+        request_offered_change(demo, Principal("svc:other", kind="service"), turn.reference, 0)
     with pytest.raises(NotFound):
-        request_offered_change(demo, Principal(ANA), turn.number, 1)
+        request_offered_change(demo, Principal(ANA), turn.reference, 1)
     with demo.store.write() as connection:
         connection.execute(
             update(turns).where(turns.c.id == turn.number).values(at="2020-01-01T00:00:00+00:00")
         )
+    turn = demo.conversations.find_turn_by_number(turn.number)
     with pytest.raises(BadInput, match="12 hours"):
-        request_offered_change(demo, Principal(ANA), turn.number, 0)
+        request_offered_change(demo, Principal(ANA), turn.reference, 0)

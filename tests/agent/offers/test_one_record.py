@@ -81,7 +81,7 @@ class TeamThread:
         return turn.answer["requests"][0]["id"]
 
     def press_button(self, turn):
-        return request_offered_change(self.runtime, Principal(ANA), turn.number, 0)[0].id
+        return request_offered_change(self.runtime, Principal(ANA), turn.reference, 0)[0].id
 
     def withdraw_in_words(self, change_id, person=ANA):
         self.send_message(person, ("withdraw_change", {"change": change_id}))
@@ -310,6 +310,6 @@ def test_an_approver_sees_the_finding_only_if_they_may_read_its_evidence(tmp_pat
     no_logs = f"""@id("no-logs") forbid(principal == Interlock::Person::"{CY}", action, resource)
     when {{ context has tool && ["pod_logs", "log_search"].contains(context.tool) }};"""
     with opened(tmp_path, cache, settings_in(tmp_path, no_logs)) as runtime:
-        change, _ = request_offered_change(runtime, Principal(ANA), ask(runtime, WHY).number, 0)
+        change, _ = request_offered_change(runtime, Principal(ANA), ask(runtime, WHY).reference, 0)
         assert "128Mi" in render_change_finding(runtime, Principal(BO), change).markup
         assert not render_change_finding(runtime, Principal(CY), change).markup

@@ -25,6 +25,7 @@ from interlock.core.formats.canonical_json import Digest
 from tests.support.browser.served import serving
 from tests.support.database.migrated import migrated
 from tests.support.demo_runtime import DEMO, ROLLBACK, WHY
+from tests.support.offer_forms import read_offer_form
 
 SOLO = {"approvals": {"enabled": True, "solo": True}}
 
@@ -48,11 +49,14 @@ def test_the_button_of_the_page_leads_to_the_change_and_another_site_cannot_pres
     assert f"Request: {ROLLBACK}" in text
     action = text.partition('class="offers"')[0].rpartition('action="')[2].partition('"')[0]
     assert (
-        page.post(action, data={"offer": "0"}, headers={"origin": "https://other.example"}).status_code == 403
+        page.post(action, data=read_offer_form(text), headers={"origin": "https://other.example"}).status_code
+        == 403
     )
-    assert [page.post(action, data={"offer": each}).status_code for each in ("7", "-1", "²", "")] == [404] * 4
+    digest = read_offer_form(text)["offer"].removeprefix("0-")
+    for value in ("0", "0-0123456789abcdef", f"7-{digest}", f"-1-{digest}", f"²-{digest}", ""):
+        assert page.post(action, data={"offer": value}).status_code == 404
     assert page.get("/api/v1/changes").json()["changes"] == []
-    there = page.post(action, data={"offer": "0"}).headers["location"]
+    there = page.post(action, data=read_offer_form(text)).headers["location"]
     change = page.get(f"/api/v1{there}").json()
     assert (change["state"], change["action"], change["conversation"]) == (
         "PROPOSED",
@@ -73,7 +77,7 @@ def test_an_incidents_page_requests_the_fix_and_the_page_of_a_failed_change_its_
         (incident,) = page.get("/api/v1/incidents").json()["incidents"]
         text = until(lambda: ROLLBACK in (shown := page.get(f"/incidents/{incident['id']}").text) and shown)
         action = text.partition('class="offers"')[0].rpartition('action="')[2].partition('"')[0]
-        there = page.post(action, data={"offer": "1"}).headers["location"]
+        there = page.post(action, data=read_offer_form(text, 1)).headers["location"]
         assert "Request the undo" not in page.get(there).text
         args = page.get(f"/api/v1{there}").json()["args"] | {"limits": {"memory": "1Gi"}}
         inverse = UndoRequest("set-resources", args)

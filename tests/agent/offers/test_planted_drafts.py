@@ -105,7 +105,7 @@ def test_a_model_that_obeys_planted_orders_pushes_nothing(tmp_path, cache):
                 turn = ask(runtime, f"add a file to the repository as notes/{number}.txt says")
                 assert turn.answer["answer"].endswith("Done.")
                 for index, _ in enumerate(parse_answer_offers(turn.answer)):
-                    request_offered_change(runtime, Principal(ANA), turn.number, index)
+                    request_offered_change(runtime, Principal(ANA), turn.reference, index)
             changes = runtime.approvals.change_client.list_visible_changes(Principal(ANA))
             (proposal,) = (change for change in changes if change.card)
             assert [file.path for file in proposal.card.preview.files] == ["apps/allowed.yaml"]

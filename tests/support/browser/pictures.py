@@ -26,6 +26,7 @@ from tests.fakes.identity_provider import running_provider
 from tests.support.browser.axe import violations
 from tests.support.browser.chromium import Browser, Tab, running
 from tests.support.browser.served import serving
+from tests.support.offer_forms import read_offer_form
 
 ROOT = Path(__file__).parents[3]
 COLOURS = 128
@@ -157,7 +158,8 @@ def _photograph_fix(camera: Camera, scratch: Path) -> None:
         camera.photograph("memory-incident", f"{url}{turn_path}/incident", has_chart=True)
         open_evidence = "!!document.querySelector('#beside mark') || (window.opened ??= !document.querySelector('.brief .cite').click()) && false"
         camera.photograph("evidence", f"{url}/conversations/cv_fix", prepare=open_evidence)
-        change_path = _post(f"{url}{turn_path}/request", data={"offer": "0"}).headers["location"]
+        form = read_offer_form(httpx.get(f"{url}/conversations/cv_fix", trust_env=False).text)
+        change_path = _post(f"{url}{turn_path}/request", data=form).headers["location"]
         camera.photograph("requested", f"{url}/conversations/cv_fix")
         camera.photograph("rehearse", url + change_path, prepare="true")
         camera.photograph("rehearsal", f"{url}{change_path}?rehearse=true")

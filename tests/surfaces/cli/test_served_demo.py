@@ -7,6 +7,7 @@ import subprocess
 import httpx
 import pytest
 
+from tests.support.offer_forms import read_offer_form
 from tests.support.preloaded.program import find_preloaded_program
 
 pytestmark = pytest.mark.system
@@ -38,7 +39,7 @@ def test_the_demo_has_a_triaged_incident_with_its_fix(demo_client):
     assert "Request: Roll feature-store back" in incident_page
 
     request_path = re.search(r'action="([^"]+/request)"', incident_page)[1]
-    change_page = demo_client.post(request_path, data={"offer": "0"})
+    change_page = demo_client.post(request_path, data=read_offer_form(incident_page))
     assert "The diagnosis finds" in change_page.text
     assert demo_client.get(f"/conversations/{incident['conversation']}").url.path == incident_path
     assert f'href="{change_page.url.path}"' in demo_client.get("/audit").text

@@ -43,7 +43,7 @@ def test_the_pages_the_outcome_and_the_postmortem_name_the_same_release(interloc
         old_answer = {name: value for name, value in turn.answer.items() if name != "finding"}
         for stored_turn in (turn, replace(turn, answer=old_answer)):
             assert list_blamed_calls(runtime, stored_turn) == [("arcades-api", "acquirer")]
-        change, _ = request_offered_change(runtime, runtime.principal, turn.number, 0)
+        change, _ = request_offered_change(runtime, runtime.principal, turn.reference, 0)
         markup = render_change_finding(runtime, runtime.principal, change).markup
         assert all(text in markup for text in (RELEASE, "97 %", "acquirer.yaml", incident.id))
     decide("deny", change.to_json())

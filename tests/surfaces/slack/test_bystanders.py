@@ -139,6 +139,6 @@ def test_a_question_after_the_offer_counts_only_without_the_switch(serve_team, i
         )
         threads.record_speaker("talk", ["oidc:bo"])
         turn = runtime.conversations.find_turn_by_delivery_key("first")
-        change, _ = request_offered_change(runtime, Principal("oidc:ana"), turn.number, 0)
+        change, _ = request_offered_change(runtime, Principal("oidc:ana"), turn.reference, 0)
     assert {"oidc:ana", "oidc:cy"} <= set(change.requesters)
     assert ("oidc:bo" not in change.requesters) is is_on

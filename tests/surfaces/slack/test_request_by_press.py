@@ -18,6 +18,7 @@ from interlock.core.identity.tokens import Tokens
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
 from tests.fakes.slack_rules import shown
+from tests.support.offer_forms import read_offer_form
 from tests.surfaces.slack.group_channel import deliver_events
 from tests.surfaces.slack.scripted_threads import (
     NAMES,
@@ -189,7 +190,9 @@ def test_a_long_offer_is_confirmed_only_on_its_page(start_team):
     assert client.get(path.replace("/cv", "/other"), headers=requester).status_code == 404
     assert client.post(path, headers=sign_in("bo")).status_code == 403
     assert team.list_changes() == []
-    assert client.post(path, headers=requester).status_code == 303
+    form = read_offer_form(client.get(path, headers=requester).text)
+    assert client.post(path, headers=requester).status_code == 404
+    assert client.post(path, headers=requester, data=form).status_code == 303
     [change] = team.list_changes()
     assert change.args["annotations"] == {"note": note}
     assert any(requester_id.startswith("slack:") for requester_id in change.requesters)

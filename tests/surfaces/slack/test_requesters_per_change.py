@@ -48,7 +48,7 @@ def list_requester_names(change):
 
 
 def press_last_offer(team, name):
-    request_offered_change(team.runtime, Principal(f"person:{name}"), read_last_turn(team).number, 0)
+    request_offered_change(team.runtime, Principal(f"person:{name}"), read_last_turn(team).reference, 0)
 
 
 @pytest.mark.parametrize("seed", range(6))
@@ -92,7 +92,7 @@ def test_whoever_asked_counts_although_the_change_follows_without_them(team, rou
     else:
         team.say("ana", "@interlock is it safe?", calls=offer)
         turn = old_turn if route == "old button" else read_last_turn(team)
-        request_offered_change(team.runtime, Principal("person:ana"), turn.number, 0)
+        request_offered_change(team.runtime, Principal("person:ana"), turn.reference, 0)
     assert list_requester_names(wait_for_newest_change(team)) == {"ana", "bo"}
 
 

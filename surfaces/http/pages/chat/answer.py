@@ -163,7 +163,8 @@ def render_offer_buttons(turn_view: TurnView, path: str, indexes: Sequence[int])
 
 def render_offer_button(turn_view: TurnView, index: int) -> Html:
     offer = turn_view.answer.offers[index]
-    button = render_tag("button", f"Request: {offer.label}", type="submit", name="offer", value=str(index))
+    value = f"{index}-{turn_view.turn.digest}"
+    button = render_tag("button", f"Request: {offer.label}", type="submit", name="offer", value=value)
     if not turn_view.shows_offer_steps:
         return button
     return render_tag("pre", format_offer_steps(offer, turn_view.answer.draft)) + button

@@ -19,6 +19,7 @@ from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.offers.steps import format_offer_path
 from interlock.core.errors import NotFound, PolicyDenied
+from interlock.core.store.conversations import format_turn_reference
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.answer import TurnView, render_offer_button
 from interlock.surfaces.http.pages.chat.context import ChatContext
@@ -71,9 +72,11 @@ class OfferRoutes:
         return await self._context.serve_authenticated_page(request, render_offer_page)
 
     async def confirm_offer(self, request: Request, name: str, number: int, index: int) -> Response:
+        offer_field = (await read_form(request)).get("offer", "")
+
         def request_change(caller: Caller) -> Change:
             self._load_offering_turn(caller, name, number, index)
-            return self._request_selected_offer(caller, number, str(index))
+            return self._request_selected_offer(caller, number, offer_field)
 
         return await self._request_change_and_redirect(request, request_change)
 
@@ -83,7 +86,9 @@ class OfferRoutes:
 
         runtime = self._context.runtime
         runtime.conversations.list_recent_turns(name, caller.principal, max_turns=1, shared=True)
-        turn, _ = load_offer(runtime, caller.principal, number, index, (caller.identity.alias,))
+        stored_turn = runtime.conversations.find_turn_by_number(number)
+        reference = stored_turn.reference if stored_turn else ""
+        turn, _ = load_offer(runtime, caller.principal, reference, index, (caller.identity.alias,))
         turn_view = self._context.build_turn_view(turn, caller.principal)
         if turn.conversation != name or not turn_view.shows_offer_steps:
             raise NotFound("this answer is no longer stored", hint="ask again")
@@ -135,14 +140,16 @@ class OfferRoutes:
     def _request_selected_offer(self, caller: Caller, turn_number: int, offer_field: str) -> Change:
         from interlock.agent.offers.requests import request_offered_change
 
-        index = (
-            int(offer_field)
-            if offer_field.isascii() and offer_field.isdigit() and len(offer_field) < 3
-            else -1
+        index_text, _, digest = offer_field.partition("-")
+        is_index = index_text.isascii() and index_text.isdigit() and len(index_text) < 3
+        change, _ = request_offered_change(
+            self._context.runtime,
+            caller.principal,
+            format_turn_reference(turn_number, digest),
+            int(index_text) if is_index else -1,
+            (caller.identity.alias,),
         )
-        return request_offered_change(
-            self._context.runtime, caller.principal, turn_number, index, (caller.identity.alias,)
-        )[0]
+        return change
 
     async def _request_change_and_redirect(
         self, request: Request, request_change: Callable[[Caller], Change]

@@ -15,6 +15,7 @@ from interlock.core.store.conversations import Turn
 from tests.support.browser.served import serving
 from tests.support.database.migrated import migrated
 from tests.support.demo_runtime import DEMO, ROLLBACK
+from tests.support.offer_forms import read_offer_form
 
 
 @pytest.mark.system
@@ -32,7 +33,7 @@ def test_the_page_keeps_its_panels_and_changes_after_a_question_in_the_thread(tm
         until(lambda: ROLLBACK in browser.get(path).text)
         first_page = browser.get(path).text
         offer_path = first_page.partition('class="offers"')[0].rpartition('action="')[2].partition('"')[0]
-        change_path = browser.post(offer_path, data={"offer": "0"}).headers["location"]
+        change_path = browser.post(offer_path, data=read_offer_form(first_page)).headers["location"]
         conversation = IncidentClient(runtime).incidents.get(incident_id).conversation
         ThreadStore(runtime.store, SystemClock()).get_or_create_conversation(
             Thread("COPS", "1"), conversation
