@@ -94,7 +94,7 @@ def record_night_approval(
     alert_name = escape_invisible_chars(redactor.clean_text(permission.alert), multiline=False)
     decision = replace(decision, night_alert=alert_name[:_MAX_ALERT_NAME_LENGTH] or "unnamed")
     review_due_at = decision.at + rule.review_within
-    transaction.store_decision(decision, signer.sign_decision(decision))
+    reason_fields = transaction.store_decision(decision, signer.sign_decision(decision))
     transaction.apply_transition(
         "approve",
         actor=decision.principal,
@@ -104,6 +104,7 @@ def record_night_approval(
             "acr": decision.acr,
             "groups": [*sorted(effective_policy.get_groups(decision.principal))],
             "night_rule": {"alert": decision.night_alert, "review_due_at": format_stored_time(review_due_at)},
+            **reason_fields,
         },
     )
     # Only now does this transaction hold the lock, and see every use that came before it.

@@ -445,7 +445,10 @@ class ApprovalWorkflow:
             decisions = self._signer.verify_all_decisions(transaction.list_decisions(), row.id, row.digest)
             if _has_regained_quorum(approver, row, decisions, effective_policy):
                 transaction.apply_transition(
-                    "approve", actor=approver_id, note="the earlier approvals count again"
+                    "approve",
+                    actor=approver_id,
+                    note="the earlier approvals count again",
+                    audit_fields={"reason": reason},
                 )
                 return
             require_first_vote(approver, decisions, effective_policy)
@@ -479,10 +482,13 @@ class ApprovalWorkflow:
                 redactor=self._redactor,
             )
             return
-        transaction.store_decision(decision, self._signer.sign_decision(decision))
+        reason_fields = transaction.store_decision(decision, self._signer.sign_decision(decision))
         if verdict == "deny":
             transaction.apply_transition(
-                "deny", actor=approver_id, note=f"denied: {reason}" if reason else "denied"
+                "deny",
+                actor=approver_id,
+                note=f"denied: {reason}" if reason else "denied",
+                audit_fields=reason_fields,
             )
             return
         decisions = self._signer.verify_all_decisions(transaction.list_decisions(), row.id, row.digest)
@@ -492,6 +498,7 @@ class ApprovalWorkflow:
             "acr": approver.acr,
             "alias_known": approver.principal.known,
             "groups": [*sorted(effective_policy.get_groups(approver_id) or decision.groups)],
+            **reason_fields,
         }
         if shortfall:
             transaction.apply_transition(

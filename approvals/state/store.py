@@ -32,6 +32,7 @@ from interlock.approvals.state.proposal import (
 )
 from interlock.approvals.state.states import Event, State, TransitionNotAllowed, get_next_state
 from interlock.core.audit import AuditLog, Record
+from interlock.core.audit.reasons import build_reason_fields
 from interlock.core.clock import Clock, format_stored_time, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView
@@ -193,8 +194,8 @@ class ChangeTransaction:
         """Append a record to the audit log in this transaction, without a state transition."""
         self.records.append(self._change_store.audit.append_in(self.connection, kind, audit_fields))
 
-    def store_decision(self, new_decision: Decision, signed_decision: SignedDecision) -> None:
-        """Store a signed decision on the change.
+    def store_decision(self, new_decision: Decision, signed_decision: SignedDecision) -> dict[str, JsonValue]:
+        """Store a signed decision on the change. Return the fields by which its audit record covers its reason.
 
         Raises PolicyDenied if this person has already decided.
         """
@@ -215,6 +216,7 @@ class ChangeTransaction:
             raise PolicyDenied(
                 f"{new_decision.principal} has decided on this already", rule="one-decision-each"
             ) from None
+        return build_reason_fields(new_decision.reason, signed_decision.signature)
 
     def list_decisions(self) -> list[SignedDecision]:
         """Return the signed decisions on the change, oldest first."""
@@ -485,8 +487,9 @@ class ChangeStore:
     def halt_all_changes(self, reason: str, *, actor: str) -> None:
         """Halt all changes and write the halt to the audit log."""
         with self.store.write() as connection:
-            insert_halt(connection, reason, by=actor, at=format_stored_time(self.clock.now()))
+            # The audit log's lock makes halts commit in the order of their ids, so a resume lifts none unseen.
             record = self.audit.append_in(connection, "changes.halt", {"by": actor, "reason": reason})
+            insert_halt(connection, reason, by=actor, at=format_stored_time(self.clock.now()))
         self.audit.written(record)
 
     def read_latest_halt_id(self) -> int:

@@ -36,6 +36,14 @@ class Row(Protocol):
 
 
 @dataclass(frozen=True)
+class Reason:
+    """Why a person decided. Without a salt, it is older than the digests of reasons, and the chain does not cover it."""
+
+    text: str
+    salt: str = ""
+
+
+@dataclass(frozen=True)
 class Record:
     """One audit record: its position, its content, and the hash that covers the whole chain up to it."""
 
@@ -45,6 +53,8 @@ class Record:
     body: dict[str, JsonValue]
     previous: str
     hash: str
+    reason: Reason | None = None
+    """Set by `reasons.add_reason`. The body has only its digest."""
 
 
 @dataclass(frozen=True)

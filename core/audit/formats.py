@@ -49,7 +49,16 @@ def convert_record_to_json(record: Record) -> dict[str, JsonValue]:
         "body": record.body,
         "previous": record.previous,
         "hash": record.hash,
+        **convert_reason_to_json(record),
     }
+
+
+def convert_reason_to_json(record: Record) -> dict[str, JsonValue]:
+    """Return the field that stands beside the body of a decision's record."""
+    if record.reason is None:
+        return {}
+    reason = record.reason
+    return {"reason": {"text": reason.text, "salt": reason.salt, "covered": bool(reason.salt)}}
 
 
 def convert_record_to_ocsf(record: Record) -> dict[str, JsonValue]:
@@ -78,7 +87,12 @@ def convert_record_to_ocsf(record: Record) -> dict[str, JsonValue]:
             "service": {"name": str(record.body.get("tool", "interlock"))},
             "request": {"uid": str(record.body.get("conversation", ""))},
         },
-        "unmapped": {"body": record.body, "previous": record.previous, "hash": record.hash},
+        "unmapped": {
+            "body": record.body,
+            "previous": record.previous,
+            "hash": record.hash,
+            **convert_reason_to_json(record),
+        },
     }
 
 
@@ -108,6 +122,11 @@ def format_record_as_cef(record: Record) -> str:
         "cs2Label": "body",
         "cs2": json.dumps(record.body, sort_keys=True, separators=(",", ":"), ensure_ascii=False),
     }
+    if reason_fields := convert_reason_to_json(record):
+        extension_fields |= {
+            "cs3Label": "reason",
+            "cs3": json.dumps(reason_fields["reason"], ensure_ascii=False),
+        }
     return (
         header
         + "|"

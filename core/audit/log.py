@@ -31,6 +31,7 @@ from interlock.core.audit.chain import (
     parse_audit_row,
 )
 from interlock.core.audit.pseudonyms import Pseudonyms
+from interlock.core.audit.reasons import find_record_with_changed_reason
 from interlock.core.audit.spool import Spool, SpoolEntry, compute_spool_batch_id
 from interlock.core.clock import Clock
 from interlock.core.errors import StoreFailed
@@ -311,6 +312,9 @@ class AuditLog:
             return Verification(
                 valid_count, previous_hash, broken_at=valid_count + 1, problem=problem, sealed=sealed_count
             )
+        if record := find_record_with_changed_reason(self._store):
+            problem = f"the reason of the decision in record {record.seq} was changed or deleted"
+            return Verification(record.seq - 1, record.previous, broken_at=record.seq, problem=problem)
         return Verification(valid_count, previous_hash, sealed=sealed_count)
 
 

@@ -14,6 +14,7 @@ from sqlalchemy import delete, insert, select
 from interlock.core.audit.formats import Format, format_audit_record
 from interlock.core.audit.log import AuditLog
 from interlock.core.audit.pseudonyms import replace_pseudonyms_with_names
+from interlock.core.audit.reasons import add_reason
 from interlock.core.audit.settings import PushSettings
 from interlock.core.clock import Clock
 from interlock.core.errors import Unreachable
@@ -68,7 +69,7 @@ class AuditPusher:
                 return PushResult(last_seq, sent_count)
             named_records = [
                 replace(record, body=replace_pseudonyms_with_names(record.body, names_by_pseudonym))
-                for record in batch
+                for record in (add_reason(self._store, record, names_by_pseudonym) for record in batch)
             ]
             payload = "".join(
                 format_audit_record(record, self._settings.format) + "\n" for record in named_records

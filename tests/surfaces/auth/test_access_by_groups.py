@@ -2,22 +2,16 @@
 
 from __future__ import annotations
 
-import secrets
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
 import httpx
 import pytest
-from starlette.testclient import TestClient
 
 from interlock.agent.visibility.restricted_text import restrict_text
-from interlock.approvals.bootstrap import Approvals, open_approval_services
-from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput
 from interlock.core.evidence.provenance import CallRecord, SourceRead
@@ -26,17 +20,10 @@ from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.oidc import Claims
 from interlock.core.policy.active_policy import load_active_policy
 from interlock.core.policy.restricted_text import RestrictedText
-from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
-from interlock.surfaces.serve_settings import ServeSettings
-from interlock.surfaces.service.approvals_app import create_approvals_app
-from interlock.tools.analysis.relations import ClusterRelations
-from tests.fakes.changing import ARGS, sections
-from tests.fakes.changing_kube import changing_kube
-from tests.fakes.identity_provider import Provider, running_provider
+from tests.fakes.changing import ARGS
+from tests.support.split_services import ASKED, CHANGES, Split, open_split
 
-CHANGES = "/api/v1/changes"
-ASKED = {"action": "annotate", "args": ARGS, "reason": "the page is wrong"}
 ACCESS = {
     "ask": ["staff"],
     "request": ["dev", "sre"],
@@ -46,71 +33,10 @@ ACCESS = {
 WIDER = {**ACCESS, "request": ["dev", "sre", "staff"], "approve": ["dev", "sre"]}
 
 
-@dataclass
-class Split:
-    """Both sides on one database. The chat's settings are the wider ones."""
-
-    chat: Any
-    desk: Any
-    approvals: Approvals
-    provider: Provider
-    kube: Any
-
-    def bearer(self, name: str, *groups: str, **claims: Any) -> dict[str, str]:
-        claims.setdefault("email", f"{name}@corp.example")
-        token = self.provider.token(sub=name, groups=list(groups), auth_time=int(time.time()), **claims)
-        return {"authorization": f"Bearer {token}"}
-
-    def request(self, headers: dict[str, str]) -> dict[str, Any]:
-        """The change as the approvals side made or refused it."""
-        earlier_changes = self.approvals.change_store.list_changes_in_states(())
-        self.kube.add(
-            "shop", "web", note=f"before {len(earlier_changes)}"
-        )  # It joins no other test's request.
-        with self.chat.client(headers=headers) as client:
-            name = client.post(CHANGES, json=ASKED).json()["id"]
-            assert self.approvals.workflow is not None
-            self.approvals.workflow.create_proposal(name)
-            return dict(client.get(f"{CHANGES}/{name}").json())
-
-    def approve(self, change: dict[str, Any], headers: dict[str, str]) -> Any:
-        said = {"digest": change["digest"], "verdict": "approve", "reason": "read it"}
-        return self.desk.post(f"{CHANGES}/{change['id']}/decisions", json=said, headers=headers)
-
-
 @pytest.fixture(scope="module")
 def split(serve: Callable[..., Any], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Split]:
     with open_split(serve, tmp_path_factory.mktemp("approvals"), WIDER, ACCESS) as services:
         yield services
-
-
-@contextmanager
-def open_split(serve, folder, chat_access, approvals_access):
-    clock = SystemClock()
-    (folder / "session").write_text(secrets.token_hex(32))
-    (folder / "session").chmod(0o600)
-    served = {"public_url": "http://localhost", "session_key": str(folder / "session")}
-    with running_provider() as provider, changing_kube() as kube:
-        oidc = {"issuer": provider.issuer, "audience": "interlock", "client_id": "interlock"}
-        both = {**sections(kube.url, folder), "identity": {"oidc": oidc}}
-        asking = {**both, "approvals": {"enabled": True, "split": True}, "policy": {"access": chat_access}}
-        with serve(served, replay=None, **asking) as chat:
-            settings, store = Settings({**both, "policy": {"access": approvals_access}}), chat.runtime.store
-            audit = AuditLog(store, clock)
-            approvals = open_approval_services(
-                settings, store=store, audit=audit, clock=clock, redactor=Redactor(), relations_factory=ClusterRelations,
-                environment={}, state_dir=folder, can_decide=True, searches_code=False,
-            )  # fmt: skip
-            app = create_approvals_app(
-                approvals,
-                settings,
-                ServeSettings.model_validate(served),
-                store=store,
-                audit=audit,
-                state_dir=folder,
-            )
-            with closing(approvals), closing(TestClient(app, base_url="http://localhost")) as desk:
-                yield Split(chat, desk, approvals, provider, kube)
 
 
 @pytest.mark.parametrize("approver", [("bo", "sre"), ("boss",)])

@@ -63,12 +63,14 @@ _LABEL_BY_KIND = {
     "search": "searched runbooks and code",
     "signin": "signed in",
     "signin.failed": "a sign-in failed",
+    "signout": "signed out",
     "upstream.fetched": "asked for an upstream package",
 }
 _ACTOR_FIELDS = ("principal", "by", "approver", "requesters")
 _HIDDEN_FIELD_PREFIXES = (
     "conversation",
     "policy",
+    "reason_sha256",
     "redactions",
     "evidence",
     "sha256",

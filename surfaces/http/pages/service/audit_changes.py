@@ -10,15 +10,15 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.audit import Record
+from interlock.core.audit.reasons import add_reason
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
+from interlock.core.store import Store
 from interlock.surfaces.change_summary import describe_requested_action
 
 if TYPE_CHECKING:
     from interlock.approvals.client import ChangeClient
     from interlock.approvals.state.changes import Change
-
-_DECISION_KINDS = ("change.approve", "change.vote", "change.deny")
 
 
 def find_visible_change(client: ChangeClient | None, reader: Principal, change_id: str) -> Change | None:
@@ -28,18 +28,17 @@ def find_visible_change(client: ChangeClient | None, reader: Principal, change_i
 
 
 def add_changes_to_records(
-    records: Sequence[Record], find_change: Callable[[str], Change | None]
+    records: Sequence[Record], store: Store, find_change: Callable[[str], Change | None]
 ) -> list[Record]:
-    return [_add_change(record, find_change) for record in records]
+    return [_add_change(record, store, find_change) for record in records]
 
 
-def _add_change(record: Record, find_change: Callable[[str], Change | None]) -> Record:
+def _add_change(record: Record, store: Store, find_change: Callable[[str], Change | None]) -> Record:
     change_id = record.body.get("change")
     change = find_change(change_id) if isinstance(change_id, str) else None
     if change is None:
         return record
     fields: dict[str, JsonValue] = {"request": describe_requested_action(change), "target": change.target}
-    for decision in change.decisions:
-        if record.kind in _DECISION_KINDS and decision.principal == record.body.get("by"):
-            fields["reason"] = decision.reason
+    if reason := add_reason(store, record, {}).reason:
+        fields["reason" if reason.salt else "reason (not covered by the audit log)"] = reason.text
     return replace(record, body={**fields, **record.body})

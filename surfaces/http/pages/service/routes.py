@@ -158,7 +158,7 @@ class ServicePages:
             page = add_questions_to_records(
                 page, runtime.conversations, reader, shows_all=audit_settings.show_questions
             )
-            page = add_changes_to_records(page, find_change)
+            page = add_changes_to_records(page, runtime.store, find_change)
             return filter_audit_records(page, list_filter, names)
 
         records = read_latest_audit_records(
