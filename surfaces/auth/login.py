@@ -69,11 +69,10 @@ class Login:
         self._uses_https = is_https_url(url)
 
     def build_router(self) -> APIRouter:
-        """Build the router for `/login`, `/login/callback` and `/logout`."""
+        """Build the router for `/login` and `/login/callback`."""
         routes = APIRouter(include_in_schema=False)
         routes.add_api_route("/login", self.start_login, methods=["GET"])
         routes.add_api_route("/login/callback", self.handle_login_callback, methods=["GET"])
-        routes.add_api_route("/logout", self.log_out, methods=["POST"])
         return routes
 
     async def start_login(self, back: str = "/", fresh: bool = False) -> Response:
@@ -172,12 +171,6 @@ class Login:
         if claims.raw.get("nonce") != pending_login["nonce"]:
             raise Unauthenticated("the identity provider answered another login", hint="open /login")
         return claims
-
-    async def log_out(self) -> Response:
-        """End this browser's session by deleting its cookie."""
-        response = Response(status_code=204)
-        response.delete_cookie(SESSION_COOKIE, path="/")
-        return response
 
     def _encode_login_cookie(self, login_state: dict[str, str]) -> str:
         from joserfc import jwt

@@ -5,7 +5,7 @@ how strongly they authenticated. That cookie is a JWT (HS256) whose audience is 
 nothing else accepts it. It contains no token from the identity provider.
 
 After a sign-in with a token from the settings, the cookie holds only an expiry time and an HMAC that binds it
-to that token.
+to that token. A sign-out ends both kinds on the server (`sign_outs.py`).
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache, partial
 from pathlib import Path
+from typing import Any
 
 from interlock.core.clock import Clock
 from interlock.core.errors import BadInput, Unauthenticated
@@ -26,6 +27,7 @@ from interlock.core.identity.supplied_tokens import SuppliedToken
 from interlock.core.key_files import GENERATE_KEY_HINT, read_key_file
 from interlock.core.principal import Principal
 from interlock.core.store import Store
+from interlock.surfaces.auth.sign_outs import SignOuts
 from interlock.surfaces.auth.stored_groups import load_groups, store_groups
 
 SESSION_COOKIE = "interlock_session"
@@ -58,7 +60,10 @@ SOLO_SESSION = Session("solo", (), auth_time=0, acr="")
 class Sessions:
     """Creates and verifies session cookies."""
 
-    def __init__(self, key: bytes, clock: Clock, lifetime: timedelta, store: Store) -> None:
+    def __init__(
+        self, key: bytes, clock: Clock, lifetime: timedelta, store: Store, sign_outs: SignOuts
+    ) -> None:
+        self._sign_outs = sign_outs
         self._store = store
         self._load_groups = lru_cache(maxsize=256)(partial(load_groups, store))
         self._key = key
@@ -81,6 +86,7 @@ class Sessions:
             "iat": now,
             "exp": expires_at,
             "jti": secrets.token_hex(8),
+            "sign_out": self._sign_outs.read_mark(claims.to_principal("").id),
         }
         if len(json.dumps(claims.groups)) <= _MAX_COOKIE_GROUP_BYTES:
             payload["groups"] = list(claims.groups)
@@ -105,42 +111,74 @@ class Sessions:
         """
         if not cookie.startswith(_TOKEN_COOKIE_PREFIX):
             return None
+        token, expires_at = self._verify_token_cookie(cookie, tokens)
+        self._require_unexpired(expires_at)
+        return token
+
+    def end_sessions(self, cookie: str, tokens: tuple[SuppliedToken, ...]) -> str:
+        """End all sessions of the cookie's owner, and return their id. Return '' for an invalid cookie.
+
+        An expired cookie counts, because its owner may still have a session in the other service.
+        """
+        try:
+            if cookie.startswith(_TOKEN_COOKIE_PREFIX):
+                principal_id = self._verify_token_cookie(cookie, tokens)[0].principal.id
+            else:
+                principal_id = f"oidc:{self._verify_login_cookie(cookie)['sub']}"
+        except Unauthenticated:
+            return ""
+        self._sign_outs.end_sessions(principal_id)
+        return principal_id
+
+    def _verify_token_cookie(
+        self, cookie: str, tokens: tuple[SuppliedToken, ...]
+    ) -> tuple[SuppliedToken, int]:
         expires_at, _, mac = cookie.removeprefix(_TOKEN_COOKIE_PREFIX).partition("~")
         for token in tokens:
-            mac_matches = hmac.compare_digest(
+            is_person = token.principal.kind == "person"
+            if is_person and hmac.compare_digest(
                 self._compute_token_mac(token, expires_at).encode(), mac.encode()
-            )
-            if mac_matches and int(expires_at) > self._clock.now().timestamp():
-                return token
+            ):
+                return token, int(expires_at)
         raise Unauthenticated("your session is over", hint="sign in again")
 
+    def _require_unexpired(self, expires_at: int) -> None:
+        if expires_at <= self._clock.now().timestamp():
+            raise Unauthenticated("your session is over", hint="sign in again")
+
     def _compute_token_mac(self, token: SuppliedToken, expires_at: str) -> str:
-        return hmac.digest(
-            self._key, _TOKEN_COOKIE_PREFIX.encode() + token.digest + expires_at.encode(), "sha256"
-        ).hex()
+        mark = self._sign_outs.read_mark(token.principal.id)
+        message = _TOKEN_COOKIE_PREFIX.encode() + token.digest + expires_at.encode()
+        return hmac.digest(self._key + mark.encode(), message, "sha256").hex()
 
     def decode_session_cookie(self, cookie: str) -> Session:
         """Verify a cookie and return its session.
 
         Raises Unauthenticated if the cookie is invalid or expired.
         """
+        payload = self._verify_login_cookie(cookie)
+        try:
+            self._require_unexpired(payload["exp"])
+            groups = payload["groups"] if "groups" in payload else self._load_groups(payload["stored_groups"])
+            return Session(str(payload["sub"]), tuple(groups), int(payload["auth_time"]), str(payload["acr"]))
+        except (ValueError, KeyError, TypeError):
+            raise Unauthenticated("your session is over", hint="sign in again") from None
+
+    def _verify_login_cookie(self, cookie: str) -> dict[str, Any]:
+        """Return the claims of a cookie that this service signed after its owner's last sign-out."""
         from joserfc import jwt
         from joserfc.errors import JoseError
         from joserfc.jwk import OctKey
 
         try:
-            decoded_token = jwt.decode(cookie, OctKey.import_key(self._key), algorithms=["HS256"])
-            jwt.JWTClaimsRegistry(
-                now=lambda: int(self._clock.now().timestamp()),
-                aud={"essential": True, "value": _AUDIENCE},
-                exp={"essential": True},
-                sub={"essential": True},
-            ).validate(decoded_token.claims)
-            payload = decoded_token.claims
-            groups = payload["groups"] if "groups" in payload else self._load_groups(payload["stored_groups"])
-            return Session(str(payload["sub"]), tuple(groups), int(payload["auth_time"]), str(payload["acr"]))
-        except (JoseError, ValueError, KeyError, TypeError):
-            raise Unauthenticated("your session is over", hint="sign in again") from None
+            payload = jwt.decode(cookie, OctKey.import_key(self._key), algorithms=["HS256"]).claims
+        except (JoseError, ValueError, TypeError):
+            payload = {}
+        if payload.get("aud") != _AUDIENCE or not payload.get("sub"):
+            raise Unauthenticated("your session is over", hint="sign in again")
+        if payload.get("sign_out", "") != self._sign_outs.read_mark(f"oidc:{payload['sub']}"):
+            raise Unauthenticated("you have signed out", hint="sign in again")
+        return payload
 
 
 def load_session_key(path: Path, *, create_if_missing: bool = True) -> bytes:

@@ -42,6 +42,7 @@ from interlock.surfaces.auth.oauth_scopes import OAuthScope
 from interlock.surfaces.auth.roles import Roles
 from interlock.surfaces.auth.security_middleware import LOOPBACK_HOSTS, App, BodyLimit, SecurityMiddleware
 from interlock.surfaces.auth.sessions import Sessions, load_session_key
+from interlock.surfaces.auth.sign_outs import SignOuts
 from interlock.surfaces.auth.signins import SignInAuditor
 from interlock.surfaces.serve_settings import ServeSettings
 
@@ -110,8 +111,9 @@ def build_auth_setup(
         load_supplied_tokens(identity.tokens),
         build_sign_in_recorder(identity, store, clock),
     )
-    sessions = Sessions(key, clock, timedelta(hours=settings.session_hours), store)
     people, signins = IdentityMap(identity.people), SignInAuditor(write_audit, clock)
+    sign_outs = SignOuts(store, people.get_canonical_id)
+    sessions = Sessions(key, clock, timedelta(hours=settings.session_hours), store, sign_outs)
     authenticator = Authenticator(
         people,
         tokens=Tokens(store, clock),

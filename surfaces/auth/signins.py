@@ -39,6 +39,9 @@ class SignInAuditor:
         """Record a successful login."""
         self._write_audit("signin", {"principal": principal, "way": method, "acr": acr})
 
+    def record_sign_out(self, principal: str) -> None:
+        self._write_audit("signout", {"principal": principal})
+
     def record_failure(self, method: str, reason: str) -> None:
         """Record an invalid credential, or only count it if this minute's limit is reached.
 

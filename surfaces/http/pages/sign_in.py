@@ -44,6 +44,7 @@ class SignInPages:
             router.add_api_route(TOKEN_LOGIN_PATH, self.sign_in, methods=["POST"])
         if self._auth.has_browser_sign_in:
             router.add_api_route(SIGN_OUT_PATH, self.sign_out, methods=["POST"])
+            router.add_api_route("/logout", self.sign_out_without_page, methods=["POST"])
         return router
 
     async def show_token_form(self, back: str = "/") -> Response:
@@ -71,7 +72,7 @@ class SignInPages:
         response = RedirectResponse(sanitize_return_path(back), 303)
         response.set_cookie(
             SESSION_COOKIE,
-            auth.sessions.create_token_cookie(token),
+            await run_in_threadpool(auth.sessions.create_token_cookie, token),
             max_age=int(auth.sessions.lifetime.total_seconds()),
             secure=auth.uses_https,
             httponly=True,
@@ -79,8 +80,11 @@ class SignInPages:
         )
         return response
 
-    async def sign_out(self) -> Response:
-        """End this browser's session.
+    def sign_out_without_page(self, request: Request) -> Response:
+        return self._end_sessions(request, Response(status_code=204))
+
+    def sign_out(self, request: Request) -> Response:
+        """End the person's sessions in every browser, and in both services.
 
         It does not redirect, because the next page would sign the user in again.
         """
@@ -99,6 +103,15 @@ class SignInPages:
                 viewer_id=None,
             )
         )
+        return self._end_sessions(request, response)
+
+    def _end_sessions(self, request: Request, response: Response) -> Response:
+        """If the database is down, this raises and keeps the cookie, so that the person can try again."""
+        auth = self._auth
+        if principal_id := auth.sessions.end_sessions(
+            request.cookies.get(SESSION_COOKIE, ""), auth.supplied_tokens
+        ):
+            auth.signins.record_sign_out(auth.people.get_canonical_id(principal_id))
         response.delete_cookie(SESSION_COOKIE, path="/")
         return response
 

@@ -16,6 +16,7 @@ from interlock.core.store import open_store
 from interlock.core.store.key_value import read_stored_value
 from interlock.core.store.tables import noted
 from interlock.surfaces.auth.sessions import Sessions
+from interlock.surfaces.auth.sign_outs import SignOuts
 from interlock.surfaces.auth.stored_groups import store_groups
 
 KEY = b"k" * 32
@@ -29,7 +30,7 @@ def store(tmp_path):
 
 
 def open_replica(store):
-    return Sessions(KEY, SystemClock(), timedelta(hours=1), store)
+    return Sessions(KEY, SystemClock(), timedelta(hours=1), store, SignOuts(store, str))
 
 
 def create_cookie(store, groups):

@@ -37,14 +37,19 @@ def service(serve: Serve, shared: dict[str, str]) -> Iterator[Any]:
         yield started
 
 
-def test_a_browser_is_led_to_the_form_signs_in_and_out(service: Any) -> None:
-    with service.client(follow_redirects=True) as client:
+def test_a_browser_is_led_to_the_form_signs_in_and_out(serve: Serve, shared: dict[str, str]) -> None:
+    with (
+        serve(shared, identity={"tokens": TOKENS}) as service,
+        service.client(follow_redirects=True) as client,
+    ):
         assert 'name="token"' in client.get("/changes").text
         for wrong in (SCRAPER, ADMIN[:-1], ""):
             assert client.post("/login/token", data={"token": wrong}).status_code == 401
         page = client.post("/login/token", data={"token": ADMIN, "back": "/changes"})
         assert "signed in as token:admin" in page.text and "Sign out" in page.text
+        old_cookies = dict(client.cookies)
         assert "You are signed out" in client.post("/sign-out").text
+        client.cookies.update(old_cookies)
         assert client.get("/api/v1/whoami").status_code == 401
 
 

@@ -1,0 +1,48 @@
+"""Ends a person's sessions in every service and replica that shares the database.
+
+Threat: a copy of a cookie still works after its owner has signed out.
+Mechanism: each sign-out stores a new random mark for the person, and a cookie holds the mark that was stored at its
+sign-in. No clocks are compared.
+Guarantee: a cookie from before a sign-out is refused. While the database is down, the mark that this process last
+read counts; nothing can be decided then.
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable
+from hashlib import sha256
+
+from interlock.core.errors import StoreFailed
+from interlock.core.store import Store
+from interlock.core.store.key_value import read_stored_value, write_stored_value
+
+
+class SignOuts:
+    """`get_canonical_id` maps all ids of a person to one."""
+
+    def __init__(self, store: Store, get_canonical_id: Callable[[str], str]) -> None:
+        self._store = store
+        self._get_canonical_id = get_canonical_id
+        self._last_mark_by_name: dict[str, str] = {}
+
+    def read_mark(self, principal_id: str) -> str:
+        """Return '' for a person who has never signed out."""
+        name = self._format_name(principal_id)
+        try:
+            mark = str(read_stored_value(self._store, name) or "")
+        except StoreFailed:
+            if name not in self._last_mark_by_name:
+                raise
+            return self._last_mark_by_name[name]
+        self._last_mark_by_name[name] = mark
+        return mark
+
+    def end_sessions(self, principal_id: str) -> None:
+        name = self._format_name(principal_id)
+        mark = secrets.token_hex(8)
+        write_stored_value(self._store, name, mark)
+        self._last_mark_by_name[name] = mark
+
+    def _format_name(self, principal_id: str) -> str:
+        return f"signout:{sha256(self._get_canonical_id(principal_id).encode()).hexdigest()[:48]}"
