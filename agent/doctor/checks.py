@@ -157,12 +157,6 @@ def _check_store_and_audit_log(runtime: SourceServices, *, is_for_page: bool) ->
         yield Health("store", "fail", f"it refuses writes: {error.message}", error.hint or "")
     else:
         yield Health("store", "ok", str(runtime.store.engine.url.render_as_string(hide_password=True)))
-    retention_days = runtime.settings.get_section(StoreSettings).retention_days
-    if retention_days <= 0:
-        message = (
-            f"store.retention_days is {retention_days}: conversations, evidence and incidents expire at once"
-        )
-        yield Health("store", "warn", message, "to keep them, set a number of days, such as 3650")
     yield from check_last_backup(runtime.store, SystemClock().now())
     if is_for_page and runtime.audit.size() > MAX_RECORDS_VERIFIED_FOR_PAGE:
         yield from check_last_verification(runtime.audit, SystemClock().now())

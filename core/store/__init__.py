@@ -13,14 +13,14 @@ import sqlite3
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from functools import cached_property
 from pathlib import Path
 
 from sqlalchemy import URL, Connection, Engine, column, create_engine, event, make_url, select, table
 from sqlalchemy.exc import ArgumentError, DBAPIError, OperationalError, ProgrammingError, SQLAlchemyError
 
-from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFailed
+from interlock.core.errors import BadInput, InterlockError, NotFound, StoreAway, StoreFailed
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.settings import Settings
@@ -221,13 +221,40 @@ def open_default_sqlite_store(directory: Path) -> Store:
     return open_store(f"sqlite:///{path}")
 
 
-def open_configured_store(settings: Settings, directory: Path, *, wait_seconds: float = 0) -> Store:
-    """Open the store that `settings` names, or the default SQLite store in `directory`."""
+def open_configured_store(
+    settings: Settings, directory: Path, *, wait_seconds: float = 0, must_exist: bool = False
+) -> Store:
+    """Open the store that `settings` names, or the default SQLite store in `directory`.
+
+    With `must_exist`, raise NotFound instead of creating it.
+    """
     store_settings = settings.get_section(StoreSettings)
+    if must_exist:
+        default_url = URL.create("sqlite", database=str(directory / SQLITE_FILE))
+        _require_existing_database(build_database_url(store_settings) if store_settings.url else default_url)
     if not store_settings.url:
         return open_default_sqlite_store(directory)
     url = build_database_url(store_settings)
     return open_store(url.render_as_string(hide_password=False), wait_seconds=wait_seconds)
+
+
+def format_database_name(url: URL) -> str:
+    """Return the path of a SQLite file, or else the URL without its password and parameters."""
+    if url.get_backend_name() == "sqlite":
+        return str(Path(url.database or "").absolute())
+    return url.set(query={}).render_as_string(hide_password=True)
+
+
+def _require_existing_database(url: URL) -> None:
+    if url.get_backend_name() != "sqlite" or Path(url.database or "").is_file():
+        with closing(connect_to_database(url)) as store, store.read():
+            if _read_schema_revision(store.engine):
+                return
+    raise NotFound(
+        f"Interlock has no database at {format_database_name(url)}",
+        hint="run this in the folder of your settings, or name them with --config. "
+        "store.url or INTERLOCK_STATE_DIR says where the database is",
+    )
 
 
 def build_database_url(settings: StoreSettings) -> URL:

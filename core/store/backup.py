@@ -191,10 +191,13 @@ def _verify_backup_file(path: Path) -> BackupSummary:
                     row_count += 1
                 last_line = line
         header, trailer = next(iter(_iter_backup_json_records(path))), json.loads(last_line or b"{}")
-    except (OSError, EOFError, ValueError, StopIteration) as error:
-        raise BadInput(f"{path} is not a whole backup: {error}") from None
+    except (OSError, EOFError, ValueError, StopIteration, zlib.error) as error:
+        raise BadInput(
+            f"{path} is damaged, or is not a whole backup: {error}", hint="use another copy"
+        ) from None
     if (
-        header.get("form") != BACKUP_FORMAT
+        not (isinstance(header, dict) and isinstance(trailer, dict))
+        or header.get("form") != BACKUP_FORMAT
         or trailer.get("sha256") != digest.hexdigest()
         or trailer.get("rows") != row_count
     ):

@@ -23,8 +23,14 @@ from interlock.core.store.token_login import enable_token_login
 
 SET_IDLE_TIMEOUT_SQL = "SET LOCAL idle_in_transaction_session_timeout = '60s'"
 """A process that hangs inside a transaction may hold the audit log's lock, and every writer would wait for it."""
-_TIMEOUTS = {"connect_timeout": "5", "tcp_user_timeout": "15000"}
-"""Without them, a server that has disappeared blocks a request for as long as TCP retries."""
+_TIMEOUTS = {
+    "connect_timeout": "5",
+    "tcp_user_timeout": "15000",
+    "keepalives_idle": "5",
+    "keepalives_interval": "2",
+    "keepalives_count": "5",
+}
+"""A server that has vanished is noticed after 15 seconds. Only keepalives notice one that had accepted the query."""
 _TRUSTED_SECONDS = 0.25
 """Short, because a transaction pool keeps its socket quiet when its server has gone."""
 _SHOW_READ_ONLY_SQL = "SHOW transaction_read_only"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from pydantic import ConfigDict, Field, SecretStr
+from pydantic import ConfigDict, Field, SecretStr, field_validator
 
 from interlock.core.strict_model import LazyModel
 
@@ -22,9 +22,8 @@ class StoreSettings(LazyModel):
     )
     retention_days: int = Field(
         default=90,
-        description="Conversations, evidence and incidents are deleted after this many days; 0 does not turn "
-        "this off, but makes all of them expire. The audit log, records of changes and data on legal hold "
-        "are kept.",
+        description="Conversations, evidence and incidents are deleted after this many days, at least 1. "
+        "The audit log, records of changes and data on legal hold are kept.",
     )
     wait_seconds: float = Field(
         30,
@@ -43,3 +42,10 @@ class StoreSettings(LazyModel):
         description="The database URL of the approvals service's role. Only `interlock store migrate "
         "--roles` reads it, to create the role with that name and password.",
     )
+
+    @field_validator("retention_days")
+    @classmethod
+    def _require_positive_days(cls, days: int) -> int:
+        if days < 1:
+            raise ValueError(f"{days} would delete everything at once; to keep data for long, write 3650")
+        return days

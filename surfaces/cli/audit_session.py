@@ -15,6 +15,7 @@ from pydantic import JsonValue
 from interlock.core.audit import AuditLog, Record, Verification
 from interlock.core.audit.factory import build_checkpoint_stores, get_signing_key_path, open_audit_log
 from interlock.core.audit.pseudonyms import replace_pseudonyms_with_names
+from interlock.core.audit.reasons import add_reason
 from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
@@ -64,6 +65,10 @@ class AuditSession:
     def resolve_pseudonyms(self, record: Record) -> Record:
         """Return the audit record with its pseudonyms replaced by the names that are still known."""
         return replace(record, body=replace_pseudonyms_with_names(record.body, self._names_by_pseudonym))
+
+    def add_reason(self, record: Record) -> Record:
+        """Return a decision's record with its reason, unless the person is forgotten."""
+        return add_reason(self.store, record, self._names_by_pseudonym)
 
     def record_audit_log_read(self, operation: str, body: dict[str, JsonValue]) -> None:
         """Write to the audit log that it was read. Reading is still allowed if the store cannot be written."""
@@ -123,7 +128,9 @@ class AuditSession:
 
 
 @contextmanager
-def open_audit_session(config: Path | None, *, demo: bool = False) -> Iterator[AuditSession]:
+def open_audit_session(
+    config: Path | None, *, demo: bool = False, must_exist: bool = False
+) -> Iterator[AuditSession]:
     """Open the audit log that the settings specify, or that of the demo, and close its store afterwards."""
     with ExitStack() as stack:
         if demo:
@@ -134,6 +141,6 @@ def open_audit_session(config: Path | None, *, demo: bool = False) -> Iterator[A
         else:
             settings = load_cli_settings(config)
             directory = resolve_state_dir(os.environ)
-        store = open_configured_store(settings, directory)
+        store = open_configured_store(settings, directory, must_exist=must_exist)
         stack.callback(store.close)
         yield AuditSession(_AuditResources(settings, store, directory))

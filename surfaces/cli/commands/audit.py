@@ -32,8 +32,8 @@ def forget(principal: str, yes: bool, config: Path | None) -> None:
 
     This covers all their ids in identity.people and the ids they used in Slack. Their tokens are revoked.
     Incidents remain, without their name. Changes that they requested or decided keep the name, because the
-    signatures cover it. The audit log stays complete and still verifies, but no longer identifies the person.
-    The command is refused while a legal hold covers them.
+    signatures cover it. The audit log stays complete and still verifies, but no longer identifies the person,
+    and no longer shows the reasons of their approvals. The command is refused while a legal hold covers them.
     """
     if not yes:
         click.confirm(f"Remove everything stored about {principal}? This cannot be undone.", abort=True)
@@ -41,7 +41,7 @@ def forget(principal: str, yes: bool, config: Path | None) -> None:
     from interlock.core.identity.settings import IdentitySettings
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with open_audit_session(config, must_exist=True) as session:
         ids = IdentityMap(session.settings.get_section(IdentitySettings).people).list_ids_of_person(principal)
         erased = session.retention.erase_person_data(principal, *ids)
         known_names = {*session.log.names().values()}
@@ -64,7 +64,7 @@ def hold(subject: str, reason: str, config: Path | None) -> None:
     actor_id = local_principal().id
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with open_audit_session(config, must_exist=True) as session:
         session.log.append("hold.placed", {"by": actor_id, "principal": subject, "reason": reason})
         legal_hold = session.retention.place_legal_hold(subject, reason, actor_id)
     click.echo(f"hold {legal_hold.id} on {legal_hold.subject}")
@@ -124,7 +124,7 @@ def verify(config: Path | None, demo: bool, as_json: bool, public_key: Path | No
     """Verify the hash chain against the signed checkpoints; exit code 1 if verification fails."""
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, demo=demo) as session:
+    with open_audit_session(config, demo=demo, must_exist=not demo) as session:
         verification, problems = session.verify_against_checkpoints(public_key)
     for problem in problems:
         click.echo(format_unread(problem), err=True)
@@ -163,6 +163,7 @@ def tail(count: int, config: Path | None, demo: bool, as_json: bool) -> None:
 
     with open_audit_session(config, demo=demo) as session:
         records = read_latest_audit_records(session.log, count, reader=local_principal().id)
+        records = list(map(session.add_reason, records))
     for audit_record in records:
         click.echo(_format_audit_record(audit_record, as_json=as_json))
     if not records and not as_json:
@@ -182,7 +183,7 @@ def show(seq: int, config: Path | None, demo: bool) -> None:
         if audit_record is None or audit_record.seq != seq:
             raise NotFound(f"there is no record {seq}")
         session.record_audit_log_read("show", {"seq": seq})
-        record_with_names = session.resolve_pseudonyms(audit_record)
+        record_with_names = session.resolve_pseudonyms(session.add_reason(audit_record))
     from interlock.core.audit.formats import convert_record_to_json
 
     click.echo(json.dumps(convert_record_to_json(record_with_names), indent=2, sort_keys=True))
@@ -193,7 +194,11 @@ def show(seq: int, config: Path | None, demo: bool) -> None:
 )
 @click.option("--format", "form", type=FORMATS, default="jsonl", show_default=True)
 @click.option("--since", default=0, help="Only records after this number.")
-@click.option("--names", is_flag=True, help="Replace pseudonyms with names, where the names are still known.")
+@click.option(
+    "--names",
+    is_flag=True,
+    help="Replace pseudonyms with the names that are still known, and add the reasons that the chain does not cover.",
+)
 @click.option(
     "-o",
     "--output",
@@ -206,23 +211,26 @@ def show(seq: int, config: Path | None, demo: bool) -> None:
 def export(
     form: Format, since: int, names: bool, output: Path | None, config: Path | None, demo: bool
 ) -> None:
-    """Export the audit log as JSON lines, OCSF or CEF, one record per line."""
+    """Export the audit log as JSON lines, OCSF or CEF, one record per line.
+
+    A decision's reason stands beside its record, whose reason_sha256 is the SHA-256 of the salt and the text.
+    """
     from interlock.core.audit.formats import format_audit_record
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, demo=demo) as session:
+    with open_audit_session(config, demo=demo, must_exist=not demo) as session:
         if output is not None and output.exists():
             raise BadInput(f"{output} exists", hint="name a new file")
         count = 0
         stream = output.open("w", encoding="utf-8") if output else sys.stdout
         try:
             for audit_record in session.log.since(since):
-                stream.write(
-                    format_audit_record(
-                        session.resolve_pseudonyms(audit_record) if names else audit_record, form
-                    )
-                    + "\n"
-                )
+                record = session.add_reason(audit_record)
+                if names:
+                    record = session.resolve_pseudonyms(record)
+                elif record.reason and not record.reason.salt:  # This export has only what can be verified.
+                    record = audit_record
+                stream.write(format_audit_record(record, form) + "\n")
                 count += 1
         finally:
             if output:
@@ -278,6 +286,9 @@ for command in (forget, hold, holds, release):
 
 
 def _format_audit_record(audit_record: Record, *, as_json: bool) -> str:
+    from interlock.core.audit.formats import convert_reason_to_json
+
+    reason_fields = convert_reason_to_json(audit_record)
     if as_json:
         row = {
             "seq": audit_record.seq,
@@ -286,5 +297,6 @@ def _format_audit_record(audit_record: Record, *, as_json: bool) -> str:
             "body": audit_record.body,
             "hash": audit_record.hash,
         }
-        return json.dumps(row)
-    return f"{audit_record.seq} {audit_record.at} {audit_record.kind} {json.dumps(audit_record.body, sort_keys=True)}"
+        return json.dumps(row | reason_fields)
+    fields = json.dumps(audit_record.body | reason_fields, sort_keys=True)
+    return f"{audit_record.seq} {audit_record.at} {audit_record.kind} {fields}"

@@ -79,19 +79,25 @@ def migrate(roles: bool, wait: int, admin: str, config: Path | None) -> None:
 )
 @add_config_option
 def backup(file: Path, keep: int | None, config: Path | None) -> None:
-    """Back up the database to a new file. The file contains names and redacted text, so protect it."""
+    """Back up the database to a new file, and print which database that was.
+
+    A database that does not exist is refused. The file contains names and redacted text, so protect it.
+    """
     from interlock.core.clock import SystemClock
+    from interlock.core.store import format_database_name
     from interlock.core.store.backup import write_database_backup
     from interlock.core.store.backup_folder import BackupFolder
 
-    with _open_settings_and_store(config) as (_, database):
+    with _open_settings_and_store(config, must_exist=True) as (_, database):
         if keep is None:
             summary = write_database_backup(database, file)
         else:
             summary, status = BackupFolder(file, keep).add_backup(database, SystemClock().now())
             if status.problem:
                 click.echo(f"warning: {status.problem}; {status.hint}", err=True)
-    click.echo(f"{summary.rows} rows, sha256 {summary.sha256[:16]}")
+    click.echo(
+        f"{summary.rows} rows, sha256 {summary.sha256[:16]}, from {format_database_name(database.engine.url)}"
+    )
 
 
 @store.command(
@@ -142,7 +148,7 @@ def expire(days: int | None, config: Path | None) -> None:
     from interlock.core.store.retention import Retention
     from interlock.core.store.settings import StoreSettings
 
-    with _open_settings_and_store(config) as (settings, database):
+    with _open_settings_and_store(config, must_exist=True) as (settings, database):
         retention_days = days or settings.get_section(StoreSettings).retention_days
         removed_counts = Retention(database, SystemClock()).delete_expired_rows(retention_days)
     click.echo(
@@ -159,7 +165,7 @@ def redact(config: Path | None) -> None:
     """
     from interlock.core.store.stored_secrets import mask_stored_secrets
 
-    with _open_settings_and_store(config) as (_, database), database.write() as connection:
+    with _open_settings_and_store(config, must_exist=True) as (_, database), database.write() as connection:
         changed_counts = mask_stored_secrets(connection)
     click.echo(f"masked secrets in {sum(changed_counts.values())} rows")
 
@@ -182,12 +188,16 @@ def _create_missing_database(settings: Settings, admin_name: str, wait_seconds: 
 
 
 @contextmanager
-def _open_settings_and_store(config: Path | None, wait_seconds: int = 0) -> Iterator[tuple[Settings, Store]]:
+def _open_settings_and_store(
+    config: Path | None, wait_seconds: int = 0, *, must_exist: bool = False
+) -> Iterator[tuple[Settings, Store]]:
     from interlock.core.settings.load import resolve_state_dir
     from interlock.core.store import open_configured_store
 
     settings = load_cli_settings(config)
-    database = open_configured_store(settings, resolve_state_dir(os.environ), wait_seconds=wait_seconds)
+    database = open_configured_store(
+        settings, resolve_state_dir(os.environ), wait_seconds=wait_seconds, must_exist=must_exist
+    )
     try:
         yield settings, database
     finally:
