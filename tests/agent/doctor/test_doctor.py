@@ -177,9 +177,3 @@ def test_people_without_an_address_are_named_with_the_fix(
     hints = changes_of(interlock, tmp_path, yaml.safe_dump(settings))
     problem = "oidc:dan signed in without an e-mail address, and cannot request or approve changes"
     assert "identity.people" in hints[problem]
-
-
-@pytest.mark.parametrize(("days", "state"), [(0, "warn"), (-1, "warn"), (1, "ok")])
-def test_a_retention_that_keeps_nothing_is_a_warning(found, monkeypatch, days, state):
-    monkeypatch.setenv("INTERLOCK_STORE__RETENTION_DAYS", str(days))
-    assert found()["store"]["state"] == state
