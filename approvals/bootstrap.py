@@ -20,7 +20,6 @@ from typing import TYPE_CHECKING
 
 from interlock.approvals.client import ChangeClient, ChangeReader
 from interlock.approvals.framework.action import VersionFinder
-from interlock.approvals.notify import Notifier
 from interlock.approvals.policy.effective_policy import PolicyReloader
 from interlock.approvals.policy.source_readers import RuleFinder, SourceFinder, TargetReader
 from interlock.approvals.settings import ApprovalsSettings
@@ -125,7 +124,6 @@ def open_approval_services(
     can_decide: bool,
     is_demo: bool = False,
     searches_code: bool = True,
-    notifiers: Sequence[Notifier] = (),
     editor: SourceEditor | None = None,
     open_history: Callable[[Principal], VersionFinder] | None = None,
     find_sources: SourceFinder = lambda _: (),
@@ -145,8 +143,8 @@ def open_approval_services(
     decisions are signed with a key that only the demo accepts.
 
     `relations_factory` tells actions which objects depend on each other. `searches_code` says whether it also
-    looks in the configured code; if not, the card (the summary that approvers review) says so. `notifiers`
-    receive the outcomes of changes. `editor` finds the file edit for a pull request.
+    looks in the configured code; if not, the card (the summary that approvers review) says so.
+    `editor` finds the file edit for a pull request.
     `open_history` gives the recorded versions that a principal may read.
     `find_sources` gives the sources that guard a draft's repository.
     `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
@@ -276,6 +274,5 @@ def open_approval_services(
         poll_seconds=approvals_settings.poll_seconds,
         stop_event=stop_event,
         wake_event=wake_event,
-        notifiers=notifiers,
     )
     return Approvals(change_client, change_store, workflow, executor, worker, connector, repositories)

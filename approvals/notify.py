@@ -1,43 +1,84 @@
-"""Reports the outcomes of changes to conversations, through an interface that a chat or a web page
-implements.
+"""Reports the progress of changes to their conversations, through an interface that a chat implements.
 
-Delivery is at least once. A notifier may receive an event twice if the first delivery was not recorded, so it
-should detect duplicates by the event's number.
+Each conversation has a leased job of its own, so one process at a time writes its cards, and a stuck post delays
+no other conversation or change. Delivery is at least once: a notifier must tolerate a repeated event.
 """
 
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import Protocol
 
 from interlock.core.clock import Clock
 from interlock.core.errors import InterlockError
-from interlock.core.messaging.events import Event
+from interlock.core.messaging.events import ProposalEvent
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue
 from interlock.core.messaging.outbox import Outbox
+from interlock.core.messaging.work_queue import WorkQueue
+from interlock.core.store import Store
+
+_JOB_PREFIX = "cards:"
+_LEASE_DURATION = timedelta(seconds=30)
+_SEARCH_INTERVAL = timedelta(seconds=1)
+_CONVERSATIONS_AT_ONCE = 8
 
 
 class Notifier(Protocol):
     """Posts change events to a conversation."""
 
-    name: str
+    def notify(self, conversation: str, event: ProposalEvent) -> None:
+        """Post one event. Raises InterlockError if it cannot be posted now; it then comes again."""
 
-    def notify(self, number: int, conversation: str, event: Event) -> None:
-        """Post one event to a conversation.
+    def report_given_up(self, conversation: str, change_id: str) -> None:
+        """Say that the news of a change cannot be shown."""
 
-        Raises InterlockError if the event cannot be posted now. Delivery is then retried, in the same order.
+
+class ChangeNotifications:
+    """Delivers every event of the outbox to one notifier."""
+
+    def __init__(self, store: Store, clock: Clock, notifier: Notifier) -> None:
+        self._outbox = Outbox(store)
+        self._jobs = JobQueue(store, clock, "")
+        self._clock = clock
+        self._notifier = notifier
+
+    def join_queue(self, queue: WorkQueue) -> None:
+        def create_jobs() -> None:
+            for conversation in self._outbox.list_waiting_conversations(_JOB_PREFIX):
+                self._jobs.ensure_job_exists(f"{_JOB_PREFIX}{conversation}")
+                queue.wake_dispatcher()
+
+        kind = JobKind(
+            _JOB_PREFIX.removesuffix(":"),
+            lambda job, _: self.deliver_events(job.subject),
+            _LEASE_DURATION,
+            at_once=_CONVERSATIONS_AT_ONCE,
+            give_up=self._give_up_events,
+        )
+        queue.jobs.register_kind(kind)
+        queue.jobs.register_routine(create_jobs, _SEARCH_INTERVAL)
+
+    def deliver_events(self, conversation: str | None = None) -> None:
+        """Deliver the events of one conversation, or of all. Those of one change keep their order.
+
+        If one fails, the other changes go on, and its error is raised at the end.
         """
+        error_by_change: dict[str, InterlockError] = {}
+        for entry in self._outbox.list_undelivered_events(conversation=conversation):
+            if isinstance(entry.event, ProposalEvent):
+                if entry.event.change in error_by_change:
+                    continue
+                try:
+                    self._notifier.notify(entry.conversation, entry.event)
+                except InterlockError as error:
+                    error_by_change[entry.event.change] = error
+                    continue
+            self._outbox.mark_event_delivered(entry, self._clock.now())
+        if error_by_change:
+            raise next(iter(error_by_change.values()))
 
-
-def deliver_pending_events(outbox: Outbox, notifier: Notifier, clock: Clock) -> int:
-    """Send a notifier its undelivered events in order, and stop at the first one that fails.
-
-    Return the number of events delivered.
-    """
-    delivered_count = 0
-    for event_number, conversation, event in outbox.list_unread_events(notifier.name):
-        try:
-            notifier.notify(event_number, conversation, event)
-        except InterlockError:
-            break
-        outbox.mark_events_read(notifier.name, event_number, clock.now().isoformat())
-        delivered_count += 1
-    return delivered_count
+    def _give_up_events(self, job: Job, _jobs: JobQueue) -> None:
+        for entry in self._outbox.list_undelivered_events(conversation=job.subject):
+            if isinstance(entry.event, ProposalEvent):
+                self._notifier.report_given_up(entry.conversation, entry.event.change)
+            self._outbox.mark_event_delivered(entry, self._clock.now())

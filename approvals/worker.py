@@ -10,18 +10,16 @@ from __future__ import annotations
 
 import logging
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from concurrent.futures import Executor as Executing
 from concurrent.futures import Future, ThreadPoolExecutor
 
 from interlock.approvals.execution.executor import Executor
-from interlock.approvals.notify import Notifier, deliver_pending_events
 from interlock.approvals.policy.checks import RetryLater
 from interlock.approvals.review.workflow import ApprovalWorkflow
 from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.approvals.state.store import ChangeStore
 from interlock.core.errors import InterlockError
-from interlock.core.messaging.outbox import Outbox
 from interlock.core.slots import SlotPool
 
 MAX_PARALLEL_CHANGES = 4
@@ -43,12 +41,11 @@ class Worker:
         poll_seconds: float,
         stop_event: threading.Event,
         wake_event: threading.Event,
-        notifiers: Sequence[Notifier] = (),
     ) -> None:
         """Create the worker without starting it.
 
         `change_store` holds the changes. `workflow` previews requests and expires old changes. `executor`
-        executes approved changes. `notifiers` receive the outcomes.
+        executes approved changes.
 
         `poll_seconds` is the time between two passes. `stop_event` is set when the process ends. `wake_event`
         is set when there is work to do before the next pass.
@@ -59,7 +56,6 @@ class Worker:
         self._poll_seconds = poll_seconds
         self._stop_event = stop_event
         self._wake_event = wake_event
-        self._notifiers = tuple(notifiers)
         self._thread: threading.Thread | None = None
         self._running_tasks: dict[str, Future[None]] = {}
         self._writer_slots = SlotPool(MAX_PARALLEL_CHANGES)
@@ -103,10 +99,6 @@ class Worker:
         self._run_step_and_log_errors(self._preview_waiting_requests)
         self._run_step_and_log_errors(self._start_approved_changes, pool)
         self._submit_task_unless_running(pool, "recover", self._executor.recover_abandoned_changes)
-        for notifier in self._notifiers:
-            self._run_step_and_log_errors(
-                deliver_pending_events, Outbox(self._change_store.store), notifier, self._change_store.clock
-            )
 
     def _preview_waiting_requests(self) -> None:
         for change_id in self._workflow.list_pending_request_ids():

@@ -15,6 +15,9 @@ InterlockError (exit 1): something failed; the message says what and what to do 
 - LoginRejected (a Forbidden, exit 1): the backend rejects Interlock's credentials.
 - StoreFailed (exit 1): our own storage could not be written; reads continue, changes do not.
 - StoreAway (a StoreFailed, exit 1): the database server is not responding; a retry may succeed.
+- ChatAway (an Unreachable, exit 4): the chat service is not responding, or has not finished a look-up.
+
+The last two are also an Outage: accepted work waits for their end, and uses up no attempt.
 """
 
 from __future__ import annotations
@@ -120,8 +123,18 @@ class StoreFailed(InterlockError):
     """Interlock's own storage could not be written or read."""
 
 
-class StoreAway(StoreFailed):
+class Outage(InterlockError):
+    """A service that all work needs is away. The queue tries the work again after `retry_seconds`."""
+
+    retry_seconds = 5
+
+
+class StoreAway(StoreFailed, Outage):
     """Interlock's own database server is not responding at the moment."""
+
+
+class ChatAway(Unreachable, Outage):
+    """The chat service gave no verdict: it is down, asks for a pause, or has not finished a look-up."""
 
 
 def find_similar_names(name: str, known_names: Iterable[str], *, limit: int = 3) -> list[str]:

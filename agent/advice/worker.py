@@ -8,6 +8,7 @@ with `--json`.
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
@@ -61,6 +62,7 @@ class AdviceWorker:
             max_waiting=_MAX_WAITING,
             calls_model=True,
             keeps_own_slots=True,
+            give_up=lambda job, jobs: self._write_advice(replace(job, attempts=_MAX_ATTEMPTS), jobs),
         )
 
     def join_queue(self, queue: WorkQueue) -> None:
@@ -88,7 +90,7 @@ class AdviceWorker:
             return list(connection.scalars(query))
 
     def _write_advice(self, job: Job, _jobs: JobQueue) -> None:
-        change = self._client.get_redacted_change(job.name.partition(":")[2])
+        change = self._client.get_redacted_change(job.subject)
         if not has_stored_advice(self._runtime, change):
             if change.state != "PROPOSED":
                 return

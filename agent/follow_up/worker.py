@@ -23,9 +23,9 @@ from interlock.agent.follow_up.jobs import FOLLOW_UP_JOB_KIND, start_change_foll
 from interlock.agent.follow_up.second_look import SECOND_LOOK_JOB_KIND, RecoveryServices, investigate_again
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
-from interlock.core.errors import BadInput, NotFound, Unreachable
+from interlock.core.errors import BadInput, ChatAway, NotFound, Unreachable
 from interlock.core.messaging.events import ProposalEvent
-from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
+from interlock.core.messaging.leased_jobs import CRASHES_REASON, Job, JobKind, JobQueue, run_next_job
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
@@ -56,10 +56,16 @@ class FollowUpWorker:
         self._follower = ChangeFollower(runtime, client, clock, approvers)
         self._follow_ups = FollowUpStore(runtime.store, clock)
         self._incidents = IncidentStore(runtime.store, clock)
-        self._step_kind = JobKind(FOLLOW_UP_JOB_KIND, self._run_follow_up_step, LEASE_DURATION, at_once=2)
+        self._step_kind = JobKind(
+            FOLLOW_UP_JOB_KIND, self._run_follow_up_step, LEASE_DURATION, at_once=2, give_up=self._give_up
+        )
         # An investigation takes minutes, and must not delay a notification to approvers.
         self._second_look_kind = JobKind(
-            SECOND_LOOK_JOB_KIND, self._take_second_look, LEASE_DURATION, calls_model=True
+            SECOND_LOOK_JOB_KIND,
+            self._take_second_look,
+            LEASE_DURATION,
+            calls_model=True,
+            give_up=self._give_up,
         )
 
     def join_queue(self, queue: WorkQueue) -> None:
@@ -88,8 +94,16 @@ class FollowUpWorker:
         for change_id in self._follow_ups.list_changes_without_follow_up():
             start_change_follow_up(self._runtime.store, change_id, clock=self._clock)
 
+    def _give_up(self, job: Job, _jobs: JobQueue) -> None:
+        progress, _ = self._follow_ups.get(job.subject)
+        with suppress(NotFound, BadInput):
+            change = self._client.get_redacted_change(job.subject)
+            self.end_follow_up(
+                change, progress.copy_with_waiting_text(f"I stopped following it: {CRASHES_REASON}.")
+            )
+
     def _take_second_look(self, job: Job, _jobs: JobQueue) -> None:
-        change = self._client.get_redacted_change(job.name.partition(":")[2])
+        change = self._client.get_redacted_change(job.subject)
         investigate_again(self._runtime, self._follower.resolve_requester_principal(change), change)
         with self._runtime.store.write() as connection:
             self._publish_change(connection, change)
@@ -100,7 +114,7 @@ class FollowUpWorker:
         self._follow_ups.publish_proposal_event(connection, change.conversation, event)
 
     def _run_follow_up_step(self, job: Job, jobs: JobQueue) -> None:
-        change_id = job.name.partition(":")[2]
+        change_id = job.subject
         previous_progress, symptom = self._follow_ups.get(change_id)
         try:
             change = self._client.get_redacted_change(change_id)
@@ -111,14 +125,17 @@ class FollowUpWorker:
                 self._follow_ups.save(connection, change_id, previous_progress, ended=True)
             return
         progress = previous_progress
-        with suppress(Unreachable):  # retried at the next step; the follow-up continues without the chat
+        is_chat_away = False
+        try:
             progress = self._follower.notify_approvers(change, progress)
+        except Unreachable as error:  # retried at the next step; the follow-up continues without the chat
+            is_chat_away = isinstance(error, ChatAway)
         if symptom is None and change.is_open:
             symptom = self._diagnose_and_store_symptom(change)
         symptom = symptom or SymptomToEnd(seen_at=change.requested_at)
         step = self._follower.advance_follow_up(change, progress, symptom)
-        if step.pause is None and self._follower.owes_night_announcement(change, progress):
-            step = replace(step, pause=_ANNOUNCEMENT_RETRY_INTERVAL)
+        if is_chat_away or (step.pause is None and self._follower.owes_night_announcement(change, progress)):
+            step = replace(step, pause=min(step.pause or timedelta.max, _ANNOUNCEMENT_RETRY_INTERVAL))
         self._store_step_result(job, jobs, change, previous_progress, step)
         if self._update_approvers and _has_new_state(change, previous_progress, step.progress):
             with suppress(Unreachable):  # the next new state edits the messages again

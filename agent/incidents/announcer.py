@@ -20,6 +20,7 @@ from interlock.agent.incidents.rules import rank_severity
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.thread import IncidentThread
+from interlock.core.errors import ChatAway
 from interlock.core.messaging.leased_jobs import JobQueue
 
 GROUPING_DELAY = timedelta(seconds=4)
@@ -60,8 +61,10 @@ class IncidentAnnouncer:
         try:
             with jobs.keep_lease_alive(job, LEASE_DURATION):
                 self.thread.update_chat_thread(incident_id)
+        except ChatAway as outage:  # The post job waits for the chat, and the caller's work is not repeated.
+            jobs.reschedule_failed_job(job, outage.message, outage=outage)
         finally:
-            jobs.complete_job(job)  # after a failure, the caller's own job is retried
+            jobs.complete_job(job)  # after another failure, the caller's own job is retried
 
     def _find_later_post_time(self, incident: Incident) -> datetime | None:
         if incident.message or incident.brief or incident.problem or not self.settings.group_by_cause:

@@ -2,7 +2,7 @@
 
 `jobs` lists the kinds. A process leases a job for a short time and renews the lease. If the process dies,
 another process takes over the job within half a minute. Everything that the first process stored or posted
-remains.
+remains. A job that keeps killing its process is given up, and its incident says so.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import nullcontext, suppress
 from dataclasses import replace
+from functools import partial
 
 from interlock.agent.incidents.announcer import IncidentAnnouncer
 from interlock.agent.incidents.correlation import AlertCorrelator
@@ -22,12 +23,14 @@ from interlock.agent.incidents.jobs import (
 )
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.triage import IncidentTriage, LeaseLost
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import InterlockError, NotFound, StoreFailed, Unreachable
 from interlock.core.messaging.job_runner import MAX_WAITING_MODEL_JOBS, MODEL_JOBS_AT_ONCE
-from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
+from interlock.core.messaging.leased_jobs import CRASHES_REASON, Job, JobKind, JobQueue, run_next_job
 from interlock.core.messaging.work_queue import MeasureQuestion, WorkQueue
 
 MAX_ATTEMPTS = 6
+_JobHandler = Callable[[str, Job, JobQueue], None]
 
 
 class IncidentWorker:
@@ -40,18 +43,20 @@ class IncidentWorker:
         announcer: IncidentAnnouncer | None,
         *,
         correlator: AlertCorrelator | None = None,
-        end_silent_group: Callable[[str, Job, JobQueue], None] = lambda *_: None,
+        end_silent_group: _JobHandler = lambda *_: None,
     ) -> None:
         self._incidents = incidents
         self._triage = triage
         self._announcer = announcer
         self._correlator = correlator
         self._measure_question: MeasureQuestion = nullcontext
-        self._post_kind = replace(_build_kind(POST_JOB_KIND, self._process_post_job), at_once=2)
-        self._split_kind = _build_kind(SPLIT_JOB_KIND, self._process_split_job)
-        self._group_end_kind = _build_kind(GROUP_END_JOB_KIND, end_silent_group)
+        self._post_kind = _build_kind(
+            POST_JOB_KIND, self._process_post_job, self._note_given_up_job, at_once=4
+        )
+        self._split_kind = _build_kind(SPLIT_JOB_KIND, self._process_split_job, self._note_given_up_job)
+        self._group_end_kind = _build_kind(GROUP_END_JOB_KIND, end_silent_group, lambda *_: None)
         self._incident_kind = replace(
-            _build_kind(INCIDENT_JOB_KIND, self._process_incident_job),
+            _build_kind(INCIDENT_JOB_KIND, self._process_incident_job, self._give_up_triage),
             at_once=MODEL_JOBS_AT_ONCE,
             max_waiting=MAX_WAITING_MODEL_JOBS,
             calls_model=True,
@@ -104,15 +109,31 @@ class IncidentWorker:
             self._triage.find_and_store_fix(incident, lambda connection: jobs.has_lease(connection, job))
         self._update_chat_thread(incident_id)
 
+    def _give_up_triage(self, incident_id: str, _job: Job, _jobs: JobQueue) -> None:
+        """It counts as a triage, so that the same alerts do not start it again."""
+        problem = f"The triage was given up: {CRASHES_REASON}."
+        triaged_at = format_stored_time(self._incidents.clock.now())
+        if self._incidents.get(incident_id).problem != problem:
+            with self._incidents.lock_alerts() as connection:
+                self._incidents.update_fields(connection, incident_id, problem=problem, triaged_at=triaged_at)
+                self._incidents.add_timeline_event(connection, incident_id, "not_triaged", problem)
+        self._update_chat_thread(incident_id)
+
+    def _note_given_up_job(self, incident_id: str, job: Job, _jobs: JobQueue) -> None:
+        text = f"the job {job.name} was given up: {CRASHES_REASON}"
+        with self._incidents.store.write() as connection:
+            self._incidents.add_timeline_event(connection, incident_id, "note", text)
+
     def _update_chat_thread(self, incident_id: str) -> None:
         if self._announcer:
             self._announcer.update_chat_thread(incident_id)
 
 
-def _build_kind(name: str, process_job: Callable[[str, Job, JobQueue], None]) -> JobKind:
-    def handle_job(job: Job, jobs: JobQueue) -> None:
+def _build_kind(name: str, process_job: _JobHandler, give_up: _JobHandler, *, at_once: int = 1) -> JobKind:
+    def call_handler(handler: _JobHandler, job: Job, jobs: JobQueue) -> None:
         # Another process took over, or the incident was merged or removed by retention.
         with suppress(LeaseLost, NotFound):
-            process_job(job.name.partition(":")[2], job, jobs)
+            handler(job.subject, job, jobs)
 
-    return JobKind(name, handle_job, LEASE_DURATION)
+    handle = partial(call_handler, process_job)
+    return JobKind(name, handle, LEASE_DURATION, at_once, give_up=partial(call_handler, give_up))

@@ -58,7 +58,6 @@ MAX_CHANGES_PER_QUESTION = 3
 
 A higher number indicates a loop or an injected instruction.
 """
-_EVENT_PAGE_SIZE = 100
 
 
 @dataclass
@@ -426,13 +425,11 @@ def list_recent_change_events(store: Store, conversation: str) -> list[ProposalE
 
 
 def _read_proposal_events_since_answer(outbox: Outbox, conversation: str) -> list[ProposalEvent]:
-    cursor, proposal_events = 0, list[ProposalEvent]()
-    while page := outbox.list_conversation_events(conversation, cursor, limit=_EVENT_PAGE_SIZE):
-        for sequence_number, event in page:
-            cursor = sequence_number
-            if isinstance(event, AnswerEvent):
-                proposal_events.clear()
-            elif isinstance(event, ProposalEvent):
-                proposal_events.append(event)
+    proposal_events: list[ProposalEvent] = []
+    for event in outbox.list_conversation_events(conversation):
+        if isinstance(event, AnswerEvent):
+            proposal_events.clear()
+        elif isinstance(event, ProposalEvent):
+            proposal_events.append(event)
     # Each new measurement of an open request repeats its event.
     return list({(event.change, event.state, event.text): event for event in proposal_events}.values())

@@ -19,7 +19,7 @@ from interlock.agent.interfaces import HasClusters, HasPolicy, HasSettings
 from interlock.agent.source_contract.interface import HasSources
 from interlock.agent.source_contract.registry import find_sources_owning_tool
 from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
-from interlock.core.errors import InterlockError, LoginRejected, Unreachable
+from interlock.core.errors import ChatAway, InterlockError, LoginRejected, Unreachable
 from interlock.core.evidence.gaps import Gap, report_gap
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
@@ -73,10 +73,11 @@ def can_all_see_call_results(
     """Return whether every reader may see the results of all these calls.
 
     An InterlockError from a source counts as a denial. An outage or a rejected login also leaves the gap `UNCHECKED_RIGHTS`.
+    Raises ChatAway if a reader in the chat cannot be checked yet, because the chat's work waits for it.
     """
+    audience = [viewer for reader in readers for viewer in (reader, reader.audience) if viewer]
     try:
         requests = _build_authorization_requests(runtime, calls)
-        audience = [viewer for reader in readers for viewer in (reader, reader.audience) if viewer]
         if not audience:
             return True
         return (
@@ -88,7 +89,9 @@ def can_all_see_call_results(
             )
             and all(source.can_all_see_call_results(audience, calls) for source in runtime.sources)
         )
-    except (Unreachable, LoginRejected):
+    except (Unreachable, LoginRejected) as error:
+        if isinstance(error, ChatAway) and any(reader.surface == "slack" for reader in audience):
+            raise
         report_gap(UNCHECKED_RIGHTS.source, UNCHECKED_RIGHTS.reason, UNCHECKED_RIGHTS.text)
         return False
     except InterlockError:

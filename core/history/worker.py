@@ -91,10 +91,10 @@ class HistoryWorker:
                     recorder.write_pending(extend_periods=True)
                 raise
             now = self.clock.now()
-            is_heartbeat_due = now - last_heartbeat >= HEARTBEAT_INTERVAL
+            is_heartbeat_due = abs(now - last_heartbeat) >= HEARTBEAT_INTERVAL
             recorder.write_pending(extend_periods=is_heartbeat_due)
             if is_heartbeat_due:
                 last_heartbeat = now
-            if now - last_limits_check >= _LIMITS_INTERVAL:
+            if abs(now - last_limits_check) >= _LIMITS_INTERVAL:
                 recorder.enforce_limits()
                 last_limits_check = now

@@ -105,6 +105,7 @@ class Delivery:
     kind: str
     body: Mapping[str, JsonValue]
     attempts: int
+    age: timedelta = timedelta()
 
 
 def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -> str:
@@ -154,7 +155,8 @@ def _build_entry_conditions() -> dict[str, ColumnElement[bool]]:
     is_home = inbox.c.home.is_not_distinct_from(bindparam("worker")) & inbox.c.owner.is_(None)
     is_stopped = inbox.c.stop_asked_by.is_not(None)
     is_running = inbox.c.owner.is_not(None) & ~is_unleased & (inbox.c.attempts > 0)
-    is_due = inbox.c.due_at <= bindparam("now")
+    # A delivery that was never put off is due, even if it arrived before the clock was set back.
+    is_due = (inbox.c.due_at <= bindparam("now")) | (inbox.c.due_at == inbox.c.received_at)
     is_new = is_unleased & (inbox.c.attempts == 0) & inbox.c.announced_at.is_(None) & ~is_stopped
     return {
         "is_ready": is_due & (is_unleased | is_home) & (is_stopped | ~earlier_in_lane.exists()),
@@ -183,8 +185,9 @@ def _build_entries_query() -> Select[*tuple[Any, ...]]:
     )
 
 
-def _convert_row_to_delivery(row: Row[Any]) -> Delivery:
-    return Delivery(row.id, row.key, row.lane, row.kind, row.body, row.attempts)
+def _convert_row_to_delivery(row: Row[Any], now: datetime) -> Delivery:
+    age = now - datetime.fromisoformat(row.received_at)
+    return Delivery(row.id, row.key, row.lane, row.kind, row.body, row.attempts, age)
 
 
 class Inbox:
@@ -281,7 +284,7 @@ class Inbox:
                     announced_at=format_stored_time(self._clock.now()),
                 )
             )
-        return _convert_row_to_delivery(row)
+        return _convert_row_to_delivery(row, self._clock.now())
 
     def read_last_arrival(self, lane: str) -> datetime | None:
         query = select(func.max(inbox.c.received_at)).where(inbox.c.lane == lane)
@@ -336,7 +339,7 @@ class Inbox:
         is_in_lane = inbox.c.lane.startswith(lane_prefix, autoescape=True)
         query = select(inbox).where(inbox.c.finished_at.is_(None), is_in_lane).order_by(inbox.c.id)
         with self._store.read() as connection:
-            return [_convert_row_to_delivery(row) for row in connection.execute(query)]
+            return [_convert_row_to_delivery(row, self._clock.now()) for row in connection.execute(query)]
 
     def rewrite_delivery(self, delivery: Delivery, *, absorbed: Delivery | None = None) -> None:
         """Store a leased delivery's new lane and body, and finish `absorbed` in the same transaction.
@@ -358,12 +361,13 @@ class Inbox:
         self, delivery: Delivery, *, retry_delay: timedelta = timedelta(), counts_attempt: bool = True
     ) -> None:
         """Release the lease, so that the delivery is processed again after `retry_delay`."""
+        earlier_attempts = case((inbox.c.attempts > 0, inbox.c.attempts - 1), else_=0)
         self._update_owned_delivery(
             delivery,
             due_at=format_stored_time(self._clock.now() + retry_delay),
             leased_until=case((inbox.c.home == self._worker_id, self._format_lease_end())),
             owner=None,
-            attempts=inbox.c.attempts if counts_attempt else delivery.attempts,
+            attempts=inbox.c.attempts if counts_attempt else earlier_attempts,
         )
 
     def request_delivery_stop(self, key: str, requester: str) -> bool:

@@ -1,6 +1,7 @@
 """The part of the queue that starts jobs and routines. The queue's threads call it.
 
-Guarantee: a kind that calls no model waits only for its own slots, also during a drain.
+Guarantee: a kind that calls no model waits only for its own slots, also during a drain. Jobs that were in
+two crashes run one at a time, so that one which kills its process has no others given up with it.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from interlock.core.store import Store
 MODEL_JOBS_AT_ONCE = 2
 MAX_WAITING_MODEL_JOBS = 10
 """A job gives up its slot while it waits for a model, so that a slow model delays no other job."""
+_SUSPECT_CRASHES = 2
 _log = logging.getLogger(__name__)
 
 
@@ -80,6 +82,8 @@ class JobRunner:
                 continue
             kind, slots = registration
             is_held = (is_draining and kind.calls_model) or (entry.has_expired_lease and not may_take_over)
+            if not kind.interval and (entry.crashes or 0) + entry.has_expired_lease >= _SUSPECT_CRASHES:
+                is_held = is_held or self._is_suspect_running()
             if not is_held and slots not in full_slots:
                 if slots.reserve_slot():
                     self._start_job(entry.name, kind, slots)
@@ -108,6 +112,12 @@ class JobRunner:
                 run.stop.set()
             elif run.renewal_slots.reserve_slot():
                 self._runs.start_run(Run(run.renewal_slots), partial(self._renew_locked_lease, job))
+
+    def _is_suspect_running(self) -> bool:
+        """A recurring job is left out, because it may run for as long as its process does."""
+        recurring_names = {kind.name for kind, _ in self._kinds.values() if kind.interval}
+        jobs = (run.job for run in self._runs if run.job and run.job.name not in recurring_names)
+        return any(job.crashes >= _SUSPECT_CRASHES for job in jobs)
 
     def _renew_locked_lease(self, job: Job) -> OutcomeWrite:
         """In a storm, one webhook after another locks the row of an incident's job, so only waiting gets a turn."""

@@ -4,7 +4,7 @@ A worker leases a job's row for a limited time.
 
 If a worker dies, its lease expires and another worker takes the job. A job may therefore run twice and must
 tolerate that; it can make its writes depend on the lease with `has_lease`. If `schedule_job` is called while the
-job runs, the job is due again when that run ends.
+job runs, the job is due again when that run ends. A job whose workers died `MAX_CRASHES` times in a row is given up.
 
 The caller supplies the clock, so tests do not have to wait.
 """
@@ -27,11 +27,13 @@ from sqlalchemy.exc import IntegrityError
 
 from interlock.core.cancellation import Stopped, raise_if_stopped
 from interlock.core.clock import Clock, format_stored_time
-from interlock.core.errors import InterlockError, StoreAway, StoreFailed
+from interlock.core.errors import InterlockError, Outage, StoreFailed
 from interlock.core.store import Store
 from interlock.core.store.tables import job
 
 DEFAULT_LEASE_DURATION = timedelta(minutes=5)
+MAX_CRASHES = 5
+CRASHES_REASON = f"the service ended {MAX_CRASHES} times during this work, possibly for lack of memory"
 _FIRST_RETRY_SECONDS, _MAX_RETRY_SECONDS = 15, 900
 _RENEWALS_PER_LEASE = 10
 _log = logging.getLogger(__name__)
@@ -48,7 +50,7 @@ changed due time.
 _IS_UNLEASED = func.coalesce(job.c.leased_until, "") <= bindparam("now")
 _IS_READY = (job.c.due_at <= bindparam("now")) & _IS_UNLEASED
 _ENTRIES_QUERY = (
-    select(job.c.name, _IS_READY, job.c.leased_until.is_not(None) & _IS_UNLEASED)
+    select(job.c.name, _IS_READY, job.c.leased_until.is_not(None) & _IS_UNLEASED, job.c.crashes)
     .where(_IS_READY | job.c.name.in_(bindparam("names", expanding=True)))
     .order_by(job.c.due_at)
 )
@@ -62,7 +64,7 @@ class Job:
     """A leased job.
 
     `attempts` is the number of earlier failures. `due_at` is the due time that the job had when it was
-    leased.
+    leased. `crashes` counts the leases that expired since the job last ran to its end.
     """
 
     name: str
@@ -71,6 +73,12 @@ class Job:
     due_at: str = ""
     owner: str = ""
     lease_duration: timedelta = DEFAULT_LEASE_DURATION
+    crashes: int = 0
+
+    @property
+    def subject(self) -> str:
+        """The part of the name after the kind."""
+        return self.name.partition(":")[2]
 
 
 class JobEntry(NamedTuple):
@@ -79,6 +87,7 @@ class JobEntry(NamedTuple):
     name: str
     is_ready: bool
     has_expired_lease: bool
+    crashes: int | None
 
 
 @dataclass(frozen=True)
@@ -96,6 +105,8 @@ class JobKind:
     calls_model: bool = False
     """Such jobs share slots unless the kind `keeps_own_slots`. They take turns at a throttled model."""
     keeps_own_slots: bool = False
+    give_up: Callable[[Job, JobQueue], None] = lambda _job, _jobs: None
+    """Runs in place of `handle` after `MAX_CRASHES`, and tells the people who wait for the job."""
 
 
 class JobQueue:
@@ -152,8 +163,9 @@ class JobQueue:
             row = connection.execute(query, {"now": format_stored_time(now)}).first()
             if row is None:
                 return None
-            connection.execute(update(job).where(job.c.name == name).values(lease))
-        return Job(name, row.payload, row.attempts, row.due_at, self._worker_id, lease_duration)
+            crashes = (row.crashes or 0) + (row.leased_until is not None)
+            connection.execute(update(job).where(job.c.name == name).values(crashes=crashes, **lease))
+        return Job(name, row.payload, row.attempts, row.due_at, self._worker_id, lease_duration, crashes)
 
     def lease_next_job(
         self, *, lease_duration: timedelta = DEFAULT_LEASE_DURATION, kinds: Collection[str] | None = None
@@ -241,7 +253,8 @@ class JobQueue:
                     job.delete().where(is_owned, job.c.due_at == leased_job.due_at)
                 ).rowcount
                 if not deleted_count:
-                    connection.execute(update(job).where(is_owned).values(leased_until=None, owner=None))
+                    release = update(job).values(leased_until=None, owner=None, crashes=None, error=None)
+                    connection.execute(release.where(is_owned))
                 return
             next_due_at = self._clock.now() + timedelta(seconds=row.every_seconds)
             connection.execute(
@@ -252,6 +265,7 @@ class JobQueue:
                     leased_until=None,
                     owner=None,
                     attempts=0,
+                    crashes=None,
                     error=None,
                 )
             )
@@ -264,16 +278,21 @@ class JobQueue:
         self._update_owned_job(leased_job, leased_until=None, owner=None)
 
     def reschedule_failed_job(
-        self, leased_job: Job, error_message: str, *, counts_attempt: bool = True
+        self, leased_job: Job, error_message: str, *, outage: Outage | None = None
     ) -> None:
-        """Release a failed job and schedule a retry. The delay doubles with each failure, up to 15 minutes."""
+        """Release a failed job and schedule a retry. The delay doubles with each failure, up to 15 minutes.
+
+        An `outage` counts as no failure, and keeps the delay short.
+        """
         delay_seconds = min(_FIRST_RETRY_SECONDS * 2**leased_job.attempts, _MAX_RETRY_SECONDS)
+        if outage:
+            delay_seconds = max(outage.retry_seconds, _FIRST_RETRY_SECONDS)
         self._update_owned_job(
             leased_job,
             due_at=format_stored_time(self._clock.now() + timedelta(seconds=delay_seconds)),
             leased_until=None,
             owner=None,
-            attempts=leased_job.attempts + counts_attempt,
+            attempts=leased_job.attempts + (outage is None),
             error=error_message,
         )
 
@@ -281,11 +300,18 @@ class JobQueue:
         """Run the handler under the current stop signal. A stopped job is released, and a failed one retried."""
         reschedule_job = partial(self.reschedule_failed_job, leased_job)
         try:
-            kind.handle(leased_job, self)
+            if leased_job.crashes < MAX_CRASHES:
+                kind.handle(leased_job, self)
+            else:
+                _log.error("the job %s is given up: %s", leased_job.name, CRASHES_REASON)
+                if leased_job.crashes < 2 * MAX_CRASHES:  # The report may be what kills the process.
+                    kind.give_up(leased_job, self)
         except Stopped:
             return partial(self.release_job, leased_job)
+        except Outage as outage:
+            return partial(reschedule_job, outage.message, outage=outage)
         except InterlockError as error:
-            return partial(reschedule_job, error.message, counts_attempt=not isinstance(error, StoreAway))
+            return partial(reschedule_job, error.message)
         except Exception as error:  # This is our own bug.
             _log.error("the job %s failed with %s", leased_job.name, type(error).__name__)
             return partial(reschedule_job, type(error).__name__)

@@ -1,7 +1,7 @@
 """Stores the events that other processes send to a conversation.
 
-An event is written in the same transaction as the fact that it reports, and events are read in order. Each
-event is stored until the retention period of its conversation ends. Readers remember how far they have read.
+An event is written in the same transaction as the fact that it reports, and is stored until the retention period
+of its conversation ends. Row numbers can be reused or committed late, so each event records its own delivery.
 
 An answer is stored only once, in its turn (the row for one question and its answer). The event refers to the
 turn, and a reader receives the full answer. Rows written by earlier versions contain the answer itself.
@@ -10,14 +10,17 @@ turn, and a reader receives the full answer. Rows written by earlier versions co
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from datetime import datetime
+from typing import Any, NamedTuple
 
 from pydantic import JsonValue, TypeAdapter
-from sqlalchemy import Connection, Row, delete, insert, select
+from sqlalchemy import Connection, Row, func, literal, select, update
 
+from interlock.core.clock import format_stored_time
 from interlock.core.messaging.events import AnswerEvent, Event
 from interlock.core.store import Store
-from interlock.core.store.tables import TURN_FIELD, cursor, outbox, turn
+from interlock.core.store.postgres import lock_until_commit
+from interlock.core.store.tables import TURN_FIELD, job, outbox, turn
 from interlock.core.strict_model import defer_type_adapter
 
 _EVENT_ADAPTER: TypeAdapter[Event] = defer_type_adapter(Event)
@@ -29,6 +32,16 @@ The records decide who may see the answer. Events never contain this field.
 FINDING_FIELD = "finding"
 """The field of a stored answer that holds what it found. Events never contain it either."""
 _EXPIRED_ANSWER: dict[str, JsonValue] = {"answer": "", "limits": ["this answer has passed its retention"]}
+_POSITIONS_LOCK_KEY = 0x6F7574626F78
+
+
+class OutboxEntry(NamedTuple):
+    """A stored event. Its `id` and its time `at` identify it together."""
+
+    id: int
+    at: str
+    conversation: str
+    event: Event
 
 
 class Outbox:
@@ -37,39 +50,60 @@ class Outbox:
     def __init__(self, store: Store) -> None:
         self._store = store
 
-    def list_conversation_events(
-        self, conversation: str, after_id: int = 0, *, limit: int = 100
+    def list_conversation_events(self, conversation: str) -> list[Event]:
+        """Return the events of one conversation, oldest first."""
+        query = select(outbox).where(outbox.c.conversation == conversation).order_by(outbox.c.id)
+        with self._store.read() as connection:
+            return _load_events_with_answers(connection, connection.execute(query).all())
+
+    def list_events_after(
+        self, conversation: str, position: int, *, limit: int = 100
     ) -> list[tuple[int, Event]]:
-        """Return up to `limit` events of one conversation after `after_id`, oldest first, as (id, event)."""
-        query = select(outbox).where(outbox.c.conversation == conversation, outbox.c.id > after_id)
+        """Return up to `limit` events of one conversation, as (position, event), for a reader who comes again."""
+        self._assign_positions(conversation)
+        query = select(outbox).where(outbox.c.conversation == conversation, outbox.c.position > position)
         with self._store.read() as connection:
-            rows = connection.execute(query.order_by(outbox.c.id).limit(limit)).all()
-            return [
-                (row.id, event)
-                for row, event in zip(rows, _load_events_with_answers(connection, rows), strict=True)
-            ]
-
-    def list_unread_events(self, reader: str, *, limit: int = 100) -> list[tuple[int, str, Event]]:
-        """Return up to `limit` events, of any conversation, that `reader` has not read yet.
-
-        They are oldest first, each as (id, conversation, event).
-        """
-        cursor_query = select(cursor.c.seq).where(cursor.c.name == _format_cursor_name(reader))
-        with self._store.read() as connection:
-            after_id = connection.execute(cursor_query).scalar() or 0
-            rows = connection.execute(
-                select(outbox).where(outbox.c.id > after_id).order_by(outbox.c.id).limit(limit)
-            ).all()
+            rows = connection.execute(query.order_by(outbox.c.position).limit(limit)).all()
             events = _load_events_with_answers(connection, rows)
-        return [(row.id, row.conversation, event) for row, event in zip(rows, events, strict=True)]
+        return [(row.position, event) for row, event in zip(rows, events, strict=True)]
 
-    def mark_events_read(self, reader: str, last_event_id: int, timestamp: str) -> None:
-        """Record that `reader` has read all events up to `last_event_id`."""
+    def list_undelivered_events(self, *, conversation: str | None = None) -> list[OutboxEntry]:
+        """Return the events of one conversation, or of all, that the chat has not got. The oldest is first."""
+        query = select(outbox).where(outbox.c.delivered_at.is_(None)).order_by(outbox.c.id)
+        if conversation is not None:
+            query = query.where(outbox.c.conversation == conversation)
+        with self._store.read() as connection:
+            rows = connection.execute(query).all()
+        return [
+            OutboxEntry(row.id, row.at, row.conversation, _EVENT_ADAPTER.validate_python(row.event))
+            for row in rows
+        ]
+
+    def list_waiting_conversations(self, job_prefix: str, *, limit: int = 100) -> list[str]:
+        """Return conversations that have undelivered events, but no job that is named after them."""
+        has_job = select(job.c.name).where(job.c.name == literal(job_prefix) + outbox.c.conversation).exists()
+        query = select(outbox.c.conversation).where(outbox.c.delivered_at.is_(None), ~has_job)
+        with self._store.read() as connection:
+            return list(connection.scalars(query.distinct().limit(limit)))
+
+    def mark_event_delivered(self, entry: OutboxEntry, now: datetime) -> None:
+        statement = update(outbox).where(outbox.c.id == entry.id, outbox.c.at == entry.at)
         with self._store.write() as connection:
-            connection.execute(delete(cursor).where(cursor.c.name == _format_cursor_name(reader)))
-            connection.execute(
-                insert(cursor).values(name=_format_cursor_name(reader), seq=last_event_id, at=timestamp)
-            )
+            connection.execute(statement.values(delivered_at=format_stored_time(now)))
+
+    def _assign_positions(self, conversation: str) -> None:
+        """An event gets its position when it is first read: its row number, or a higher one if it came late."""
+        is_own = outbox.c.conversation == conversation
+        new_ids_query = select(outbox.c.id).where(is_own, outbox.c.position.is_(None)).order_by(outbox.c.id)
+        with self._store.read() as connection:
+            if connection.scalar(new_ids_query) is None:
+                return
+        with self._store.write() as connection:
+            lock_until_commit(connection, _POSITIONS_LOCK_KEY)
+            position = connection.scalar(select(func.max(outbox.c.position)).where(is_own)) or 0
+            for event_id in connection.scalars(new_ids_query).all():
+                position = max(event_id, position + 1)
+                connection.execute(update(outbox).where(outbox.c.id == event_id).values(position=position))
 
 
 def remove_internal_fields(stored_answer: dict[str, JsonValue]) -> dict[str, JsonValue]:
@@ -104,7 +138,3 @@ def _get_referenced_turn_id(event: Event) -> int | None:
         return None
     turn_id = event.answer[TURN_FIELD]
     return turn_id if isinstance(turn_id, int) else None
-
-
-def _format_cursor_name(reader: str) -> str:
-    return f"outbox:{reader}"

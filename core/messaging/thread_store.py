@@ -10,14 +10,14 @@ message has a key, which is stored before the message is sent.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any
 
 from sqlalchemy import Connection, Row, delete, insert, select, update
 from sqlalchemy.exc import IntegrityError
 
 from interlock.core.clock import Clock
-from interlock.core.errors import StoreFailed, Unreachable
+from interlock.core.errors import StoreFailed
 from interlock.core.messaging.chat_threads import PostedMessage, Thread
 from interlock.core.store import Store
 from interlock.core.store.conversations import Turn, generate_conversation_id
@@ -126,19 +126,14 @@ class ThreadStore:
             return tuple(sorted(connection.scalars(speakers_query.union(askers_query))))
 
     def claim_message_post(
-        self, key: str, chat_thread: Thread, *, claim_duration: timedelta = timedelta()
-    ) -> tuple[PostedMessage | None, bool]:
-        """Record that the message with this key is about to be sent.
+        self, key: str, chat_thread: Thread
+    ) -> tuple[PostedMessage | None, datetime | None]:
+        """Record that the message with this key is about to be sent. The caller holds the lease of its work.
 
-        Return a pair: the message if it was already sent (else None), and whether an earlier attempt was
-        started. `claim_duration` is the time that an attempt may take. No other attempt starts during that
-        time.
-
-        Raises Unreachable while another attempt may still be running. The caller should try again.
+        Return the message if it was already sent, and the time of the first attempt if there was one.
         """
-        has_key = posted.c.key == key
         with self._store.write() as connection:
-            row = connection.execute(select(posted).where(has_key).with_for_update()).first()
+            row = connection.execute(select(posted).where(posted.c.key == key)).first()
             if row is None:
                 new_row = {
                     "key": key,
@@ -147,21 +142,8 @@ class ThreadStore:
                     "at": self._format_current_time(),
                 }
                 connection.execute(insert(posted).values(**new_row))
-                return None, False
-            if row.message is None:
-                if datetime.fromisoformat(row.at) + claim_duration > self._clock.now():
-                    raise Unreachable("another process is saying this now")
-                connection.execute(update(posted).where(has_key).values(at=self._format_current_time()))
-        return _convert_row_to_posted_message(row), True
-
-    def release_post_claim(self, key: str, claim_duration: timedelta) -> None:
-        """Release the claim of an attempt whose outcome is unknown, so that the next attempt may start at
-        once.
-        """
-        expired_timestamp = (self._clock.now() - claim_duration).isoformat()
-        with self._store.write() as connection:
-            unsent_post_update = update(posted).where(posted.c.key == key, posted.c.message.is_(None))
-            connection.execute(unsent_post_update.values(at=expired_timestamp))
+                return None, None
+        return _convert_row_to_posted_message(row), datetime.fromisoformat(row.at)
 
     def find_posted_message(self, key: str) -> PostedMessage | None:
         """Return the message that was sent under a key, or None if no such message is recorded."""

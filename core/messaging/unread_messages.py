@@ -13,6 +13,9 @@ from interlock.core.store.tables import inbox
 QUESTION_KIND = "slack.question"
 STOP_KIND = "slack.stop"
 """A typed "stop" has its own lane and workers, so that it waits for no question."""
+PRESS_KIND = "slack.press"
+STOP_ACTION = "stop"
+"""The press of this button counts as a message."""
 SLACK_ID_PREFIX = "slack:"
 
 
@@ -36,10 +39,13 @@ class UnreadMessage:
 
 
 def list_unread_messages(connection: Connection) -> list[UnreadMessage]:
-    query = select(inbox).where(inbox.c.finished_at.is_(None), inbox.c.kind.in_((QUESTION_KIND, STOP_KIND)))
+    kinds = (QUESTION_KIND, STOP_KIND, PRESS_KIND)
+    query = select(inbox).where(inbox.c.finished_at.is_(None), inbox.c.kind.in_(kinds))
     messages = []
     for row in connection.execute(query):
         body = view_json(row.body)
+        if row.kind == PRESS_KIND and body.get_text("action") != STOP_ACTION:
+            continue
         thread = Thread(body.get_text("channel"), body.get_text("root"))
         is_direct_opening = body.get_text("via") == "direct" and thread.root == body.get_text("message")
         messages.append(

@@ -10,7 +10,7 @@ from datetime import timedelta
 from functools import partial
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
-from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFailed, Unreachable
+from interlock.core.errors import BadInput, InterlockError, Outage, StoreFailed, Unreachable
 from interlock.core.messaging.inbox import Delivery, Inbox
 from interlock.core.messaging.leased_jobs import OutcomeWrite
 from interlock.core.slots import WorkSlots
@@ -20,6 +20,8 @@ RETRIES_EXHAUSTED_MESSAGE = (
     "I tried several times and could not answer. Whoever runs me finds the reason with `interlock doctor`."
 )
 _RETRY_DELAY = timedelta(seconds=5)
+_MAX_OUTAGE_AGE = timedelta(days=1)
+"""After this, an outage counts as an attempt, because a chat may fail on one message for good."""
 _log = logging.getLogger("interlock.chat")
 
 
@@ -49,11 +51,14 @@ def attempt_delivery(kind: WorkKind, delivery: Delivery, inbox: Inbox) -> Outcom
         except Stopped:
             stopped_by = inbox.read_stop_requester(delivery)
             if not stopped_by:
-                return release_delivery
+                return partial(release_delivery, counts_attempt=False)
             with use_stop_signal(Stop()), suppress(BadInput):
                 kind.report_stopped(delivery, stopped_by)
-    except StoreAway:
-        return partial(release_delivery, retry_delay=_RETRY_DELAY, counts_attempt=False)
+    except Outage as outage:
+        _log.warning("%s is begun again: %s", delivery.key, outage.message)
+        retry_delay = timedelta(seconds=outage.retry_seconds)
+        is_counted = delivery.age > _MAX_OUTAGE_AGE
+        return partial(release_delivery, retry_delay=retry_delay, counts_attempt=is_counted)
     except Exception as error:  # A service is unavailable, or this is our own bug.
         _log.warning("%s is begun again: %s", delivery.key, _describe_error(error))
         return partial(release_delivery, retry_delay=_RETRY_DELAY * (delivery.attempts + 1))

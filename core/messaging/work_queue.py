@@ -60,6 +60,21 @@ def _start_thread(work: Callable[[], None]) -> None:
     threading.Thread(target=work, name="queue.work").start()
 
 
+class _Pause:
+    """A short wait. It ends if the clock is set back, so it never lasts longer than its duration."""
+
+    def __init__(self, clock: Clock, duration: timedelta) -> None:
+        self._clock = clock
+        self._duration = duration
+        self._began_at: datetime | None = None
+
+    def begin(self) -> None:
+        self._began_at = self._clock.now()
+
+    def is_running(self) -> bool:
+        return self._began_at is not None and abs(self._clock.now() - self._began_at) < self._duration
+
+
 class WorkQueue:
     """The queue of one process. Kinds may be registered while it runs."""
 
@@ -85,7 +100,8 @@ class WorkQueue:
         self._stop_slots = WorkSlots(_NOTICES_AT_ONCE)
         self._entries: list[QueueEntry] = []
         self._place_by_key: dict[str, int] = {}
-        self._takeover_at = self._admission_at = clock.now()
+        self._takeover_pause = _Pause(clock, _TAKEOVER_DELAY)
+        self._admission_pause = _Pause(clock, _ADMISSION_DELAY)
         self._drain_deadline: float | None = None
         self._wakeup = threading.Event()
         self._stopping = threading.Event()
@@ -186,17 +202,17 @@ class WorkQueue:
                 self._entries = self._leases.list_queue_entries(connection)
                 job_entries = self.jobs.list_entries(connection)
             if self._clock.now() - started_at > _HELD_POLL:
-                self._takeover_at = self._clock.now() + _TAKEOVER_DELAY
+                self._takeover_pause.begin()
             stopped_ids = {entry.id for entry in self._entries if entry.is_stopped}
             for run in runs:
                 if run.delivery and run.delivery.id in stopped_ids:
                     run.stop.set()
-            may_take_over = self._clock.now() >= self._takeover_at
+            may_take_over = not self._takeover_pause.is_running()
             self.jobs.start_jobs(job_entries, is_draining=self.is_draining, may_take_over=may_take_over)
             self._start_deliveries({run.delivery.id for run in runs if run.delivery})
             self.jobs.create_missing_jobs(job_entries)
         except StoreFailed:
-            self._takeover_at = self._clock.now() + _TAKEOVER_DELAY
+            self._takeover_pause.begin()
 
     def renew_leases(self) -> None:
         """Extend this process's leases, and cancel the work whose lease another process has taken."""
@@ -210,8 +226,8 @@ class WorkQueue:
 
     def _start_deliveries(self, running_ids: set[int]) -> None:
         if any(entry.is_throttled for entry in self._entries):
-            self._admission_at = self._clock.now() + _ADMISSION_DELAY
-        is_throttled = self._clock.now() < self._admission_at
+            self._admission_pause.begin()
+        is_throttled = self._admission_pause.is_running()
         waiting_counts = Counter[WorkSlots]()
         full_slots: set[WorkSlots] = set()
         place_by_key = {}
@@ -243,7 +259,7 @@ class WorkQueue:
         self._place_by_key = place_by_key
 
     def _may_start(self, entry: QueueEntry, kind: WorkKind, *, is_throttled: bool) -> bool:
-        if not entry.is_ready or (entry.has_expired_lease and self._clock.now() < self._takeover_at):
+        if not entry.is_ready or (entry.has_expired_lease and self._takeover_pause.is_running()):
             return False
         if entry.is_stopped:
             return True

@@ -195,7 +195,7 @@ class Api:
     ) -> dict[str, JsonValue]:
         if not self._runtime.conversations.list_recent_turns(conversation, caller.principal, max_turns=1):
             raise NotFound(f"no conversation {conversation!r}")
-        events = Outbox(self._runtime.store).list_conversation_events(conversation, after)
+        events = Outbox(self._runtime.store).list_events_after(conversation, after)
         sanitized_events = sanitize_events((event for _, event in events), self._questions.link_hosts)
         rows: list[JsonValue] = [
             {"number": number, **event.model_dump(mode="json")}

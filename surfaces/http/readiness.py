@@ -62,7 +62,7 @@ class Readiness:
         self._require_free_disk_space()
         with self._lock:
             now = self._clock.now()
-            if self._last_write_at is None or now - self._last_write_at >= _WRITE_INTERVAL:
+            if self._last_write_at is None or abs(now - self._last_write_at) >= _WRITE_INTERVAL:
                 key_value.probe_writes(self._store, now)
                 self._last_write_at = now
 

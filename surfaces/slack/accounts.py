@@ -13,8 +13,9 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from itertools import islice
 
-from interlock.core.errors import InterlockError
+from interlock.core.errors import ChatAway, InterlockError
 from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.text.wording import format_count
 from interlock.surfaces.slack.api import PAGE_SIZE, NotPosted, SlackApi
 
 _REQUESTER_MAX_AGE, _REFRESH_AGE, _OTHER_USER_MAX_AGE = 300.0, 2700.0, 3600.0
@@ -45,6 +46,7 @@ class SlackAccounts:
         self._api, self._clock = api, clock
         self._cache: dict[str, tuple[float, JsonView]] = {}
         self._pending_users: set[str] = set()
+        self._refused_users: set[str] = set()
         self._condition = threading.Condition()
         self._is_fetching = False
         self._min_pages = 1
@@ -57,7 +59,10 @@ class SlackAccounts:
         return self._get_cached_if_fresh(user, _REQUESTER_MAX_AGE) or self.fetch_account(user)
 
     def get_accounts(self, users: Collection[str]) -> dict[str, JsonView]:
-        """Return the accounts that Slack provided in time, by user id. Each was fetched at most an hour ago."""
+        """Return accounts that are at most an hour old, by user id, without those that Slack refuses.
+
+        Raises ChatAway if one is not known yet. The look-up goes on meanwhile.
+        """
         stale_users = [user for user in users if not self._get_cached_if_fresh(user, _REFRESH_AGE)]
         if len(stale_users) <= _MAX_INLINE_LOOKUPS:
             for user in stale_users:
@@ -78,11 +83,17 @@ class SlackAccounts:
                     ),
                     _MAX_WAIT_SECONDS,
                 )
-        return {
+        accounts = {
             user: account
             for user in users
             if (account := self._get_cached_if_fresh(user, _OTHER_USER_MAX_AGE))
         }
+        if unknown_users := set(users) - accounts.keys() - self._refused_users:
+            raise ChatAway(
+                f"Slack has not yet returned {format_count(len(unknown_users), 'account')}",
+                hint="try again in a minute",
+            )
+        return accounts
 
     def is_due_for_refresh(self, user: str) -> bool:
         """Return whether an account is not cached, or is so old that a question would soon have to fetch it
@@ -95,9 +106,27 @@ class SlackAccounts:
 
         Raises BadInput or Unreachable if Slack does not return it.
         """
-        return self._cache_account(
-            self._api.call_method(self._api.retrying_client.users_info, user=user).get_child("user"), user
-        )
+        self._refused_users.discard(user)
+        try:
+            response = self._api.call_method(self._api.retrying_client.users_info, user=user)
+        except NotPosted:
+            self._refused_users.add(user)
+            raise
+        return self._cache_account(response.get_child("user"), user)
+
+    def find_user_id(self, alias: str) -> str:
+        """Return the Slack user whom a Slack id or an e-mail address names, or ''. Raises ChatAway."""
+        if alias.startswith("slack:"):
+            return alias.rpartition("/")[2]
+        if "@" not in alias:
+            return ""
+        try:
+            response = self._api.call_method(
+                self._api.retrying_client.users_lookupByEmail, email=alias.rpartition(":")[2]
+            )
+        except NotPosted:
+            return ""
+        return response.get_text("user", "id")
 
     def _fetch_pending_accounts(self) -> None:
         try:

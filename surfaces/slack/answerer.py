@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
 
@@ -31,16 +32,18 @@ from interlock.agent.watches.store import WatchStore
 from interlock.core.authorization import EVERY_NAMESPACE, AuthzRequest, authorize
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
-from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
+from interlock.core.errors import BadInput, ChatAway, InterlockError, PolicyDenied, StoreFailed
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
-from interlock.core.messaging.inbox import Delivery
+from interlock.core.messaging.inbox import Delivery, Inbox
 from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.messaging.work_kinds import RETRIES_EXHAUSTED_MESSAGE
 from interlock.core.messaging.work_queue import MeasureQuestion
 from interlock.core.slots import give_up_slots
 from interlock.core.store.conversations import Turn, generate_conversation_id
+from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.answers import format_answer_notices, split_brief_into_lines
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import (
@@ -55,6 +58,7 @@ from interlock.surfaces.slack.charts import build_chart_blocks
 from interlock.surfaces.slack.content import Piece, parse_message_time
 from interlock.surfaces.slack.deliveries import (
     APP_MESSAGE_KIND,
+    PRESS_KIND,
     REWRITE_KIND,
     STOP_KIND,
     VIA_ALERT,
@@ -93,6 +97,7 @@ _INACCESSIBLE_CHANNEL_ERRORS = ("channel_not_found", "missing_scope")
 """Slack's errors for a direct conversation between people, a private channel without the app, and a missing
 `mpim:read` scope.
 """
+_MAX_SUBJECT_LENGTH = 200
 _log = logging.getLogger("interlock.chat")
 
 
@@ -130,6 +135,15 @@ def build_answer_message(
     return insert_before_buttons(content, closing_blocks)
 
 
+def _describe_subject(delivery: Delivery) -> str:
+    body = JsonView(delivery.body)
+    if delivery.kind == PRESS_KIND:
+        return f'This is about your press of "{body.get_text("label") or "a button"}".'
+    if text := body.get_text("text"):
+        return f'This is about your message "{shorten_with_ellipsis(" ".join(text.split()), _MAX_SUBJECT_LENGTH)}".'
+    return "This is about the message that you asked me to look at."
+
+
 class Answerer:
     """Answers questions in Slack threads. It can handle several questions at once."""
 
@@ -143,8 +157,10 @@ class Answerer:
         reader: ThreadReader,
         discussions: DiscussionReader,
         interruptions: Interruptions,
+        inbox: Inbox,
         measure_question: MeasureQuestion,
     ) -> None:
+        self._inbox = inbox
         self._measure_question = measure_question
         self._interruptions = interruptions
         self._replies = ReplyFilter(runtime, threads, reader, poster)
@@ -165,7 +181,7 @@ class Answerer:
         """
         question = ThreadQuestion.from_delivery(delivery)
         if question.via == VIA_ALERT:
-            self._triage_alert_post(question)
+            self._triage_alert_post(delivery, question)
         elif delivery.kind == REWRITE_KIND:
             self._interruptions.move_to_joined_question(delivery)
             self._rewrite_question(question, JsonView(delivery.body))
@@ -240,9 +256,7 @@ class Answerer:
 
     def _answer_message(self, delivery: Delivery, question: ThreadQuestion) -> None:
         is_stop = delivery.kind == STOP_KIND
-        has_stopped_run = is_stop and self._interruptions.stop_earlier_work(
-            delivery, self._list_joint_threads(question.place)
-        )
+        has_stopped_run = is_stop and self._stop_earlier_work(delivery, question)
         if question.via == "direct" and not (is_stop or question.is_reply or self._has_started(question)):
             self._interruptions.move_to_running_thread(
                 delivery, question.thread.channel, self._is_private_thread
@@ -261,6 +275,13 @@ class Answerer:
             self._answer_in_thread(delivery, question, person)
         else:
             self._send_ephemeral_reply(question, EMPTY_QUESTION_MESSAGE)
+
+    def _stop_earlier_work(self, delivery: Delivery, stop: ThreadQuestion) -> bool:
+        """Remember that a question was stopped, because it may have ended before this delivery's next attempt."""
+        if self._interruptions.stop_earlier_work(delivery, self._list_joint_threads(stop.place)):
+            self._inbox.rewrite_delivery(replace(delivery, body={**delivery.body, "has_stopped_run": True}))
+            return True
+        return bool(delivery.body.get("has_stopped_run"))
 
     def admit_question(
         self, question: ThreadQuestion, *, is_stop: bool = False
@@ -307,22 +328,24 @@ class Answerer:
         ThreadProgress(self._poster, thread, question.key).delete_status_message()
 
     def report_failure(self, delivery: Delivery, reason: str) -> None:
-        """Tell the requester in a direct message why their question got no answer.
-
-        If no user asked, as for another app's post, only log the reason.
-        """
+        """Tell the requester in a direct message what failed, and why. Another app's alert gets a reply instead."""
         question = ThreadQuestion.from_delivery(delivery)
         self._settle_holds(delivery, is_read=False)
+        key = f"{question.key}:failed"
         if not question.user:
             _log.warning("a post in %s was not triaged: %s", question.thread.channel, reason)
+            if question.via == VIA_ALERT and reason == RETRIES_EXHAUSTED_MESSAGE:
+                content = build_text_message(f"This alert was not triaged. {reason}", bold=False)
+                self._poster.post_content_once(question.thread, content, key=key)
             return
         if question.is_plain_reply and not self._has_started(question):
             _log.warning("a reply in %s was not heard: %s", question.thread.channel, reason)
             return
-        direct_thread = Thread(self._poster.open_direct_channel(question.user))
-        self._poster.post_content_once(
-            direct_thread, build_text_message(reason), key=f"{question.key}:failed"
-        )
+        with suppress(BadInput):  # this user cannot receive a direct message
+            direct_thread = Thread(self._poster.open_direct_channel(question.user))
+            content = build_text_message(f"{reason}\n{_describe_subject(delivery)}")
+            self._poster.post_content_once(direct_thread, content, key=key)
+        ThreadProgress(self._poster, question.thread, question.key).delete_status_message()
 
     def _answer_stop(
         self, delivery: Delivery, stop: ThreadQuestion, person: SlackPerson, *, has_stopped_run: bool
@@ -399,7 +422,7 @@ class Answerer:
             )
         return question
 
-    def _triage_alert_post(self, question: ThreadQuestion) -> None:
+    def _triage_alert_post(self, delivery: Delivery, question: ThreadQuestion) -> None:
         """Triage another app's post and reply with the result, if the alert rules select the post.
 
         Reply with a notice instead if the hourly budget is used up, or if some readers of the channel may not
@@ -420,6 +443,8 @@ class Answerer:
             self._alerts.build_triage_principal(channel),
             self._threads.get_or_create_conversation(question.thread),
         )
+        # The triage is done, so a post that has to wait need not hold up the lane of all alerts.
+        self._inbox.rewrite_delivery(replace(delivery, lane=delivery.key))
         if reason := self._alerts.explain_hidden_triage(channel, turn.answer):
             content = build_text_message(f"{RESTRICTED_TRIAGE_MESSAGE}\n{reason}", bold=False)
         else:
@@ -433,7 +458,8 @@ class Answerer:
         self._threads.record_speaker(conversation, person.ids)
         turn = self._runtime.conversations.find_turn_by_delivery_key(question.key)
         progress = ThreadProgress(self._poster, thread, question.key, is_direct=question.via == "direct")
-        if turn is None and self._interruptions.is_question_deleted(delivery):
+        has_failed = self._poster.find_posted_message(f"{question.key}:answer") is not None
+        if turn is None and (has_failed or self._interruptions.is_question_deleted(delivery)):
             self._finish_question(delivery, question, progress, is_read=False)
             return
         progress.post_status_message()
@@ -444,7 +470,7 @@ class Answerer:
                 is_aside = partial(self._is_aside, person)
                 with self._interruptions.stop_on_later_message(delivery, thread, is_aside):
                     turn = self._run_question(question, person.principal, conversation, progress, person.ids)
-        except StoreFailed:
+        except (StoreFailed, ChatAway):
             raise
         except InterlockError as error:
             self._post_error(question, thread, error)

@@ -12,7 +12,6 @@ import logging
 import re
 import time
 from collections.abc import Callable, Iterator
-from datetime import timedelta
 from functools import partial
 from http.client import HTTPException
 from urllib.parse import urlsplit
@@ -29,7 +28,7 @@ from slack_sdk.web import SlackResponse
 from interlock.core.cancellation import get_current_stop_signal
 from interlock.core.clock import SystemClock
 from interlock.core.connections.endpoint import is_https_url
-from interlock.core.errors import BadInput, InterlockError, Unreachable
+from interlock.core.errors import BadInput, ChatAway, InterlockError
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http.ca_trust import get_bundle_tls_context
 from interlock.core.http.outbound import OutboundClient, require_secure_url
@@ -41,10 +40,6 @@ from interlock.surfaces.slack.token_rotation import TokenRotation
 
 MAX_RETRIES, MAX_WAIT_SECONDS = 5, 60
 _TIMEOUT_SECONDS = 20
-MAX_CALL_DURATION = timedelta(seconds=MAX_RETRIES * MAX_WAIT_SECONDS + (MAX_RETRIES + 1) * _TIMEOUT_SECONDS)
-"""The longest time that one call through `SlackApi.retrying_client` can take, including every wait that Slack
-may ask for.
-"""
 PAGE_SIZE, _MAX_PAGES = 200, 25
 _ERROR_CODE_PATTERN = re.compile(r"[a-z_]+")
 TRANSIENT_ERRORS = frozenset(
@@ -81,8 +76,10 @@ class NotPosted(BadInput):
         self.reason = reason
 
 
-class RateLimited(Unreachable):
+class RateLimited(ChatAway):
     """Slack asks for a pause before the next call of this method."""
+
+    retry_seconds = 30
 
 
 class BoundedRetry(RateLimitErrorRetryHandler):
@@ -163,7 +160,7 @@ class SlackApi:
     def call_method(self, method: Callable[..., SlackResponse], **arguments: JsonValue) -> JsonView:
         """Call a Slack API method and return the response body.
 
-        Raises NotPosted if Slack refused the call. Raises Unreachable if the outcome is unknown.
+        Raises NotPosted if Slack refused the call. Raises ChatAway if the outcome is unknown.
         """
         return _get_response_json(self._call_with_token_renewal(method, **arguments))
 
@@ -228,14 +225,19 @@ class SlackApi:
         return _call_and_translate_errors(method, **arguments)
 
     def iter_paginated_items(
-        self, method: Callable[..., SlackResponse], key: str, **arguments: JsonValue
+        self,
+        method: Callable[..., SlackResponse],
+        key: str,
+        max_pages: int = _MAX_PAGES,
+        /,
+        **arguments: JsonValue,
     ) -> Iterator[JsonValue]:
         """Yield the items under `key` from every page of a paginated method.
 
-        Raises BadInput if there are more than `_MAX_PAGES` pages.
+        Raises BadInput if there are more than `max_pages` pages.
         """
         cursor = ""
-        for _ in range(_MAX_PAGES):
+        for _ in range(max_pages):
             page = self.call_method(
                 method, limit=PAGE_SIZE, **arguments, **({"cursor": cursor} if cursor else {})
             )
@@ -244,7 +246,7 @@ class SlackApi:
             cursor = page.get_text("response_metadata", "next_cursor")
             if not cursor:
                 return
-        raise BadInput(f"Slack lists more than {PAGE_SIZE * _MAX_PAGES} {key}")
+        raise BadInput(f"Slack lists more than {PAGE_SIZE * max_pages} {key}")
 
 
 def _call_and_translate_errors(method: Callable[..., SlackResponse], **arguments: JsonValue) -> SlackResponse:
@@ -253,7 +255,7 @@ def _call_and_translate_errors(method: Callable[..., SlackResponse], **arguments
     except SlackApiError as error:
         raise _translate_slack_error(error) from None
     except (SlackClientError, OSError, HTTPException, ValueError) as error:
-        raise Unreachable(
+        raise ChatAway(
             f"Slack did not answer: {type(error).__name__}", hint="see `interlock doctor`"
         ) from None
 
@@ -275,7 +277,7 @@ def _exchange_refresh_token(url: str, rotation_settings: RotationSettings, refre
     )
     try:
         return _get_response_json(exchange())
-    except Unreachable:
+    except ChatAway:
         return _get_response_json(exchange())
 
 
@@ -304,7 +306,7 @@ def _translate_slack_error(error: SlackApiError) -> InterlockError:
     if error_code == "ratelimited":
         return RateLimited("Slack did not take it: ratelimited")
     if not _ERROR_CODE_PATTERN.fullmatch(error_code) or error_code in TRANSIENT_ERRORS:
-        return Unreachable(
+        return ChatAway(
             f"Slack did not take it: {error_code if _ERROR_CODE_PATTERN.fullmatch(error_code) else 'no answer of its own'}"
         )
     hint = _HINT_BY_ERROR.get(error_code)

@@ -320,20 +320,7 @@ class SlackApprovers:
             )
         for person_id, aliases in aliases_by_id.items():
             if is_candidate(Principal(person_id, groups=tuple(signins.get_last_known_groups(aliases)))):
-                yield from filter(None, map(self._resolve_slack_user_id, sorted(aliases)))
-
-    def _resolve_slack_user_id(self, alias: str) -> str:
-        if alias.startswith("slack:"):
-            return alias.rpartition("/")[2]
-        if "@" not in alias:
-            return ""
-        try:
-            response = self._api.call_method(
-                self._api.retrying_client.users_lookupByEmail, email=alias.rpartition(":")[2]
-            )
-        except BadInput:
-            return ""
-        return response.get_text("user", "id")
+                yield from filter(None, map(self._people.accounts.find_user_id, sorted(aliases)))
 
 
 def _omit_votes(change: Change) -> Change:

@@ -31,9 +31,9 @@ class ChannelAudience:
     def can_all_readers_see(self, channel: str, answer: Mapping[str, JsonValue]) -> bool:
         """Return whether the channel's declared audience, or else every reader, may see the answer.
 
-        Return False if the channel has a guest or Slack does not list its members.
+        Return False if the channel has a guest or Slack refuses to list its members.
 
-        Raises Unreachable if Slack does not respond at all.
+        Raises Unreachable if the readers are not known yet.
         """
         return not self.explain_hidden_triage(channel, answer)
 

@@ -23,7 +23,7 @@ from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.visibility.thread_answers import load_thread_answers
 from interlock.approvals.state.changes import Change, generate_change_id
 from interlock.core.clock import SystemClock, parse_time
-from interlock.core.errors import InterlockError, NotFound, PolicyDenied, StoreFailed, Unreachable
+from interlock.core.errors import ChatAway, InterlockError, NotFound, PolicyDenied, StoreFailed, Unreachable
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.chat_threads import Thread
@@ -170,7 +170,7 @@ class ButtonPressHandler:
             return self._describe_refused_request(refusal)
         try:
             change, is_new = submit_request(person.ids, change_id=generate_change_id(delivery.key))
-        except StoreFailed:
+        except (StoreFailed, ChatAway):
             raise
         except InterlockError as error:
             return self._describe_refused_request(error)

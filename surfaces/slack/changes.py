@@ -32,12 +32,14 @@ from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.agent.visibility.changes import can_all_see_change
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX, Change
-from interlock.approvals.state.follow_ups import FollowUp, PresentState, RequestOutcome, Stage
+from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, PresentState, RequestOutcome, Stage
+from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.events import Event, ProposalEvent
+from interlock.core.messaging.events import ProposalEvent
+from interlock.core.messaging.leased_jobs import CRASHES_REASON
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import Turn
 from interlock.core.text.excerpts import shorten_middle
@@ -54,7 +56,6 @@ from interlock.surfaces.slack.advice import (
     list_unwarned_approvals,
 )
 from interlock.surfaces.slack.answerer import ANSWERED_PRIVATELY_MESSAGE, build_answer_message
-from interlock.surfaces.slack.api import MAX_CALL_DURATION
 from interlock.surfaces.slack.blocks import (
     Button,
     add_heading,
@@ -110,8 +111,6 @@ class SlackChangeNotifier:
     Repeating a notification has no effect.
     """
 
-    name = "slack"
-
     def __init__(
         self,
         runtime: Runtime,
@@ -126,16 +125,14 @@ class SlackChangeNotifier:
         self._runtime, self._client, self._poster = runtime, client, poster
         self._channels, self._threads = channels, threads
 
-    def notify(self, number: int, conversation: str, event: Event) -> None:
+    def notify(self, conversation: str, event: ProposalEvent) -> None:
         """Post or update the message that shows the current state of a change.
 
-        Events that are not about a change are ignored. A change without a Slack thread gets no message, but may
-        affect those of others. The details are hidden unless every reader of the channel may see them.
+        A change without a Slack thread gets no message, but may affect those of others. The details are hidden
+        unless every reader of the channel may see them.
 
         Raises Unreachable if Slack cannot be reached; the notification is then retried.
         """
-        if not isinstance(event, ProposalEvent):
-            return
         thread = self._threads.find_conversation_thread(conversation)
         try:
             change = self._client.get_redacted_change(event.change)
@@ -145,9 +142,16 @@ class SlackChangeNotifier:
             self._show_change(thread, change, conversation)
             if store_git_warning(self._runtime, change):  # The card does not wait for this search.
                 self._show_change(thread, change, conversation)
-        self._announce_overdue_review(thread, change)
+        if conversation == change.conversation:
+            self._announce_overdue_review(thread, change)
         if event.state == "CLAIMED":
             self._warn_capped_proposals(change.cluster)
+
+    def report_given_up(self, conversation: str, change_id: str) -> None:
+        if thread := self._threads.find_conversation_thread(conversation):
+            text = f"I cannot show the news of {change_id}: {CRASHES_REASON}. See: interlock show {change_id}"
+            with suppress(BadInput):  # Interlock is not in this channel
+                self._post_reply(thread, text, f"given-up:{change_id}:{conversation}")
 
     def _announce_overdue_review(self, thread: Thread | None, change: Change) -> None:
         """Tell the change's thread and the channel of the alerts. The text names no action and no target."""
@@ -164,15 +168,16 @@ class SlackChangeNotifier:
         for name, destination in destinations.items():
             key = f"overdue:{change.id}:{name}"
             with suppress(BadInput):  # Interlock is not in this channel
-                self._poster.post_content_once(
-                    destination, content, key=key, claim_duration=MAX_CALL_DURATION
-                )
+                self._poster.post_content_once(destination, content, key=key)
 
     def _warn_capped_proposals(self, cluster: str) -> None:
         """Update the changes that await approval, because one more execution may have used up a cap."""
+        follow_ups = FollowUpStore(self._runtime.store, SystemClock())
         for change in self._client.list_capped_proposals(cluster):
-            if posted := self._poster.find_posted_message(_build_message_key(change.id)):
-                self._show_change(posted.thread, change, change.conversation)
+            if self._poster.find_posted_message(_build_message_key(change.id)):
+                event = ProposalEvent(change=change.id, state=change.state, text="")
+                with self._runtime.store.write() as connection:  # Only its own job may write that card.
+                    follow_ups.publish_proposal_event(connection, change.conversation, event)
 
     def _show_change(self, thread: Thread, change: Change, conversation: str) -> None:
         """A conversation that joined the change gets its own messages, but no turn of the other conversation."""
@@ -211,7 +216,7 @@ class SlackChangeNotifier:
                 with suppress(BadInput):  # the replies below must still tell the outcome
                     self._poster.replace_message_content(posted, content)
             else:
-                self._poster.post_content_once(thread, content, key=key, claim_duration=MAX_CALL_DURATION)
+                self._poster.post_content_once(thread, content, key=key)
                 if change.state == "DENIED":  # a request that was refused at once: the new message says so
                     return
             if list_unwarned_approvals(change, advice):
@@ -253,38 +258,36 @@ class SlackChangeNotifier:
     ) -> None:
         """Reply with the follow-up's reports, or else with one line. Slack notifies nobody of an edit."""
         for turn in turns:
-            key = f"follow-up:{turn.number}"
+            key = turn.key
             if not self._poster.find_posted_message(key):
                 content = build_answer_message(self._runtime, turn)
-                self._poster.post_content_once(thread, content, key=key, claim_duration=MAX_CALL_DURATION)
+                self._poster.post_content_once(thread, content, key=key)
         if not turns and (text := describe_setback(change, hidden=hidden)):
             self._post_reply(thread, text, f"setback:{change.id}:{change.state}{key_suffix}")
 
     def _post_reply(self, thread: Thread, text: str, key: str) -> None:
         content = build_text_message(text, bold=False)
-        self._poster.post_content_once(thread, content, key=key, claim_duration=MAX_CALL_DURATION)
+        self._poster.post_content_once(thread, content, key=key)
 
     def _send_hidden_explanation(self, thread: Thread, change: Change, visible_turns: Sequence[Turn]) -> None:
         """Send the second investigation to the requester alone, if the channel may not see it."""
         turn = self._runtime.conversations.find_turn_by_delivery_key(build_turn_key(change.id, SECOND_LOOK))
         if turn is None or any(visible_turn.key == turn.key for visible_turn in visible_turns):
             return
-        key = f"follow-up:{turn.number}"
+        key = turn.key
         if self._poster.find_posted_message(key):
             return
         requester_id = change.requesters[0]
         ids = [*change.requesters, *self._runtime.people.list_ids_of_person(requester_id)]
         try:
-            user, requester = self._channels.find_user(requester_id, ids, thread.channel)
+            user, requester = self._channels.find_user(requester_id, ids)
         except (NotFound, PolicyDenied):
             return
         if not can_all_see_answer(self._runtime, [requester], turn.answer):
             return
         direct_thread = Thread(self._poster.open_direct_channel(user))
         content = add_heading(build_answer_message(self._runtime, turn), f"About {change.id}:")
-        posted = self._poster.post_content_once(
-            direct_thread, content, key=f"{key}:alone", claim_duration=MAX_CALL_DURATION
-        )
+        posted = self._poster.post_content_once(direct_thread, content, key=f"{key}:alone")
         self._threads.get_or_create_conversation(posted.thread, turn.conversation)
         self._post_reply(thread, ANSWERED_PRIVATELY_MESSAGE.format(name="the requester"), key)
 

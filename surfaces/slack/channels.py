@@ -8,12 +8,13 @@ inspected gets no answer.
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
 from itertools import islice
 
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.visibility.places import bind_to_channel
-from interlock.core.errors import InterlockError, NotFound, PolicyDenied
+from interlock.core.errors import ChatAway, InterlockError, NotFound, PolicyDenied, Unreachable
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.api import NotPosted, SlackApi
@@ -22,6 +23,7 @@ from interlock.surfaces.slack.settings import ChannelSettings, SlackSettings
 
 MAX_READERS = 500
 """Maximum number of people whose permissions are checked before an answer is shown to a whole channel."""
+_MAX_MEMBER_PAGES = 500
 _MEMBERSHIP_SECONDS = 10
 """One page checks many rows, and Slack allows 100 lists of members a minute."""
 
@@ -41,7 +43,7 @@ class SlackChannels:
         self._is_public_by_channel: dict[str, bool] = {}
         self._alerts = alerts or AlertsSettings.model_validate({})
         self.find_group_reader = self._alerts.find_group_reader
-        self._person_ids_by_channel: dict[str, tuple[float, set[str]]] = {}
+        self._members_by_channel: dict[str, tuple[float, set[str]]] = {}
 
     def get_channel_settings(self, channel: str) -> ChannelSettings:
         """Return the settings of a channel, or the defaults if it has none."""
@@ -73,6 +75,8 @@ class SlackChannels:
             self.require_permission_to_ask(source, requester)
             source_info = self._fetch_channel_info(source)
             destination_info = self._fetch_channel_info(destination)
+        except ChatAway:
+            raise
         except InterlockError:
             return False
         # A public channel is closed to guests, and to members of another workspace.
@@ -84,7 +88,9 @@ class SlackChannels:
         if source_info.raw.get("is_private") is not False and not destination_info.get_bool("is_im"):
             return False  # private words are posted in no other channel
         members = self.list_member_ids(destination)
-        return members is not None and set(members) <= set(self.list_member_ids(source) or ())
+        with suppress(NotPosted):
+            return members is not None and set(members) <= set(self._iter_member_ids(source))
+        return False
 
     def is_public_channel(self, channel: str) -> bool:
         return self._fetch_channel_info(channel).raw.get("is_private") is False
@@ -106,12 +112,14 @@ class SlackChannels:
     def list_reader_principals(self, channel: str) -> list[Principal] | None:
         """Return the readers who must be allowed to see a post: the channel's group, or else all its members.
 
-        Return None if the readers are unknown, include a guest, or are too many to look up.
+        Return None if they include a guest, are too many, or are refused. Raises Unreachable if they are not known yet.
         """
         members = self.list_member_ids(channel)
         try:
             readers = None if members is None else self._people.resolve_reader_principals(members)
             return None if readers is None else self._apply_audience(channel, readers)
+        except Unreachable:
+            raise
         except InterlockError:
             return None
 
@@ -127,44 +135,43 @@ class SlackChannels:
         return [group_reader]
 
     def has_member(self, channel: str, person_id: str) -> bool:
-        """Raises Unreachable if Slack does not answer."""
-        expires_at, person_ids = self._person_ids_by_channel.get(channel, (0.0, set()))
+        """Look up only this person's accounts, so that the channel's size does not matter. Raises ChatAway."""
+        expires_at, members = self._members_by_channel.get(channel, (0.0, set()))
         if time.monotonic() >= expires_at:
             try:
-                principals = self._people.resolve_known_principals(self._fetch_member_ids(channel))
+                members = set(self._iter_member_ids(channel))
             except NotPosted:  # the channel is gone, or Interlock has left it
-                principals = {}
-            person_ids = {principal.id for principal in principals.values()}
-            self._person_ids_by_channel[channel] = time.monotonic() + _MEMBERSHIP_SECONDS, person_ids
-        return person_id in person_ids
+                members = set()
+            self._members_by_channel[channel] = time.monotonic() + _MEMBERSHIP_SECONDS, members
+        return bool(self._find_person(person_id, members & self._people.find_user_ids(person_id)))
 
-    def find_user(self, person_id: str, ids: Sequence[str], channel: str) -> tuple[str, Principal]:
-        """Return a person's user id and principal, searching the Slack ids in `ids` and a channel's members.
+    def _find_person(self, person_id: str, users: Collection[str]) -> str:
+        principals = self._people.resolve_known_principals(users)
+        return next((user for user, principal in principals.items() if principal.id == person_id), "")
+
+    def find_user(self, person_id: str, ids: Sequence[str]) -> tuple[str, Principal]:
+        """Return a person's user id and principal. `ids` may name further Slack users.
 
         Raises NotFound if none is that person, and PolicyDenied if the user may no longer use Interlock.
         """
-        named_users = [alias.rpartition("/")[2] for alias in ids if alias.startswith("slack:")]
-        members = self.list_member_ids(channel) or []
-        for user, principal in self._people.resolve_known_principals({*named_users, *members}).items():
-            if principal.id == person_id:
-                return user, self._people.resolve_person(user).principal
+        named_users = {alias.rpartition("/")[2] for alias in ids if alias.startswith("slack:")}
+        if user := self._find_person(person_id, named_users | self._people.find_user_ids(person_id)):
+            return user, self._people.resolve_person(user).principal
         raise NotFound("this person was not found in Slack")
 
     def list_member_ids(self, channel: str) -> list[str] | None:
         """Return the user ids of a channel's members, without the bot.
 
-        Return None if Slack does not list them or there are too many.
+        Return None if Slack refuses to list them or there are too many. Raises ChatAway if they are not known yet.
         """
         try:
-            members = self._fetch_member_ids(channel)
-        except InterlockError:
+            members = list(islice(self._iter_member_ids(channel), MAX_READERS + 1))
+        except NotPosted:
             return None
         return members if len(members) <= MAX_READERS else None
 
-    def _fetch_member_ids(self, channel: str) -> list[str]:
-        self._person_ids_by_channel.pop(channel, None)
-        all_members = self._api.iter_paginated_items(
-            self._api.retrying_client.conversations_members, "members", channel=channel
+    def _iter_member_ids(self, channel: str) -> Iterator[str]:
+        members = self._api.iter_paginated_items(
+            self._api.retrying_client.conversations_members, "members", _MAX_MEMBER_PAGES, channel=channel
         )
-        other_members = (str(member) for member in all_members if member != self._bot_user_id)
-        return list(islice(other_members, MAX_READERS + 1))
+        return (str(member) for member in members if member != self._bot_user_id)

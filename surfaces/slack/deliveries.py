@@ -30,7 +30,7 @@ from interlock.surfaces.slack.markup import UserMessage, parse_user_message
 
 QUESTION_KIND = unread_messages.QUESTION_KIND
 STOP_KIND = unread_messages.STOP_KIND
-PRESS_KIND = "slack.press"
+PRESS_KIND = unread_messages.PRESS_KIND
 APP_MESSAGE_KIND = "slack.app_message"
 """A message that another app sent to the bot. It has no text, and it asks, stops and holds nothing."""
 REWRITE_KIND = "slack.rewrite"
@@ -298,6 +298,7 @@ def _parse_button_press(payload: JsonView, redact: Callable[[str], str]) -> NewD
     }
     # A press has no id. The key is a hash of its content, so a replayed payload counts as the same press.
     press_digest = sha256(repr([*body.values(), action.get_text("action_ts")]).encode()).hexdigest()
+    body["label"] = action.get_text("text", "text") or action.get_text("selected_option", "text", "text")
     if action_id in (RUNBOOK_ACTION, CORRECTION_ACTION):
         root = body["root"] or body["message"]
         text = (

@@ -22,10 +22,11 @@ from interlock.core.identity.entra import VERIFIED_DOMAIN_CLAIM
 from interlock.core.identity.last_signins import SIGNIN_TTL, LastSignIns, SignIn
 from interlock.core.identity.people import IdentityMap
 from interlock.surfaces.slack.accounts import SlackAccounts
-from interlock.surfaces.slack.api import SlackApi
+from interlock.surfaces.slack.api import NotPosted, SlackApi
 from interlock.surfaces.slack.settings import SlackSettings
 
 SURFACE = "slack"
+_USER_IDS_MAX_AGE = 300.0
 
 
 @dataclass(frozen=True)
@@ -72,6 +73,8 @@ class SlackPeople:
         self._trusted_team_ids = (team, *settings.workspaces)
         self._signins, self._public_url = signins, public_url
         self.accounts = SlackAccounts(api, clock)
+        self._clock = clock
+        self._users_by_person: dict[str, tuple[float, frozenset[str] | None]] = {}
 
     def resolve_person(self, user: str) -> SlackPerson:
         """Return the principal and the ids of a Slack user.
@@ -108,12 +111,27 @@ class SlackPeople:
 
     def get_slack_alias(self, user: str) -> str:
         """Return the user's id in the form `slack:TEAM/USER`, before any mapping to a canonical id."""
-        return self._format_slack_alias(self.accounts.get_account(user))
+        try:
+            return self._format_slack_alias(self.accounts.get_account(user))
+        except NotPosted:  # The user's message must still hold their change.
+            return f"slack:{self._trusted_team_ids[0]}/{user}"
+
+    def find_user_ids(self, person_id: str) -> frozenset[str]:
+        """Return the Slack users whom a person's ids and addresses name. The caller must resolve them to be sure."""
+        now = self._clock()
+        found_at, users = self._users_by_person.get(person_id, (0.0, None))
+        if users is None or now - found_at > _USER_IDS_MAX_AGE:
+            aliases = {person_id, *self._identity_map.list_ids_of_person(person_id)}
+            addresses = self._signins.list_verified_addresses() if self._signins else {}
+            aliases |= {addresses[alias] for alias in aliases & addresses.keys()}
+            users = frozenset(filter(None, map(self.accounts.find_user_id, aliases)))
+            self._users_by_person[person_id] = now, users
+        return users
 
     def resolve_ids_by_user(self, users: Collection[str]) -> dict[str, tuple[str, ...]]:
         """Return all ids of each user, whether or not the user is allowed.
 
-        A bot has none, because it is no requester. Users for whom Slack returns no account are omitted.
+        A bot has none, because it is no requester. Users whose account Slack refuses are omitted.
         """
         accounts = self.accounts.get_accounts(users)
         signins = self._find_signins(accounts.values())
@@ -139,9 +157,9 @@ class SlackPeople:
     def resolve_reader_principals(self, users: Collection[str]) -> list[Principal] | None:
         """Return the principals of the users who can read a channel, for policy checks.
 
-        Returns None if a user is a guest or belongs to a foreign workspace, or if Slack does not return the
-        account in time. A user without a known identity is checked under the Slack id. Deactivated accounts
-        are skipped. So are apps, because people decide what an app may read.
+        Returns None if a user is a guest or belongs to a foreign workspace, or if Slack refuses the
+        account. Raises ChatAway if an account is not known yet. A user without a known identity is checked under
+        the Slack id. Deactivated accounts are skipped. So are apps, because people decide what an app may read.
         """
         accounts = self.accounts.get_accounts(users)
         signins = self._find_signins(accounts.values())

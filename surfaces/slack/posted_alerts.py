@@ -27,7 +27,7 @@ RESTRICTED_TRIAGE_MESSAGE = (
     "Not everybody in this channel may see what the triage rests on. Mention me here to get it alone."
 )
 _OUTSIDER_REASON = (
-    "It has a guest or another organisation, or Slack did not list its members. "
+    "It has a guest or another organisation, or Slack refuses to list its members. "
     "Operator: use a channel of at most 500 full members, and run `interlock doctor`."
 )
 _MEMBER_REASON = (

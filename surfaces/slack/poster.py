@@ -47,7 +47,7 @@ from interlock.surfaces.slack.tables import FILES_KEY, add_result_tables
 EVENT_TYPE = "interlock_message"
 POSTMORTEM_ACTION = "postmortem"
 """Action id of the button that sends a postmortem. The button's value is the incident id."""
-_DUPLICATE_SEARCH_WINDOW = timedelta(hours=1)
+_MAX_CLOCK_ERROR = timedelta(hours=1)
 STATUS_UPDATE_INTERVAL_SECONDS = 1.5
 """Slack accepts about 50 updates a minute from an app (tier 3). This leaves 10 for the messages of changes."""
 Content = Mapping[str, JsonValue]
@@ -60,7 +60,7 @@ class SlackPoster:
     """Posts, updates and deletes messages in the threads of a Slack workspace."""
 
     def __init__(self, runtime: Runtime, api: SlackApi, clock: Clock) -> None:
-        self._runtime, self._api, self._clock = runtime, api, clock
+        self._runtime, self._api = runtime, api
         self._threads = ThreadStore(runtime.store, clock)
         self._status_lock, self._next_status_update = threading.Lock(), 0.0
 
@@ -86,33 +86,27 @@ class SlackPoster:
             self._threads.get_or_create_conversation(posted_message.thread, message.conversation)
         content = self._build_message_content(message)
         self.replace_message_content(posted_message, content)
-        self._attach_files(posted_message.thread, content, timedelta())
+        self._attach_files(posted_message.thread, content)
 
-    def post_content_once(
-        self, thread: Thread, content: Content, *, key: str, claim_duration: timedelta = timedelta()
-    ) -> PostedMessage:
+    def post_content_once(self, thread: Thread, content: Content, *, key: str) -> PostedMessage:
         """Post Slack blocks once per key. Raises the same errors as `ThreadPoster.post_message`.
 
-        While a worker holds the lease on an inbox item, only its process posts. If several processes can post
-        the same message at once, pass `claim_duration`. For that time the other processes get Unreachable and
-        must retry.
+        Each key belongs to one leased delivery or job, so two processes never post it at once.
         """
         message = {name: value for name, value in content.items() if name != FILES_KEY}
-        posted = self._post_blocks_once(thread, message, key, claim_duration)
-        self._attach_files(posted.thread, content, claim_duration)
+        posted = self._post_blocks_once(thread, message, key)
+        self._attach_files(posted.thread, content)
         return posted
 
-    def _attach_files(self, thread: Thread, content: Content, claim_duration: timedelta) -> None:
+    def _attach_files(self, thread: Thread, content: Content) -> None:
         """Upload each file at most once. It carries no key, so an upload with an unknown outcome gets a link."""
         for file in JsonView(content).get_children(FILES_KEY):
             key = f"{file.get_text('path')}:file:{thread.channel}:{thread.root}"
-            posted, was_attempted = self._threads.claim_message_post(
-                key, thread, claim_duration=claim_duration
-            )
+            posted, attempted_at = self._threads.claim_message_post(key, thread)
             if posted:
                 continue
             try:
-                if was_attempted:
+                if attempted_at:
                     raise Unreachable("the upload was interrupted")
                 body = file.get_text("text").encode(CSV_FILE_ENCODING)
                 post_id = self._api.upload_file(thread, file.get_text("name"), body)
@@ -133,39 +127,18 @@ class SlackPoster:
             )
         return self.post_content_once(thread, content, key=f"{path}:link:{thread.channel}:{thread.root}")
 
-    def _post_blocks_once(
-        self, thread: Thread, content: Content, key: str, claim_duration: timedelta
-    ) -> PostedMessage:
-        stored_message, was_attempted = self._claim_or_recover_post(thread, key, claim_duration)
+    def _post_blocks_once(self, thread: Thread, content: Content, key: str) -> PostedMessage:
+        stored_message, attempted_at = self._threads.claim_message_post(key, thread)
         if stored_message:
             return stored_message
-        try:
-            existing_id = self._search_slack_for_message_id(thread, key) if was_attempted else ""
-            message_id = existing_id or self._send_message_with_key(thread, content, key)
-        except InterlockError:
-            self._threads.release_post_claim(key, claim_duration)
-            raise
+        existing_id = self._search_slack_for_message_id(thread, key, attempted_at) if attempted_at else ""
+        message_id = existing_id or self._send_message_with_key(thread, content, key)
         self._threads.mark_post_sent(key, message_id)
         return PostedMessage(
             Thread(thread.channel, thread.root or message_id),
             message_id,
             was_already_posted=bool(existing_id),
         )
-
-    def _claim_or_recover_post(
-        self, thread: Thread, key: str, claim_duration: timedelta
-    ) -> tuple[PostedMessage | None, bool]:
-        try:
-            return self._threads.claim_message_post(key, thread, claim_duration=claim_duration)
-        except Unreachable:
-            # The process that holds the claim may have died right after sending. Then there is no need to
-            # wait.
-            if not (message_id := self._search_slack_for_message_id(thread, key)):
-                raise
-            self._threads.mark_post_sent(key, message_id)
-            return PostedMessage(
-                Thread(thread.channel, thread.root or message_id), message_id, was_already_posted=True
-            ), True
 
     def find_posted_message(self, key: str) -> PostedMessage | None:
         """Return the stored message that was posted with this key, or None."""
@@ -260,13 +233,13 @@ class SlackPoster:
             raise
         return response.get_text("ts")
 
-    def _search_slack_for_message_id(self, thread: Thread, key: str) -> str:
-        """Search the last hour of a thread or channel for the message with this key.
+    def _search_slack_for_message_id(self, thread: Thread, key: str, attempted_at: datetime) -> str:
+        """Search a thread or channel for the message with this key, back to its first attempt.
 
         Return its id, or '' if there is none.
         """
         client = self._api.retrying_client
-        since = str((self._clock.now() - _DUPLICATE_SEARCH_WINDOW).timestamp())
+        since = str((attempted_at - _MAX_CLOCK_ERROR).timestamp())
         search_arguments: dict[str, JsonValue] = {
             "channel": thread.channel,
             "oldest": since,

@@ -13,7 +13,8 @@ from contextlib import suppress
 
 from pydantic import JsonValue
 
-from interlock.core.errors import InterlockError
+from interlock.core.errors import BadInput, InterlockError
+from interlock.core.messaging import unread_messages
 from interlock.core.messaging.chat_threads import PostedMessage, Thread
 from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent, TextEvent, ToolStarted
 from interlock.core.text.wording import capitalize_sentence
@@ -22,7 +23,7 @@ from interlock.surfaces.markdown import close_unfinished_markdown
 from interlock.surfaces.slack.blocks import Button, build_markdown_message, build_text_message
 from interlock.surfaces.slack.poster import STATUS_UPDATE_INTERVAL_SECONDS, SlackPoster
 
-STOP_ACTION = "stop"
+STOP_ACTION = unread_messages.STOP_ACTION
 _MAX_STATUS_LENGTH = 140
 
 
@@ -79,8 +80,8 @@ class ThreadProgress:
         self._is_writing = isinstance(event, TextEvent)
 
     def delete_status_message(self) -> None:
-        """Delete the status message, even if it was posted before a restart."""
-        with suppress(InterlockError):
+        """Delete the status message, even if it was posted before a restart. Raises ChatAway."""
+        with suppress(BadInput):
             posted = self._status_message or self._poster.find_posted_message(f"{self._key}:status")
             if posted:
                 self._poster.delete_message(posted)

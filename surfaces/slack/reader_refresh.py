@@ -59,5 +59,6 @@ class ReaderRefresh:
     def _run_refresh_loop(self) -> None:
         with suppress(Stopped), use_stop_signal(self._stop):
             while True:
-                self.refresh_stale_accounts()
+                with suppress(InterlockError):
+                    self.refresh_stale_accounts()
                 sleep_unless_stopped(_REFRESH_INTERVAL_SECONDS)

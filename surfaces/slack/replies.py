@@ -8,8 +8,8 @@ model can judge, an author with an open request is warned. The stored text is de
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.store import IncidentStore
@@ -17,7 +17,7 @@ from interlock.agent.question.interruptions import is_stop_request
 from interlock.agent.question.model import MAX_QUESTION_LENGTH, Question
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
-from interlock.core.errors import InterlockError
+from interlock.core.errors import ChatAway, InterlockError
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.blocks import build_text_message
@@ -40,6 +40,16 @@ def _ends_with_question(answer: str) -> bool:
     return any(word.rstrip("*_").endswith("?") for word in last_line.split())
 
 
+@contextmanager
+def _suppress_model_failure() -> Iterator[None]:
+    try:
+        yield
+    except ChatAway:
+        raise
+    except InterlockError:
+        pass
+
+
 class ReplyFilter:
     """Code selects the replies that a model may hear, and the model judges them."""
 
@@ -58,7 +68,7 @@ class ReplyFilter:
         """If no model judges, answer only a question, or the reply to a question of the built-in model."""
         conversation = self._threads.find_conversation_id(reply.thread)
         if self._runtime.has_language_model and self._can_model_hear(reply, person, conversation):
-            with suppress(InterlockError):
+            with _suppress_model_failure():
                 return self._ask_model(reply, person, conversation, author_name)
             if reply.is_plain_reply or reply.mentions_others:
                 on_unread()
@@ -78,7 +88,7 @@ class ReplyFilter:
         """Return whether a model judges that the asker's message during their run is for a colleague."""
         if reply.via == VIA_REPLY and self._settings.hear_replies:
             conversation = self._threads.find_conversation_id(reply.thread)
-            with suppress(InterlockError):
+            with _suppress_model_failure():
                 return not self._ask_model(reply, person, conversation, author_name)
         return False
 

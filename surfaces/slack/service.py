@@ -12,14 +12,12 @@ from typing import TYPE_CHECKING
 from interlock.agent.composition.own_secrets import collect_own_secrets
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
-from interlock.approvals.notify import deliver_pending_events
+from interlock.approvals.notify import ChangeNotifications
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.errors import BadInput
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
-from interlock.core.messaging.inbox import Inbox
-from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.policy.active_policy import build_scim_directory
@@ -59,7 +57,8 @@ class SlackService:
     workers: ThreadWorkers
     answerer: Answerer
     press_handler: ButtonPressHandler
-    deliver_change_notifications: Callable[[], None]
+    notifications: ChangeNotifications | None
+    refresh_holds: Callable[[], None]
     listener: SocketListener | None
     waiting_notices: WaitingNotices
     watches: WatchRunner | None = None
@@ -72,10 +71,12 @@ class SlackService:
         """
         if self.listener:
             self.listener.start()
+        if self.notifications:
+            self.notifications.join_queue(self.workers.queue)
         self.workers.start(
             self.answerer,
             self.press_handler.handle_press,
-            self.deliver_change_notifications,
+            self.refresh_holds,
             self.watches,
             self.waiting_notices.announce_place,
         )
@@ -132,11 +133,17 @@ def open_slack_service(
         reader=ThreadReader(api, people, bot_user_id),
         discussions=discussions,
         interruptions=interruptions,
+        inbox=workers.inbox,
         measure_question=workers.queue.measure_question,
     )
-    deliver_change_notifications = _build_change_notification_callback(
-        runtime, poster, channels, threads, workers.inbox
-    )
+    holds = notifications = None
+    if runtime.approvals:
+        client = runtime.approvals.change_client
+        holds = HoldTracker(runtime.approvals.change_store, client, workers.inbox)
+        notifier = SlackChangeNotifier(
+            runtime, client, poster, channels, threads, on_hold=holds.note_shown_hold
+        )
+        notifications = ChangeNotifications(store, clock, notifier)
     press_handler = ButtonPressHandler(
         runtime,
         poster,
@@ -157,7 +164,8 @@ def open_slack_service(
         workers,
         answerer,
         press_handler,
-        deliver_change_notifications,
+        notifications,
+        holds.refresh_holds if holds else lambda: None,
         listener,
         WaitingNotices(runtime, workers.inbox, poster, threads, answerer),
         watches,
@@ -206,24 +214,3 @@ def build_slack_user_resolver(runtime: Runtime, api: SlackApi, team: str) -> Sla
         signins=LastSignIns(runtime.store, clock) if identity.oidc else None,
         public_url=settings.get_section(ServeSettings).public_url.rstrip("/") if has_login_page else "",
     )
-
-
-def _build_change_notification_callback(
-    runtime: Runtime, poster: SlackPoster, channels: SlackChannels, threads: ThreadStore, inbox: Inbox
-) -> Callable[[], None]:
-    """Return a function that posts updates on changes to the threads that requested them.
-
-    It does nothing if changes are disabled.
-    """
-    if runtime.approvals is None:
-        return lambda: None
-    client = runtime.approvals.change_client
-    holds = HoldTracker(runtime.approvals.change_store, client, inbox)
-    notifier = SlackChangeNotifier(runtime, client, poster, channels, threads, on_hold=holds.note_shown_hold)
-    outbox, clock = Outbox(runtime.store), SystemClock()
-
-    def deliver_change_notifications() -> None:
-        holds.refresh_holds()
-        deliver_pending_events(outbox, notifier, clock)
-
-    return deliver_change_notifications

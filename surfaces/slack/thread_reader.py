@@ -127,7 +127,7 @@ class ThreadReader:
         """Return who said what just before a reply. The bot's own text may be barred from the model."""
         try:
             messages = {message.get_text("ts"): message for message in self._iter_messages(thread, before_ts)}
-        except InterlockError:
+        except BadInput:
             return ["(They could not be read.)"]
         messages.pop(before_ts, None)
         lines = []
@@ -195,7 +195,7 @@ class ThreadReader:
         messages: list[JsonView] = []
         try:
             messages.extend(self._iter_messages(thread, question_ts))
-        except InterlockError as error:
+        except BadInput as error:
             reason = error.hint if isinstance(error, NotPosted) and error.hint else error.message
             yield (
                 "thread",
@@ -260,8 +260,6 @@ class ThreadReader:
             return Quote(origin, file.source, decode_text_with_warning(self._download_file(file))[0])
         except BadInput as error:
             reason = error.message
-        except InterlockError:
-            reason = "Slack did not hand it out"
         return Quote(
             origin, file.source, file.text, f"all but its preview: {reason}" if file.text else reason
         )

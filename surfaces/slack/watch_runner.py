@@ -29,7 +29,7 @@ from interlock.agent.watches.store import StoredWatch, WatchStore
 from interlock.agent.watches.tool import stop_watch
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import Clock, SystemClock
-from interlock.core.errors import Forbidden, InterlockError, NotFound, PolicyDenied, StoreFailed
+from interlock.core.errors import ChatAway, Forbidden, InterlockError, NotFound, PolicyDenied, StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
@@ -148,7 +148,7 @@ class WatchRunner:
                 self._report_merge(watch, self._merges.team_principal)
             else:
                 self._merges.follow_new_merges(stored_watch, merge.repository)
-        except StoreFailed:
+        except (StoreFailed, ChatAway):
             raise
         except InterlockError as error:
             _log.warning("cannot follow %s: %s", merge, self._runtime.redactor.clean_text(error.message))
@@ -202,7 +202,7 @@ class WatchRunner:
                 watch, f"Watch {watch.id} has ended: {condition.subject} is gone.", "gone"
             )
             return
-        except StoreFailed:
+        except (StoreFailed, ChatAway):
             raise
         except InterlockError as error:
             is_finished, text = False, f"It could not be read: {error.message}."
@@ -239,7 +239,7 @@ class WatchRunner:
             if not can_see_answer(self._runtime, owner, turn.answer):
                 raise PolicyDenied("you may not see what the answer rests on", rule="watch-owner")
             digests = compute_finding_digests(self._runtime, owner, turn.answer)
-        except StoreFailed:
+        except (StoreFailed, ChatAway):
             raise
         except InterlockError as error:
             digests = [hash_finding_text(type(error).__name__ + getattr(error, "rule", ""))]

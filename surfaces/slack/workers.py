@@ -1,4 +1,4 @@
-"""Registers Slack's work with the queue, and posts the updates that come from elsewhere.
+"""Registers Slack's work with the queue.
 
 Button presses, stops and watches have their own slots, so they wait for no question and delay none.
 """
@@ -77,11 +77,11 @@ class ThreadWorkers:
         self,
         question_handler: QuestionHandler,
         handle_press: Callable[[Delivery], None],
-        deliver_notifications: Callable[[], None] = lambda: None,
+        refresh_holds: Callable[[], None] = lambda: None,
         watches: WatchScheduler | None = None,
         announce_place: Callable[[Delivery, int], bool] | None = None,
     ) -> None:
-        """Start the work. `deliver_notifications` is called every second."""
+        """Start the work. `refresh_holds` is called every second."""
 
         def report_failure(delivery: Delivery, error: InterlockError) -> None:
             question_handler.report_failure(delivery, "\n".join(filter(None, (error.message, error.hint))))
@@ -104,7 +104,7 @@ class ThreadWorkers:
                 build_kind(WATCH_RUN_KIND, watches.run_watch, slots, is_question=False, is_background=True)
             )
             self.queue.jobs.register_routine(watches.enqueue_due_watches, _POLL_INTERVAL)
-        self.queue.jobs.register_routine(deliver_notifications, _POLL_INTERVAL)
+        self.queue.jobs.register_routine(refresh_holds, _POLL_INTERVAL)
         for kind in kinds:
             self.queue.register_kind(kind)
         if self._owns_queue:

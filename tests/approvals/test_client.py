@@ -140,7 +140,7 @@ def test_a_secret_that_a_change_would_replace_is_on_no_card_record_or_message(wo
     assert world.executor.execute_change(change.id) == "SUCCEEDED"
     ended = world.change_client.get_redacted_change(change.id)
     assert ended.card is not None
-    told = [event.model_dump_json() for _, event in Outbox(world.store).list_conversation_events("c1")]
+    told = [event.model_dump_json() for event in Outbox(world.store).list_conversation_events("c1")]
     records = [record.body for record in world.audit.since()]
     history = world.change_client.get_change_history(world.who("ana"), change.id)
     assert "rotated" in ended.card.render_text()

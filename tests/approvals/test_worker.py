@@ -3,33 +3,11 @@
 from __future__ import annotations
 
 import threading
-from dataclasses import dataclass, field
 from datetime import timedelta
 
-from interlock.approvals.notify import deliver_pending_events
 from interlock.approvals.worker import MAX_PARALLEL_CHANGES, Worker
-from interlock.core.errors import Unreachable
-from interlock.core.messaging.events import Event, ProposalEvent
 from interlock.core.messaging.outbox import Outbox
 from tests.support.gate.world import World
-
-
-@dataclass
-class Chat:
-    """A notifier that may be down."""
-
-    name: str = "chat"
-    down: bool = False
-    said: list[tuple[int, str, Event]] = field(default_factory=list)
-
-    def notify(self, number: int, conversation: str, event: Event) -> None:
-        if self.down:
-            raise Unreachable("the chat does not answer")
-        self.said.append((number, conversation, event))
-
-
-def states(chat: Chat) -> list[str]:
-    return [event.state for _, _, event in chat.said if isinstance(event, ProposalEvent)]
 
 
 def test_one_pass_previews_runs_and_ends_what_there_is(world: World) -> None:
@@ -92,40 +70,9 @@ def test_a_running_worker_carries_out_what_is_approved_and_stops_when_told(world
     assert world.state(change) == "SUCCEEDED"
 
 
-def test_a_conversation_is_told_each_step_in_order_and_again_only_what_it_missed(world: World) -> None:
-    chat, outbox = Chat(), Outbox(world.store)
-    change = world.scale("ana", conversation="c1")
-    world.say("ben", change)
-    chat.down = True
-    assert deliver_pending_events(outbox, chat, world.clock) == 0
-    chat.down = False
-    assert deliver_pending_events(outbox, chat, world.clock) == 2
-    world.executor.execute_change(change.id)
-    worker = Worker(
-        world.change_store,
-        world.workflow,
-        world.executor,
-        poll_seconds=60,
-        stop_event=threading.Event(),
-        wake_event=threading.Event(),
-        notifiers=[chat],
-    )
-    worker.run_single_pass()
-    assert states(chat) == ["PROPOSED", "APPROVED", "CLAIMED", "SUCCEEDED"]
-    assert deliver_pending_events(outbox, chat, world.clock) == 0
-    assert [number for number, _ in outbox.list_conversation_events("c1")] == [
-        number for number, _, _ in chat.said
-    ]
-    assert outbox.list_conversation_events("c1", outbox.list_conversation_events("c1")[-1][0]) == []
-    assert outbox.list_conversation_events("another") == []
-    first = chat.said[0][2]
-    assert isinstance(first, ProposalEvent)
-    assert "spec.replicas: 3 -> 2" in first.text
-
-
 def test_a_change_outside_a_conversation_tells_nobody(world: World) -> None:
     world.approved("ana")
-    assert Outbox(world.store).list_unread_events("chat") == []
+    assert Outbox(world.store).list_undelivered_events() == []
 
 
 def test_changes_that_wait_for_pods_occupy_no_writer(world: World) -> None:

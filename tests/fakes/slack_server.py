@@ -39,6 +39,10 @@ class Slack(Workspace):
         self.retries: tuple[float, ...] = (0.0, 60.0, 300.0)
         self.limited: dict[str, deque[int]] = {}
         self.broken: dict[str, Callable[[], None]] = {}
+        self.choose_fault: Callable[[str, dict[str, Any]], str] = lambda *_: ""
+        """Gets each call first. `refused` answers 503, and `lost` takes the call and drops its response."""
+        self.copies = 1
+        """How often each event, press and command is sent."""
         self.observe_call: Callable[[str, dict[str, Any], dict[str, Any]], None] = lambda *_: None
         """Gets the method, the arguments and the reply of each call of the Web API."""
         self._history_calls: list[tuple[str, float]] = []
@@ -174,8 +178,9 @@ class Slack(Workspace):
 
     def _send(self, kind: str, payload: dict[str, Any], key: str) -> None:
         with self._changed:
-            self.sent += 1
-        asyncio.run_coroutine_threadsafe(self._insist(kind, payload, key), self._loop)
+            self.sent += self.copies
+        for _ in range(self.copies):
+            asyncio.run_coroutine_threadsafe(self._insist(kind, payload, key), self._loop)
 
     async def _insist(self, kind: str, payload: dict[str, Any], key: str) -> None:
         # Only events are sent again: a press or a command that nobody takes is shown to the person as failed.
@@ -256,6 +261,11 @@ class Slack(Workspace):
         )
         given = {name: value for name, value in given.items() if name != "token"}
         token = request.headers.get("authorization", "").removeprefix("Bearer ")
+        fault = self.choose_fault(method, given)
+        if fault == "refused":
+            return web.Response(status=503, text="Service Unavailable")
+        if fault == "lost":
+            self.broken[method] = lambda: None
         if self.history_limits and method in ("conversations.history", "conversations.replies"):
             given["limit"] = min(int(given.get("limit") or 100), self.history_limits.page_size)
             now = self.read_clock()

@@ -208,7 +208,8 @@ class Shift:
             self.clock.offset += timedelta(seconds=seconds)
             while self._follow_ups.run_next_due_job() or self._advice.run_next_job():
                 pass
-        self.service.deliver_change_notifications()
+        self.service.refresh_holds()
+        self.service.notifications.deliver_events()
 
     def list_changes(self, *states):
         return self.client.list_visible_changes(BEN, states=states)

@@ -85,7 +85,7 @@ def test_a_fix_that_does_not_help_is_called_so_and_offers_its_undo(runtime: Runt
     assert text.startswith("This did not help: roll feature-store back to revision 1")
     assert "still finds out-of-memory kills in feature-store" in text and "[Request the undo]" in text
     assert "feature-store" not in shown(dict(build_change_message(ended, "", hidden=True)))
-    assert "It did not help" in Outbox(runtime.store).list_conversation_events(turn.conversation)[-1][1].text
+    assert "It did not help" in Outbox(runtime.store).list_conversation_events(turn.conversation)[-1].text
 
 
 def test_a_change_that_nobody_said_the_purpose_of_is_judged_by_what_was_wrong_with_its_target(

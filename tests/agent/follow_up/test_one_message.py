@@ -8,7 +8,7 @@ import pytest
 
 from evals.scripted import ScriptedModel
 from interlock.agent.offers.requests import request_offered_change
-from interlock.approvals.notify import deliver_pending_events
+from interlock.approvals.notify import ChangeNotifications
 from interlock.approvals.review.night_approval import record_overdue_reviews
 from interlock.approvals.state.decisions import Decision, SignedDecision
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress
@@ -17,7 +17,6 @@ from interlock.approvals.state.store import ChangeStore
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.change_status import describe_setback
@@ -66,7 +65,7 @@ class FixThread:
             SlackChannels(api, settings, build_slack_user_resolver(runtime, api, TEAM), "U0BOT"),
             ThreadStore(runtime.store, clock),
         )
-        deliver_pending_events(Outbox(runtime.store), notifier, clock)
+        ChangeNotifications(runtime.store, clock, notifier).deliver_events()
         return [shown(message) for message in self.slack.thread("COPS", self.root)]
 
     def measure_backlogs(self, change, backlogs):

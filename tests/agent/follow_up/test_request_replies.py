@@ -6,10 +6,9 @@ import pytest
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.follow_up.worker import FollowUpWorker
-from interlock.approvals.notify import deliver_pending_events
+from interlock.approvals.notify import ChangeNotifications
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.changes import SlackChangeNotifier
@@ -67,7 +66,7 @@ def deliver_messages(desk, slack, channel="CMIXED"):
     channels = SlackChannels(api, settings, build_slack_user_resolver(runtime, api, TEAM), "U0BOT")
     poster = SlackPoster(runtime, api, clock)
     notifier = SlackChangeNotifier(runtime, desk.client, poster, channels, ThreadStore(runtime.store, clock))
-    deliver_pending_events(Outbox(runtime.store), notifier, clock)
+    ChangeNotifications(runtime.store, clock, notifier).deliver_events()
     return [shown(message) for message in slack.messages if message["channel"] == channel]
 
 

@@ -26,7 +26,7 @@ def test_an_answer_without_citations_is_judged_by_what_the_model_read(product: A
         )
         answer = asked.ask(question, conversation=conversation)
         assert "kubernetes_list" not in [each["tool"] for each in answer["evidence"]]
-        assert Outbox(runtime.store).list_conversation_events(conversation, 0)[-1][1].answer == answer
+        assert Outbox(runtime.store).list_conversation_events(conversation)[-1].answer == answer
         return [
             each
             for each in (BO, CY)

@@ -28,7 +28,7 @@ def test_only_a_person_sees_who_is_replaced_and_exactly_that_is_pushed(world_wit
         change,
         world.change_client.get(replace(world.who("ben"), surface="mcp"), change.id),
         world.change_client.list_visible_changes(replace(world.who("ben"), surface="slack")),
-        list(Outbox(world.store).list_unread_events("test")),
+        list(Outbox(world.store).list_undelivered_events()),
     ):
         assert "acme-pay" not in repr(view)
     world.say("ben", change)

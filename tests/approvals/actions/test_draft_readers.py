@@ -49,7 +49,7 @@ def test_a_service_without_the_sources_keeps_a_draft_from_other_people(world_wit
             attempt()
     assert not client.list_visible_changes(outsider)
     assert not client.is_eligible_approver(outsider, change)
-    events_text = repr(list(Outbox(world.store).list_unread_events("test")))
+    events_text = repr(list(Outbox(world.store).list_undelivered_events()))
     assert "PROPOSED" in events_text and "northwind" not in events_text
     assert client.is_eligible_approver(world.who("cho"), change)
     assert client.list_visible_changes(world.who("cho")) == [change]

@@ -101,7 +101,7 @@ def test_only_readers_see_the_line_of_a_value_and_others_still_approve(world, re
         change,
         client.get(outsider, change.id),
         client.list_visible_changes(outsider),
-        list(Outbox(world.store).list_unread_events("test")),
+        list(Outbox(world.store).list_undelivered_events()),
         world.say("ben", change),
     ):
         assert "256Mi" in repr(view)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
@@ -22,7 +22,6 @@ from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.approvals.worker import Worker
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import NotFound
-from interlock.core.messaging.events import Event
 from interlock.core.store.tables import change as changes
 from interlock.core.store.tables import execution
 from tests.support.gate.board import Writes
@@ -30,6 +29,7 @@ from tests.support.gate.forging import Intruder
 from tests.support.gate.runs import Waiting, drained, ripen, take_over
 from tests.support.gate.sqlite_only import store_kind  # noqa: F401  a fixture
 from tests.support.gate.world import World
+from tests.support.processes import wait_for
 
 
 def before_the_claim(world: World, step: Callable[[], object]) -> Executor:
@@ -54,17 +54,6 @@ def after_the_next_read(world: World, step: Callable[[], object], reads: int = 1
             left.pop()()
 
     hooks.listen(world.store.engine, "checkin", read)
-
-
-@dataclass
-class Chat:
-    """A conversation, which says when it was told something."""
-
-    name: str = "chat"
-    told: threading.Event = field(default_factory=threading.Event)
-
-    def notify(self, number: int, conversation: str, event: Event) -> None:
-        self.told.set()
 
 
 def test_a_proposal_that_is_swapped_right_before_the_claim_is_not_what_is_made(
@@ -276,7 +265,7 @@ def test_what_may_not_run_now_is_no_problem_of_the_worker(world: World) -> None:
 
 
 def test_a_look_that_takes_long_is_not_begun_again_by_the_next_pass(world: World) -> None:
-    agreed, chat = world.approved("ana"), Chat()
+    agreed = world.approved("ana")
     world.board.fault = "lost before"
     world.executor.execute_change(agreed.id)
     reached, go_on, readers = threading.Event(), threading.Event(), set[str]()
@@ -297,14 +286,14 @@ def test_a_look_that_takes_long_is_not_begun_again_by_the_next_pass(world: World
         poll_seconds=60,
         stop_event=threading.Event(),
         wake_event=wake,
-        notifiers=[chat],
     )
     worker.start()
     assert reached.wait(30)
     world.waits = True
-    world.scale("ana", replicas=7, conversation="c1")
-    wake.set()
-    assert chat.told.wait(30)  # the second pass previewed it, and went on
+    for replicas in (7, 8):  # The second preview shows that a whole pass has gone by.
+        request = world.scale("ana", replicas=replicas)
+        wake.set()
+        wait_for(lambda request=request: world.state(request) == "PROPOSED")
     go_on.set()
     worker.stop()
     assert len(readers) == 1

@@ -35,7 +35,7 @@ def show_in_slack(gate, change, *, hidden=False):
 
 def list_event_texts(gate, state):
     events = Outbox(gate.store).list_conversation_events("cv_1")
-    return [event.text for _, event in events if event.state == state]
+    return [event.text for event in events if event.state == state]
 
 
 def test_a_cap_is_announced_with_its_start_time_before_anybody_approves(gate):

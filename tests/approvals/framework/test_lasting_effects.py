@@ -124,7 +124,7 @@ def test_a_pod_that_was_never_scheduled_is_named_without_a_time_of_readiness(wor
 def test_every_surface_says_that_it_is_not_working_and_offers_the_undo(world: World) -> None:
     pod(world)
     change, _ = scaled(world, {5: lambda: pod(world, restarts=1)}, conversation="c1")
-    *_, (_, _, event) = Outbox(world.store).list_unread_events("test")
+    *_, (*_, event) = Outbox(world.store).list_undelivered_events()
     texts = [
         "\n".join(format_change_details(change.to_json())),
         json.dumps(build_change_message(change, "")),

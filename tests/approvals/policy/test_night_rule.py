@@ -432,7 +432,7 @@ def test_an_overdue_review_is_reported_once(night: NightWorld) -> None:
     for hours in (23, 1, 1):
         night.clock.pass_by(hours=hours)
         night.workflow.report_overdue_reviews()
-        event_counts.append(len(Outbox(night.store).list_unread_events("slack")))
+        event_counts.append(len(Outbox(night.store).list_undelivered_events()))
     assert event_counts[0] + 1 == event_counts[1] == event_counts[2]
     assert len(night.audit.of_kind("change.overdue", after=0)) == 1
     overdue_change = night.change_client.get(night.who("cho"), change.id)

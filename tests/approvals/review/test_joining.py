@@ -43,7 +43,7 @@ def test_the_id_and_the_conversation_of_a_joining_request_follow_the_shared_chan
     assert listed_change.id == first.id
     world.say("cho", request)
     world.worker().run_single_pass()
-    events = [event for _, event in Outbox(world.store).list_conversation_events("second", 0)]
+    events = Outbox(world.store).list_conversation_events("second")
     assert [event.state for event in events] == ["PROPOSED", "APPROVED", "CLAIMED", "SUCCEEDED"]
 
 

@@ -102,4 +102,4 @@ def test_news_reaches_the_conversation_through_the_outbox(world: World, follow_u
     event = ProposalEvent(change="chg-1", state="SUCCEEDED", text="The symptom is gone.")
     with world.store.write() as connection:
         follow_ups.publish_proposal_event(connection, "c1", event)
-    assert [each[1:] for each in Outbox(world.store).list_unread_events("test")] == [("c1", event)]
+    assert [each[2:] for each in Outbox(world.store).list_undelivered_events()] == [("c1", event)]

@@ -12,12 +12,12 @@ import pytest
 from sqlalchemy import event, make_url, select, text
 
 from evals.scripted import ScriptedModel
-from interlock.core.cancellation import raise_if_stopped, sleep_unless_stopped
+from interlock.core.cancellation import Stopped, raise_if_stopped, sleep_unless_stopped
 from interlock.core.clock import SystemClock, format_stored_time
-from interlock.core.errors import InterlockError, StoreAway
+from interlock.core.errors import ChatAway, InterlockError, StoreAway
 from interlock.core.history.worker import HistoryWorker
 from interlock.core.messaging.inbox import NewDelivery
-from interlock.core.messaging.leased_jobs import JobKind, JobQueue
+from interlock.core.messaging.leased_jobs import MAX_CRASHES, JobKind, JobQueue
 from interlock.core.messaging.work_kinds import WorkKind
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.slots import WorkSlots
@@ -325,3 +325,39 @@ def test_an_endless_job_starts_after_an_outage_delays_no_drain_and_is_released_b
     finally:
         queue.stop()
     assert JobQueue(either_store, SystemClock(), "next").lease_next_job().name == "history:a"
+
+
+def test_a_job_that_kills_its_replicas_is_given_up_and_takes_no_other_along(store):
+    installation = Installation(store)
+    given_up_names = []
+    kind = JobKind("post", None, at_once=2, give_up=lambda job, _: given_up_names.append(job.name))
+    for name in ("post:deadly", "post:harmless"):
+        installation.add_job(name)
+        installation.pass_seconds(1)
+    for _ in range(MAX_CRASHES):
+        assert Replica(installation, [kind]).poll()
+        with store.write() as connection:  # Its alert comes again.
+            JobQueue(store, installation, "").schedule_job(
+                connection, "post:deadly", datetime(2000, 1, 1, tzinfo=UTC)
+            )
+        installation.pass_seconds(600)
+    Replica(installation, [kind]).finish_all()
+    assert (given_up_names, installation.done_names) == (["post:deadly"], ["post:harmless"])
+
+
+@pytest.mark.parametrize("ending", [Stopped(), ChatAway("away"), StoreAway("away")])
+def test_a_shutdown_or_an_outage_counts_for_no_job_and_delays_it_under_a_minute(store, kinds, ending):
+    def end_work():
+        raise ending
+
+    installation = Installation(store)
+    installation.add_job("post:a")
+    replica = Replica(installation, [kind for kind in kinds if kind.name == "post"])
+    replica.work = end_work
+    for _ in range(2 * MAX_CRASHES):
+        assert replica.poll() == 1
+        replica.runs.pop()()
+        installation.pass_seconds(30)
+    replica.work = raise_if_stopped
+    replica.finish_all()
+    assert installation.done_names == ["post:a"]

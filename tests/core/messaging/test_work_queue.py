@@ -7,8 +7,8 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from sqlalchemy import event, update
 
-from interlock.core.cancellation import raise_if_stopped
-from interlock.core.errors import StoreAway
+from interlock.core.cancellation import Stopped, raise_if_stopped
+from interlock.core.errors import ChatAway, StoreAway
 from interlock.core.messaging.inbox import MAX_PLACE, NewDelivery, QueueFull
 from interlock.core.messaging.leased_jobs import JobKind, JobQueue
 from interlock.core.messaging.work_kinds import MAX_ATTEMPTS, WorkKind
@@ -238,3 +238,34 @@ def test_a_throttled_question_goes_before_younger_and_new_ones_on_every_replica(
     installation.pass_seconds(5)
     second.finish_all()
     assert must_wait == [False, True, False]
+
+
+@pytest.mark.parametrize(
+    ("ending", "pause_seconds", "outcome"),
+    [(Stopped(), 0, "a1"), (ChatAway("away"), 30, "a1"), (ChatAway("away"), 86_400, "a1 failed")],
+)
+def test_a_shutdown_or_up_to_a_day_without_the_chat_uses_no_attempt(
+    installation, ending, pause_seconds, outcome
+):
+    def end_work():
+        raise ending
+
+    replica = Replica(installation)
+    replica.ask("a1")
+    replica.work = end_work
+    for _ in range(2 * MAX_ATTEMPTS):
+        if replica.poll():
+            replica.runs.pop()()
+        installation.pass_seconds(pause_seconds)
+    replica.work = raise_if_stopped
+    replica.finish_all()
+    assert installation.endings == [outcome]
+
+
+def test_a_clock_that_is_set_back_delays_no_question(installation):
+    replica = Replica(installation)
+    replica.ask("a1")
+    installation.pass_seconds(-3600)
+    replica.ask("b1")
+    replica.finish_all()
+    assert sorted(installation.endings) == ["a1", "b1"]

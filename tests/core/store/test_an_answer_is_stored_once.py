@@ -24,25 +24,22 @@ def test_the_event_of_an_answer_names_its_turn_and_reads_whole(either_store: Sto
     with either_store.read() as connection:
         stored = str(connection.execute(text("SELECT event FROM outbox")).scalar_one())
     assert len(stored) < 100
-    (since,), (waiting,) = (
-        Outbox(either_store).list_conversation_events("cv_1"),
-        Outbox(either_store).list_unread_events("chat"),
-    )
-    assert since[1] == waiting[2] == AnswerEvent(answer=dict(ANSWER))
+    ((_, event),) = Outbox(either_store).list_events_after("cv_1", 0)
+    assert event == AnswerEvent(answer=dict(ANSWER))
 
 
 def test_an_event_of_an_earlier_version_holds_its_answer_itself(either_store: Store) -> None:
     event = {"type": "answer", "answer": ANSWER}
     with either_store.write() as connection:
         connection.execute(insert(outbox).values(conversation="cv_1", at="2026", event=event))
-    assert Outbox(either_store).list_conversation_events("cv_1")[0][1] == AnswerEvent(answer=dict(ANSWER))
+    assert Outbox(either_store).list_conversation_events("cv_1")[0] == AnswerEvent(answer=dict(ANSWER))
 
 
 def test_an_answer_that_passed_its_retention_is_said_to_have_passed_it(either_store: Store) -> None:
     Conversations(either_store, CLOCK).add_turn(Turn("cv_1", "why?", dict(ANSWER)), ANA)
     with either_store.write() as connection:
         connection.execute(text("DELETE FROM turn"))
-    ((_, event),) = Outbox(either_store).list_conversation_events("cv_1")
+    (event,) = Outbox(either_store).list_conversation_events("cv_1")
     assert isinstance(event, AnswerEvent)
     assert event.answer["limits"] == ["this answer has passed its retention"]
 

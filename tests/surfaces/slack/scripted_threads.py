@@ -200,6 +200,7 @@ def open_team(
     audiences=None,
     cluster=None,
     access=None,
+    slack_options=None,
 ):
     slack.add_user("UCY", name="Cy", email="cy@example.com")
     slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT")
@@ -207,6 +208,7 @@ def open_team(
         "app_token": None,
         "signing_secret": slack.installed.signing_secret,
         "hear_replies": hear_replies,
+        **(slack_options or {}),
     }
     triage_policy = """@id("triage") permit(principal is Interlock::Service,
         action in [Interlock::Action::"read", Interlock::Action::"send"], resource);"""

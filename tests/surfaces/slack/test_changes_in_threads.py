@@ -14,20 +14,13 @@ from langchain_core.messages import BaseMessage, ToolMessage
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.decisions import Approver
-from interlock.core.clock import SystemClock
-from interlock.core.errors import PolicyDenied, Unreachable
+from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.identity.people import ResolvedPrincipal
-from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.settings import Settings
-from interlock.surfaces.slack.api import MAX_CALL_DURATION, SlackApi
-from interlock.surfaces.slack.blocks import build_text_message
 from interlock.surfaces.slack.changes import build_change_message
-from interlock.surfaces.slack.poster import SlackPoster
 from interlock.surfaces.slack.service import open_slack_service
-from interlock.surfaces.slack.settings import SlackSettings
 from tests.fakes.changing import ARGS, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.slack_rules import called, checked_blocks, shown
@@ -153,22 +146,3 @@ def test_whoever_spoke_in_the_thread_before_is_a_requester_and_does_not_approve(
     assert {"person:ana", "person:bo"} <= {*change.requesters}
     with pytest.raises(PolicyDenied, match="own-request"):
         decide(served, "bo", change, "approve")
-
-
-def test_of_two_processes_that_tell_of_a_change_at_once_one_posts_the_card(served: Served) -> None:
-    root = served.slack.say("UANA", "COPS", "no question")
-    place, clock = Thread("COPS", root), SystemClock()
-    first, second = (ThreadStore(served.runtime.store, clock) for _ in range(2))
-    assert first.claim_message_post("change:both", place, claim_duration=MAX_CALL_DURATION) == (None, False)
-    poster = SlackPoster(served.runtime, SlackApi(served.runtime.settings.get_section(SlackSettings)), clock)
-    with pytest.raises(Unreachable):
-        poster.post_content_once(
-            place, build_text_message("the card"), key="change:both", claim_duration=MAX_CALL_DURATION
-        )
-    assert served.slack.thread("COPS", root) == []
-    first.release_post_claim("change:both", MAX_CALL_DURATION)
-    poster.post_content_once(
-        place, build_text_message("the card"), key="change:both", claim_duration=MAX_CALL_DURATION
-    )
-    assert len(served.slack.thread("COPS", root)) == 1
-    assert second.claim_message_post("change:both", place, claim_duration=MAX_CALL_DURATION)[0]

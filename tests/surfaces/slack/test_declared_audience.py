@@ -89,7 +89,7 @@ def test_outsiders_and_public_channels_suspend_the_audience(team):
     team.slack.add_user("UGUEST", is_restricted=True)
     team.slack.add_user("UFOREIGN", team_id="TOTHER")
     audience = ChannelAudience(team.runtime)
-    assert "did not list" in audience.explain_hidden_triage("COPEN", answer)
+    assert "refuses to list" in audience.explain_hidden_triage("COPEN", answer)
     for channel, member, details, reason in [
         ("COPEN", "UGUEST", {}, "guest"),
         ("COPEN", "UFOREIGN", {}, "organisation"),

@@ -241,7 +241,7 @@ class Bench:
 
     def _words(self, ended: Change) -> list[tuple[Kind, str]]:
         """The conversation heard the end once and last, and nothing is left to be done."""
-        told = [event for _, event in Outbox(self.store).list_conversation_events(ended.conversation)]
+        told = Outbox(self.store).list_conversation_events(ended.conversation)
         states = [event.state for event in told if isinstance(event, ProposalEvent)]
         before = self.audit.size()
         assert self.gate.worker is not None

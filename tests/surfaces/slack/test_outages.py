@@ -1,0 +1,143 @@
+"""What people see when Slack is away for long, a look-up is cut, or work keeps killing its replica."""
+
+from datetime import timedelta
+
+import pytest
+from sqlalchemy import update
+
+from interlock.core.errors import ChatAway
+from interlock.core.messaging.leased_jobs import MAX_CRASHES
+from interlock.core.messaging.work_kinds import MAX_ATTEMPTS
+from interlock.core.store.tables import inbox, job, posted
+from interlock.surfaces.slack.channels import MAX_READERS
+from tests.surfaces.slack.scripted_threads import READ_WEB, Script, build_note_request, execute_change
+from tests.surfaces.slack.stepped_service import open_stepped_service
+
+CAUSE = "The pool is small"
+
+
+@pytest.fixture
+def service(tmp_path, cache):
+    with open_stepped_service(tmp_path, cache) as stepped_service:
+        stepped_service.team.model.scripts[""] = Script(answer=f"{CAUSE} [LAST].", calls=[READ_WEB])
+        yield stepped_service
+
+
+def refuse_calls(service, is_refused=lambda *_: True):
+    service.slack.choose_fault = lambda *call: "refused" if is_refused(*call) else ""
+
+
+def end_outage(service):
+    refuse_calls(service, lambda *_: False)
+    assert service.settle()
+
+
+def update_rows(service, table, **values):
+    with service.runtime.store.write() as connection:
+        connection.execute(update(table).values(**values))
+
+
+def request_change(service, note="one", channel="COPS"):
+    root = service.say("ana", f"note {note}", build_note_request(note), channel=channel)
+    service.run_rounds(2)
+    service.press("ana", "Request")
+    service.run_rounds(3)
+    return root
+
+
+@pytest.mark.parametrize("way", ["word", "button"])
+def test_a_stop_that_waits_for_slack_keeps_its_change_from_running(service, way):
+    root = request_change(service)
+    service.restart()  # No account is cached.
+    refuse_calls(service)
+    if way == "word":
+        service.say("ana", "stop", thread=root)
+    else:
+        button = {"type": "button", "text": {"text": "Stop"}, "action_id": "stop", "value": "slack:COPS:1"}
+        status = {"ts": "1", "channel": "COPS", "thread_ts": root, "blocks": [{"elements": [button]}]}
+        service.slack.press("UANA", status, "Stop")
+    service.run_rounds(2 * MAX_ATTEMPTS)
+    execute_change(service.team, service.team.list_changes()[0])
+    assert service.team.list_changes()[0].state == "APPROVED"
+    end_outage(service)
+    assert service.team.list_changes()[0].state == "REVOKED"
+
+
+def test_a_stop_whose_writer_slack_refuses_keeps_its_hold(service):
+    root = request_change(service)
+    service.restart()
+    service.say("ana", "stop", thread=root)
+    del service.slack.users["UANA"]
+    assert service.settle()
+    execute_change(service.team, service.team.list_changes()[0])
+    assert service.team.list_changes()[0].state == "APPROVED"
+
+
+def test_a_stuck_card_or_triage_delays_none_in_another_thread(service):
+    stuck_root = service.say("ana", "note one", build_note_request("one"))
+    service.run_rounds(2)
+    stuck_roots = {stuck_root}
+    refuse_calls(service, lambda _, arguments: arguments.get("thread_ts") in stuck_roots)
+    service.press("ana", "Request")
+    stuck_roots.add(service.slack.post("COPS", text="[FIRING:1] WebDown shop critical"))
+    service.run_rounds(2)
+    service.slack.post("COPS", text="[FIRING:1] CartDown shop critical")
+    request_change(service, "two")
+    texts = "\n".join(service.list_posts())
+    assert (texts.count("Waits for approval"), texts.count(CAUSE)) == (1, 1)
+    end_outage(service)
+    texts = "\n".join(service.list_posts())
+    assert (texts.count("Waits for approval"), texts.count(CAUSE)) == (2, 2)
+
+
+def test_a_post_whose_response_was_lost_a_day_ago_is_found(service):
+    yesterday = service.now() - timedelta(days=1)
+    service.slack.read_clock = yesterday.timestamp
+    service.slack.broken["chat.postMessage"] = lambda: refuse_calls(service)
+    service.fire_alert("WebDown")
+    service.run_rounds(2)
+    update_rows(service, posted, at=yesterday.isoformat())
+    service.run_rounds(2)
+    end_outage(service)
+    (post,) = service.list_posts()
+    assert CAUSE in post
+
+
+def test_a_triage_that_kills_its_replicas_is_given_up_in_its_thread_and_stays_so(service):
+    service.fire_alert("WebDown")
+    with service.runtime.store.write() as connection:
+        crashed_job = update(job).where(job.c.name.startswith("incident:"))
+        connection.execute(crashed_job.values(crashes=MAX_CRASHES - 1, leased_until="2000"))
+    assert service.settle()
+    service.fire_alert("WebDown")
+    assert service.settle()
+    (post,) = service.list_posts()
+    assert "WebDown" in post
+    assert "The triage was given up" in post
+    assert not service.team.model.prompts
+
+
+def test_work_that_is_given_up_is_named_and_leaves_no_status_message(service):
+    refuse_calls(service, lambda method, _: method == "conversations.members")
+    service.say("ana", "why is web slow")
+    service.slack.post("COPS", text="[FIRING:1] CartDown shop critical")
+    service.run_rounds(2)
+    assert "[Stop]" in service.list_posts("COPS")[0]
+    update_rows(service, inbox, attempts=MAX_ATTEMPTS)
+    end_outage(service)
+    (reply,) = service.list_posts("COPS")
+    assert reply.startswith("This alert was not triaged.")
+    assert 'your message "why is web slow"' in service.list_posts("DUANA")[0]
+
+
+def test_every_member_of_a_large_channel_counts_and_a_failed_look_up_is_no_verdict(service):
+    others = [f"U{number}" for number in range(MAX_READERS + 100)]
+    service.slack.add_channel("CBIG", "U0BOT", *others, "UANA", kind="groups")
+    has_member = service.runtime.channel_members.has_member
+    for method in ("conversations.members", "users.lookupByEmail", "users.info"):
+        refuse_calls(service, lambda called_method, _, method=method: called_method == method)
+        with pytest.raises(ChatAway):
+            has_member("CBIG", "person:ana")
+    end_outage(service)
+    assert has_member("CBIG", "person:ana")
+    assert not has_member("CBIG", "person:bo")
