@@ -18,8 +18,8 @@ _OUTAGE_BENCHES = (
     ),
     (
         "bench-outage-faults",
-        "Questions, alerts and decisions through PostgreSQL's restart or switchover, SIGTERM and SIGKILL; also behind PgBouncer",
-        "postgres,sigterm,sigkill,promotion,pool-postgres,pool-sigterm,pool-sigkill,pool-promotion",
+        "Questions, alerts and decisions through PostgreSQL's restart or switchover, SIGTERM and SIGKILL, also behind PgBouncer; and ten minutes without Slack",
+        "postgres,sigterm,sigkill,promotion,pool-postgres,pool-sigterm,pool-sigkill,pool-promotion,slack",
     ),
     (
         "bench-outage-checks",

@@ -14,8 +14,9 @@ from typing import Any
 
 import click
 
-from evals.bench.outage import checks, faults, load
+from evals.bench.outage import checks, faults, load, slack_outage
 from evals.bench.outage.alerts import CAUSES
+from evals.bench.outage.chat import ALERT_CHANNEL
 from evals.bench.outage.figures import build_figure
 from evals.bench.outage.rig import Options, Rig, open_rig
 from evals.bench.question_cost import export_commit
@@ -54,6 +55,7 @@ _SCENARIOS = {
     "pool-sigterm": _Scenario(faults.measure_sigterm, "pool"),
     "pool-sigkill": _Scenario(faults.measure_sigkill, "pool"),
     "pool-promotion": _Scenario(faults.measure_promotion, "pool"),
+    "slack": _Scenario(slack_outage.measure_slack_outage, "slack"),
     "checks": _Scenario(checks.run_checks, "checks"),
 }
 
@@ -73,6 +75,9 @@ _SCENARIOS = {
     "--arrival-seconds", default=Options.arrival_seconds, help="People and alerts come within this time."
 )
 @click.option("--patience-seconds", default=Options.patience_seconds, help="The longest wait for answers.")
+@click.option(
+    "--slack-away-seconds", default=Options.slack_away_seconds, type=float, help="The outage of Slack."
+)
 def main(scenarios: str, beside: str, alone: bool, **sizes: Any) -> None:  # noqa: ANN401 - the fields of Options
     """Report each figure at once, so that the row keeps it after an error or Ctrl-C."""
     names = [name for name in scenarios.split(",") if not (alone and name == "peer")]
@@ -109,6 +114,9 @@ def _adapt_options(options: Options, installation: str, beside: str, scratch_fol
             return replace(options, has_troubles=True)
         case "faults" | "pool":
             return replace(options, has_moving_address=True, has_pool=installation == "pool")
+        case "slack":
+            settings: dict[str, Any] = {"slack": {"channels": {ALERT_CHANNEL: {"triage_apps": ["*"]}}}}
+            return replace(options, requests_by_press=True, settings=settings)
         case "crowd":
             return replace(options, people=10 * options.people)
         case "checks":

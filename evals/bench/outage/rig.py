@@ -38,7 +38,7 @@ _IDLE_CORES = 0.06
 _QUIET_SECONDS = 10
 _SPARE_PEOPLE = 12
 _OPEN_WORK_QUERY = """SELECT key FROM inbox WHERE finished_at IS NULL
-    UNION ALL SELECT name FROM job WHERE name ~ '^(incident|post|split):'"""
+    UNION ALL SELECT name FROM job WHERE name ~ '^(incident|post|split|cards):'"""
 
 
 @dataclass(frozen=True)
@@ -54,6 +54,8 @@ class Options:
     pace: float = 1
     arrival_seconds: float = 60
     patience_seconds: float = 900
+    slack_away_seconds: float = 600
+    requests_by_press: bool = False
     has_troubles: bool = False
     has_pool: bool = False
     has_moving_address: bool = False
