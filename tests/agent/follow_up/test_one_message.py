@@ -17,6 +17,7 @@ from interlock.approvals.state.store import ChangeStore
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.change_status import describe_setback
@@ -65,7 +66,8 @@ class FixThread:
             SlackChannels(api, settings, build_slack_user_resolver(runtime, api, TEAM), "U0BOT"),
             ThreadStore(runtime.store, clock),
         )
-        ChangeNotifications(runtime.store, clock, notifier).deliver_events()
+        while Outbox(runtime.store).list_undelivered_events():  # One change can bring news of another.
+            ChangeNotifications(runtime.store, clock, notifier).deliver_events()
         return [shown(message) for message in self.slack.thread("COPS", self.root)]
 
     def measure_backlogs(self, change, backlogs):
