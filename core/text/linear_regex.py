@@ -19,6 +19,12 @@ from interlock.core.errors import BadInput
 _MAX_AUTOMATON_BYTES = 64 << 20
 """RE2's memory limit for the automaton of one pattern. RE2 allocates only as much as it needs."""
 
+MAX_PATTERN_LENGTH = 64_000
+_MAX_PATTERN_WEIGHT = 1_000_000
+"""The most instructions of a program times its groups. A match can hold 16 bytes for each such pair."""
+_MAX_PROGRAM_SIZE = 200_000
+"""The most instructions. A repeat such as `{1000}` makes a short pattern large."""
+
 _LINES_PER_BLOCK = 100
 """Number of lines that are searched at once."""
 
@@ -44,6 +50,9 @@ class Pattern(Protocol):
 
 
 class _CompiledRegex(Protocol):
+    groups: int
+    programsize: int
+
     def search(self, text: str, /) -> Match | None: ...
     def match(self, text: str, /) -> Match | None: ...
     def fullmatch(self, text: str, /) -> Match | None: ...
@@ -167,6 +176,14 @@ class LinearRegex:
         compiled: _CompiledRegex = re2.compile(source, options)
         return compiled
 
+    @property
+    def is_too_large(self) -> bool:
+        """Whether a match can need much memory. Raises RE2's error for an invalid pattern."""
+        if len(self.pattern) > MAX_PATTERN_LENGTH:
+            return True
+        size = self._regex.programsize
+        return size > _MAX_PROGRAM_SIZE or size * self._regex.groups > _MAX_PATTERN_WEIGHT
+
     def may_match_any_line(self, joined_lines: str, /) -> bool:
         """Return False if the pattern matches none of the newline-separated lines.
 
@@ -268,11 +285,16 @@ def _replace_lone_surrogates(text: str) -> str:
 def compile_user_pattern(regex: str, *, ignore_case: bool = False) -> LinearRegex:
     """Compile a regular expression that a user or a model supplied.
 
-    Raises BadInput if it is not a valid RE2 expression.
+    Raises BadInput if it is not a valid RE2 expression, or is too large.
     """
     pattern = compile_linear(regex, ignore_case=ignore_case)
     try:
-        pattern.search("")
+        is_too_large = pattern.is_too_large
     except Exception as error:
         raise BadInput(f"{regex!r} is no regular expression: {error}", hint="the syntax is RE2's") from None
+    if is_too_large:
+        raise BadInput(
+            f"the regular expression of {len(regex):,} characters is too large",
+            hint="split it into several searches, repeat less, or write groups as (?:...)",
+        )
     return pattern

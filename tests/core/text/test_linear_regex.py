@@ -1,4 +1,4 @@
-"""The fast path for ASCII gives the matches of RE2's own methods."""
+"""The fast path for ASCII gives the matches of RE2's own methods, and a chosen pattern has a size limit."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ import re2
 from hypothesis import given
 from hypothesis import strategies as st
 
-from interlock.core.text.linear_regex import compile_linear
+from interlock.core.errors import BadInput
+from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
 
 PATTERN = r"(?P<key>[abé]+)(?:=(\d*))?$"
 
@@ -31,3 +32,17 @@ def test_groups_and_offsets_are_those_of_re2(method, text):
 def test_all_matches_are_those_of_re2(pattern, text):
     expected_matches = [describe_match(match) for match in re2.compile(pattern).finditer(text)]
     assert [describe_match(match) for match in compile_linear(pattern).finditer(text)] == expected_matches
+
+
+@pytest.mark.parametrize(
+    "regex", ["(a*)*" * 4000, "a" * 64_001, "[a-z]{1000}" * 300], ids=["groups", "length", "repeats"]
+)
+def test_a_large_pattern_is_refused(regex):
+    with pytest.raises(BadInput, match="is too large"):
+        compile_user_pattern(regex)
+
+
+@pytest.mark.parametrize(("template", "count"), [("ord_{:08}", 1500), ("{:036}", 1500), ("(ord_{:08})", 200)])
+def test_a_long_list_of_ids_is_accepted(template, count):
+    ids = [template.format(number * 7919) for number in range(count)]
+    assert compile_user_pattern("|".join(ids)).fullmatch(ids[-1].strip("()"))
