@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.agent.health import Health
-from interlock.core.policy.unredacted_search import WITHHOLDING_LINE, RedactionSettings
+from interlock.core.policy.unredacted_search import RedactionSettings
 from interlock.core.settings import Settings
 from interlock.core.text.wording import format_name_list
 from interlock.tools.sources.logs.settings import LogsSettings
@@ -16,15 +16,11 @@ _LOCAL_LOG_KINDS = ("files", "journald")
 
 
 def check_unredacted_search(settings: Settings) -> Iterator[Health]:
-    """Warn if everybody has the right, or if a grant names no store. Without a remote store, say nothing."""
+    """List the grants, and warn if one names no store."""
     grants = settings.get_section(RedactionSettings).unredacted_search
     store_labels = _list_remote_store_labels(settings)
     if isinstance(grants, str):
-        if store_labels:
-            risk = f"every reader of {format_name_list(store_labels)} can find out a secret in it by repeated searches"
-            remedy = f"add `{WITHHOLDING_LINE}` to the settings; `interlock manual concepts/redaction` says what changes"
-            yield Health(_CHECK_NAME, "warn", risk, remedy)
-        return
+        grants = dict.fromkeys(store_labels, (grants,))
     if unknown_labels := sorted(grants.keys() - set(store_labels)):
         hint = (
             f"the remote stores are {format_name_list(store_labels)}" if store_labels else "remove the entry"

@@ -19,8 +19,6 @@ from interlock.core.principal import Principal
 from interlock.core.strict_model import StrictModel
 
 UNREDACTED_SEARCH_RULE = "unredacted-search"
-WITHHOLDING_LINE = "redaction: {unredacted_search: {}}"
-"""The line of the settings file that takes the right from everybody."""
 INITIAL_REDACTION_SETTINGS: dict[str, JsonValue] = {"unredacted_search": {}, "word_search": "people"}
 INITIAL_REDACTION_LINE = "redaction: {unredacted_search: {}, word_search: people}"
 _EVERY_READER = "*"
@@ -31,15 +29,15 @@ class RedactionSettings(StrictModel):
     """Who may search data before its secrets are hidden."""
 
     unredacted_search: Literal["everybody"] | dict[str, tuple[str, ...]] = Field(
-        "everybody",
+        default_factory=dict,
         description="Maps a store, as `logs:NAME` or `metrics:NAME`, to those whose own filters it may run on "
         "unredacted data: groups, `user:ID`, or `*` for all its readers. They can find out a secret in that store "
-        "by guessing. `interlock init` writes `{}`, which is nobody. Automatic triage never has this right.",
+        "by guessing. `everybody` grants every store to its readers. Automatic triage never has this right.",
     )
     word_search: Literal["nobody", "people", "people_and_triage"] = Field(
         "nobody",
-        description="Who may have a log store find whole words beyond the scan limit, without that right. A search "
-        "can then confirm a guess of a whole word of a secret. `interlock init` writes `people`, which is every "
+        description="Who may have a log store find whole words beyond the scan limit, without that right. "
+        "`interlock init` writes `people`, which is every "
         "reader except automatic triage.",
     )
 
@@ -83,5 +81,5 @@ def build_unredacted_search_refusal(source_label: str, reason: str, alternative:
     return PolicyDenied(
         f"{reason}, and you may not search {source_label} unredacted",
         rule=UNREDACTED_SEARCH_RULE,
-        hint=f"{alternative}; an operator can grant the right under redaction.unredacted_search",
+        hint=f'{alternative}; an operator can grant the right under redaction.unredacted_search, as {{"{source_label}": [GROUP]}}',
     )

@@ -136,7 +136,7 @@ class HarmlessSelection:
         if _has_indirect_value(value) or (section == "policy" and self._has_user_rules()):
             return False
         if key == ("redaction", "word_search") and value == "people":
-            # Without the user's own section, people may already send any text.
+            # `init` writes this, and it shows nothing hidden. The user's own section still decides.
             return "redaction" not in self.user_sections and "redaction" not in self.overrides
         return setting in HARMLESS_KEYS.get(section, ()) or value in _HARMLESS_VALUES.get(key, ())
 

@@ -9,11 +9,11 @@ from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.policy.unredacted_search import (
     INITIAL_REDACTION_LINE,
-    WITHHOLDING_LINE,
     RedactionSettings,
 )
 from interlock.core.settings import Settings, load_settings
 
+WITHHOLDING_LINE = "redaction: {unredacted_search: {}}"
 ANA = Principal("oidc:ana", groups=("sre",))
 TRIAGE = Principal("svc:alerts", "service", groups=("sre",), surface=TRIAGE_SURFACE)
 STORES = {"logs": {"sources": {"prod": {"kind": "loki", "url": "https://loki.example"}}}}
@@ -31,7 +31,8 @@ def grant(grants):
 @pytest.mark.parametrize(
     ("sections", "is_granted"),
     [
-        ({}, True),
+        ({}, False),
+        (grant("everybody"), True),
         (yaml.safe_load(WITHHOLDING_LINE), False),
         (grant(None), False),
         (grant({"logs:prod": ["sre"]}), True),
@@ -79,11 +80,10 @@ def test_an_untrusted_file_sends_no_words_that_the_user_withholds(
     assert settings.get_section(RedactionSettings).word_search == word_search
 
 
-def test_the_doctor_names_the_line_that_ends_the_risk():
-    (warning,) = check_unredacted_search(Settings(STORES))
-    assert (warning.state, "logs:prod" in warning.detail) == ("warn", True)
-    added_line = warning.hint.split("`")[1]
-    assert not list(check_unredacted_search(Settings(STORES | yaml.safe_load(added_line))))
+def test_the_doctor_lists_only_what_was_granted():
+    assert not list(check_unredacted_search(Settings(STORES)))
+    (health,) = check_unredacted_search(Settings(STORES | grant("everybody")))
+    assert health.detail == "logs:prod runs filters on unredacted data for everybody"
 
 
 def test_the_doctor_names_a_grant_for_no_store():

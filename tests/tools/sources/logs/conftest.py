@@ -19,6 +19,8 @@ from tests.support.database.migrated import migrated
 from tests.tools.sources.logs import real_servers
 
 ANA = Principal("local:ana")
+STORE_FILTERS = {"unredacted_search": "everybody"}
+"""With this grant, a test reaches the filters of the store itself."""
 Open = Callable[..., Runtime]
 
 
@@ -53,7 +55,7 @@ def product(tmp_path: Path) -> Iterator[Open]:
             }
             return stack.enter_context(
                 open_runtime(
-                    Settings({"logs": {"sources": sources}, **sections}),
+                    Settings({"logs": {"sources": sources}, "redaction": STORE_FILTERS, **sections}),
                     principal=principal,
                     state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
