@@ -10,7 +10,7 @@ Guarantee: if a policy fails or has no applicable rule, the request is refused.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal, Protocol
 
 from pydantic import JsonValue
@@ -23,6 +23,10 @@ POLICY_ERROR_RULE = "policy-error"
 EVERY_NAMESPACE = "*"
 """A read with this namespace is allowed only if it would be allowed in every namespace, including ones that
 do not exist.
+"""
+NO_NAMESPACE = "(no namespace)"
+"""Stands for data that names no exact namespace, and so can be anybody's. `policy.access` keeps it from the groups
+of `namespaces`. Any other policy is asked as for a cluster-wide object.
 """
 TRIAGE_SURFACE = "alerts"
 """The surface of the alert triage service. No token maps to it; only our own worker uses it."""
@@ -99,6 +103,8 @@ class LocalReadPolicy:
 
 def consult_policy(policy: Policy, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
     """Use this instead of `Policy.rule`: a principal reads and sends only what its audience may too."""
+    if ask.namespace == NO_NAMESPACE and not hasattr(policy, "list_own_namespaces"):
+        ask = replace(ask, namespace="")
     decision = policy.rule(principal, ask)
     if decision.allowed and principal.audience and ask.act in ("read", "send", "connect"):
         return policy.rule(principal.audience, ask)
@@ -134,12 +140,14 @@ def check(ruling: AuthzDecision, principal: Principal, ask: AuthzRequest) -> Non
         raise PolicyDenied(
             _format_denial_message(principal, ask),
             rule=ruling.rule,
-            hint=_choose_hint(ruling.rule, principal),
+            hint=_choose_hint(ruling.rule, principal, ask),
         )
 
 
-def _choose_hint(rule: str, principal: Principal) -> str | None:
+def _choose_hint(rule: str, principal: Principal, request: AuthzRequest) -> str | None:
     hint = _HINTS_BY_RULE.get(rule)
+    if rule == "access.namespaces" and request.act == "request" and not request.namespace:
+        return f"{hint}; for a node or a silence, ask somebody in policy.access.request"
     # The approvals service sees no token, only the groups that `LastSignIns.record_access_token` stored.
     if rule == "access.request" and principal.surface == "mcp" and not principal.groups:
         return f"{hint}; with OAuth, add groups and email, preferred_username or upn to the access token"

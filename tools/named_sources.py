@@ -17,7 +17,12 @@ from interlock.core.errors import PolicyDenied, UnknownName
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy, authorize
-from interlock.core.policy.groups import applies_namespace_rules, is_among_readers
+from interlock.core.policy.groups import (
+    applies_namespace_rules,
+    is_among_readers,
+    list_own_namespaces,
+    resolve_groups,
+)
 
 SourceT = TypeVar("SourceT")
 
@@ -46,6 +51,10 @@ class NamedSources(ABC, Generic[SourceT]):
         """Return the cluster that a source belongs to, or ''. Its readers need access to that cluster."""
         return ""
 
+    def get_readers_without_namespace(self, name: str) -> Collection[str]:
+        """Return the groups to which a source's settings grant its data without a namespace."""
+        return ()
+
     def seen_by(self, policy: Policy, principal: Principal) -> Self:
         """Return a view with the sources that the principal may read. A view serves one question."""
         view = copy(self)
@@ -71,6 +80,22 @@ class NamedSources(ABC, Generic[SourceT]):
     @property
     def has_namespace_rules(self) -> bool:
         return self._viewer is not None and applies_namespace_rules(*self._viewer)
+
+    def find_own_namespaces(self) -> list[str] | None:
+        """Return the namespaces to which `policy.access` limits the user and their audience, or None if it does not.
+
+        Raises Unreachable if the directory is down.
+        """
+        limits = self._map_limited_viewers().values()
+        return sorted(frozenset.intersection(*limits)) if limits else None
+
+    def can_read_without_namespace(self, name: str) -> bool:
+        """Return whether the user may read a source's data without an exact namespace. Raises Unreachable."""
+        if self._viewer is None:
+            return False
+        policy, _ = self._viewer
+        groups = set(self.get_readers_without_namespace(name))
+        return all(groups & resolve_groups(policy, viewer) for viewer in self._map_limited_viewers())
 
     def list_names_for_cluster(self, cluster: str) -> tuple[str, ...]:
         """List the readable sources that belong to the cluster or to none, or all if `cluster` is empty."""
@@ -101,6 +126,15 @@ class NamedSources(ABC, Generic[SourceT]):
         """Build the policy request for a read of a source."""
         label = self.prefix + name
         return AuthzRequest(tool, label, kind="Source", source=label, namespace=namespace)
+
+    def _map_limited_viewers(self) -> dict[Principal, frozenset[str]]:
+        if self._viewer is None:
+            return {}
+        policy, principal = self._viewer
+        viewers = filter(None, (principal, principal.audience))
+        return {
+            viewer: namespaces for viewer in viewers if (namespaces := list_own_namespaces(policy, viewer))
+        }
 
     def _can_read_source(self, name: str) -> bool:
         return self._is_reader(name) and self.can_read_namespace(name, "")

@@ -17,7 +17,7 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source
 from interlock.agent.source_contract.trial_reads import check_with_reads, try_read
-from interlock.core.authorization import EVERY_NAMESPACE
+from interlock.core.authorization import EVERY_NAMESPACE, NO_NAMESPACE
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed, Unreachable
@@ -178,7 +178,7 @@ class ClusterSource(Source):
         A refusal by the cluster is raised as an error, which the caller treats as "no".
         """
         cluster_reader = self.runtime.clusters.get_reader(cluster, reader)
-        namespaces = namespaces - {""} or {""}
+        namespaces = namespaces - {"", NO_NAMESPACE} or {""}
         if EVERY_NAMESPACE in namespaces or len(namespaces) > _MAX_NAMESPACES_CHECKED_SINGLY:
             # A list that had to be assembled from one request per namespace has no resource version.
             if cluster_reader.list_metadata("pods", limit=1).resource_version:

@@ -17,7 +17,7 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import check_named_sources
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source
-from interlock.core.authorization import EVERY_NAMESPACE
+from interlock.core.authorization import EVERY_NAMESPACE, NO_NAMESPACE
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord, SourceRead
@@ -31,14 +31,13 @@ from interlock.tools.sources.metrics.access import (
     ALERTS_QUERY,
     LABELS_DETAIL_PREFIX,
     format_metric_source_label,
-    matches_all_label_matchers,
 )
 from interlock.tools.sources.metrics.active_alerts import Alertmanagers
 from interlock.tools.sources.metrics.measurers import RecordedMetrics, can_measure_metrics
 from interlock.tools.sources.metrics.monitor_listing import collect_monitors
 from interlock.tools.sources.metrics.monitors import MonitorBackend, MonitorFile
 from interlock.tools.sources.metrics.settings import MetricsSettings
-from interlock.tools.sources.metrics.sources import MetricSources
+from interlock.tools.sources.metrics.sources import MetricSource, MetricSources
 
 _LEGACY_TOOLS_WITHOUT_STORE_LOCATORS = frozenset({"diagnose", "monitors_list"})
 """The tools whose stored evidence does not name the stores that its alerts came from."""
@@ -190,6 +189,11 @@ class MetricsSource(Source):
             for read in reads
             if read.detail.startswith(LABELS_DETAIL_PREFIX)
         ]
+        has_unscoped_silence = any(read.namespace == NO_NAMESPACE for read in reads)
+        if has_unscoped_silence and not (
+            name in alertmanagers.names and alertmanagers.can_read_without_namespace(name)
+        ):
+            return False
         if name not in stores.names:
             if has_unknown_reads:
                 return name in alertmanagers.names and not alertmanagers.has_restricted_alerts(name)
@@ -201,21 +205,7 @@ class MetricsSource(Source):
             and not alertmanagers.can_see_alerts(name, label_sets)
         ):
             return False
-        store = stores.select_source(name)
-        matchers = store.matchers
-        for read in reads if matchers else ():
-            if read.detail == ALERTS_QUERY and not has_unknown_reads:
-                continue
-            if read.namespace == EVERY_NAMESPACE:
-                return False
-            if read.detail.startswith(LABELS_DETAIL_PREFIX):
-                if not matches_all_label_matchers(
-                    matchers, json.loads(read.detail.removeprefix(LABELS_DETAIL_PREFIX))
-                ):
-                    return False
-            elif read.detail and not store.can_see_query_result(read.detail):
-                return False
-        return True
+        return _can_see_store_reads(stores.select_source(name), reads, has_unknown_reads=has_unknown_reads)
 
     def _check_health_of_all_stores(self) -> Iterator[Health]:
         if self.runtime.replay:
@@ -231,6 +221,22 @@ class MetricsSource(Source):
             (alertmanagers, alertmanagers.check_alertmanager_health),
         ):
             yield from check_named_sources(self.name, entries, partial(_report_status, read_status))
+
+
+def _can_see_store_reads(
+    store: MetricSource, reads: Sequence[SourceRead], *, has_unknown_reads: bool
+) -> bool:
+    for read in reads if store.matchers else ():
+        if read.detail == ALERTS_QUERY and not has_unknown_reads:
+            continue
+        if read.namespace == EVERY_NAMESPACE:
+            return False
+        if read.detail.startswith(LABELS_DETAIL_PREFIX):
+            if not store.can_see_labels(json.loads(read.detail.removeprefix(LABELS_DETAIL_PREFIX))):
+                return False
+        elif read.detail and not store.can_see_query_result(read.detail):
+            return False
+    return True
 
 
 def _report_status(read_status: Callable[[str], str], name: str) -> Health:

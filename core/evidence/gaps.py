@@ -223,10 +223,10 @@ def report_gap(source: str, reason: GapReason, text: str) -> str:
     return gap.limit
 
 
-def report_skipped_read(source: str, text: str) -> None:
+def report_skipped_read(source: str, text: str, reason: GapReason = "cut") -> None:
     """Record data that a reader left out without the tool's knowledge. The runner adds it to the limits."""
     if gap_log := _CURRENT_GAP_LOG.get():
-        gap_log.add_failure((source, text), Gap(source, "cut", text), text)
+        gap_log.add_failure((source, text), Gap(source, reason, text), text)
 
 
 def waive_gaps(gaps: Collection[Gap]) -> None:

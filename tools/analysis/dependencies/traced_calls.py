@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError
-from interlock.core.evidence.gaps import report_error_gap
+from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.text.wording import format_count
 from interlock.tools.analysis.dependencies.graph import DependencyGraph, Edge
 from interlock.tools.sources.traces.calls import ServiceCall, list_service_calls
@@ -37,6 +37,8 @@ def add_edges_from_traces(graph: DependencyGraph, subjects: Sequence[ObjectRef],
             )
             continue
         traces = spans.filter_traces(traces)
+        if spans.is_restricted:
+            graph.inventory.limits.append(report_gap("traces", "restricted", spans.describe_hidden_spans()))
         traced_services = {span.service for trace in traces for span in trace.spans.values()}
         for call in list_service_calls(traces):
             evidence = (

@@ -247,8 +247,6 @@ class LogPage:
     """The time of the oldest line that the scan read, matching or not."""
     is_scan_cut: bool = False
     """Whether the scan stopped at its limit, at `oldest_read`."""
-    has_all_whole_words: bool = False
-    """Whether the lines before a cut were searched for the text as whole words, and none was lost."""
 
 
 @runtime_checkable

@@ -146,9 +146,10 @@ class LogSources(NamedSources[LogSourceSettings]):
         if not (self._redaction and self._redaction.can_search_unredacted(LOG_SOURCE_PREFIX + name)):
             require_safe_request(request, self.configured[name])
         request = replace(request, query=replace(request.query, budget=self._budget or ScanBudget()))
+        queries = self._split_by_own_namespaces(name, request.query)
         with track_read("logs", name):
             return self._outages[name].read_unless_down(
-                partial(count_visible_lines, store, request, self.configured[name].names, may_see)
+                partial(count_visible_lines, store, request, queries, self.configured[name].names, may_see)
             )
 
     def _search_stores(self, query: LogQuery) -> LogPage:
@@ -268,7 +269,7 @@ class LogSources(NamedSources[LogSourceSettings]):
         with track_read("logs", name):
             page, namespaces = self._outages[name].read_unless_down(
                 lambda: search_and_collect_namespaces(
-                    partial(self._search_store, name, query), query, may_see
+                    partial(self._search_own_namespaces, name, query), query, may_see
                 )
             )
         report_source_reads(SourceRead(LOG_SOURCE_PREFIX + name, namespace) for namespace in namespaces)
@@ -286,6 +287,20 @@ class LogSources(NamedSources[LogSourceSettings]):
         from interlock.tools.sources.logs.store import add_notes_to_page
 
         return add_notes_to_page(page, self._explain_empty_result(name, query))
+
+    def _split_by_own_namespaces(self, name: str, query: LogQuery) -> list[LogQuery]:
+        """Ask a remote store only for a group's own namespaces, so that no other line counts toward a limit."""
+        if query.namespace or self.get_or_open_store(name).capabilities.is_local:
+            return [query]
+        return [replace(query, namespace=namespace) for namespace in self.find_own_namespaces() or [""]]
+
+    def _search_own_namespaces(self, name: str, query: LogQuery, may_see: MaySee | None) -> LogPage:
+        queries = self._split_by_own_namespaces(name, query)
+        pages = [self._search_store(name, scoped_query, may_see) for scoped_query in queries]
+        if len(pages) == 1:
+            return pages[0]
+        page = _merge_store_responses([_StoreResponse(name, page) for page in pages], query.limit)
+        return replace(page, searched_stores=(name,), notes=tuple(dict.fromkeys(page.notes)))
 
     def _search_store(self, name: str, query: LogQuery, may_see: MaySee | None) -> LogPage:
         from interlock.tools.sources.logs import redacted_search
@@ -386,7 +401,6 @@ def _merge_store_responses(responses: Sequence[_StoreResponse], limit: int) -> L
         searched_stores=tuple(name for page in pages for name in page.searched_stores),
         oldest_read=max(cut_times, default=None) or min(oldest_times, default=None),
         is_scan_cut=bool(cut_pages),
-        has_all_whole_words=bool(cut_pages) and all(page.has_all_whole_words for page in cut_pages),
     )
 
 

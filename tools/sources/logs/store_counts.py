@@ -74,20 +74,32 @@ def require_safe_request(request: CountRequest, settings: LogSourceSettings) -> 
 
 
 def count_visible_lines(
-    store: CountingStore, request: CountRequest, names: Mapping[str, str], may_see: MaySee | None
+    store: CountingStore,
+    request: CountRequest,
+    queries: Sequence[LogQuery],
+    names: Mapping[str, str],
+    may_see: MaySee | None,
 ) -> list[LineCount]:
-    """Return the groups that may be shown, with the requested labels. Several can have the same labels."""
+    """Return the groups that may be shown, with the requested labels. Several can have the same labels.
+
+    `queries` are the parts of the request's query that the store gets.
+    """
     namespace_fields = [*_list_label_fields("namespace", names), *list_label_name_variants("namespace")]
     fields_by_label = {label: _list_label_fields(label, names) for label in request.labels}
     fields = dict.fromkeys(name for group in (namespace_fields, *fields_by_label.values()) for name in group)
-    groups = list(islice(store.count_lines(replace(request, labels=[*fields]), may_see), MAX_GROUPS + 1))
+    all_groups = (
+        (query, group)
+        for query in queries
+        for group in store.count_lines(replace(request, query=query, labels=[*fields]), may_see)
+    )
+    groups = list(islice(all_groups, MAX_GROUPS + 1))
     if len(groups) > MAX_GROUPS:
         raise BadInput(f"the count has more than {MAX_GROUPS:,} groups", hint=FEWER_GROUPS_HINT)
     counts = []
     read_namespaces = {request.query.namespace}
     is_restricted = can_match_hidden_namespaces(request.query, may_see)
-    for group in groups:
-        if request.query.namespace not in ("", read_concept_value("namespace", group.labels, names)):
+    for query, group in groups:
+        if query.namespace not in ("", read_concept_value("namespace", group.labels, names)):
             continue
         namespace_values = filter(None, map(group.labels.get, namespace_fields))
         namespaces = {namespace for value in namespace_values for namespace in value.split(",")}

@@ -60,15 +60,10 @@ def identify_line(line: LogLine) -> Hashable:
 
 
 class HitMatcher:
-    """Matches the hits of one search.
-
-    `has_seen_literal` says whether a redacted hit still has the literal, which is then no secret.
-    """
+    """Matches the hits of one search."""
 
     def __init__(self, store: LogStore, query: LogQuery, redaction: ReadRedaction) -> None:
         self.dropped_count = 0
-        self.has_withheld_hit = False
-        self.has_seen_literal = False
         self._store = store
         self._query = query
         self._redactor = redaction.redactor
@@ -105,7 +100,6 @@ class HitMatcher:
 
     def _match_alone(self, hits: Sequence[LogLine]) -> None:
         indexes = [index for index, hit in enumerate(hits) if not needs_neighbours(hit)]
-        self.has_withheld_hit |= len(indexes) < len(hits)
         self.dropped_count += len(hits) - len(indexes)
         self._match_lines(hits, indexes, NARROW_GAP)
 
@@ -138,9 +132,8 @@ class HitMatcher:
         if not (indexes and query.line_filter):
             return
         self.dropped_count += len(indexes)
-        if query.word_text or not self.has_seen_literal:  # other criteria imply the literal
+        if query.word_text:  # other criteria imply the literal
             indexes = list(self._literal_filter.select_lines(lines, indexes, gap))
-            self.has_seen_literal |= bool(indexes)
         matches = [
             drop_irrelevant_fields(line, query)
             for line in query.line_filter.select_lines(lines, indexes, gap).values()

@@ -2,8 +2,8 @@
 
 Threat: the store matches unredacted lines, so its hits can confirm a guess of a secret.
 Mechanism: each hit is redacted and matched again. The others are counted only in the audit log.
-Guarantee: hidden hits alone change a result only by the notice of the limit, and only if each word of the literal
-is a whole word of `MIN_LITERAL_LENGTH` characters or more.
+Guarantee: no notice depends on the hits. Hidden ones count toward the limit on fetched lines, so the result always
+says that matches can be missing.
 
 Each store decides what a word is: letters, digits and underscores in Loki, CloudWatch Logs and VictoriaLogs;
 letters and digits in Log Analytics; a term of the index in the others. Loki and CloudWatch Logs also find a
@@ -104,25 +104,13 @@ class WordSearch:
             "logs.word_search", {"source": self.name, "dropped": matcher.dropped_count}
         )
         lines = [*count_up_equal_numbers(older_lines), *page.lines][-query.limit :]
-        is_full = len(lines) == query.limit
-        fetch_limit = min(query.max_scanned or MAX_FETCHED_LINES, MAX_FETCHED_LINES)
-        is_at_limit = hit_page.is_scan_cut or hit_page.scanned >= fetch_limit
-        has_lost_hits = matcher.has_withheld_hit or (is_at_limit and not is_full)
-        shortfall = ""
-        if has_lost_hits and (matcher.has_seen_literal or _has_long_whole_words(literal, hits)):
-            shortfall = ", but that search reached its limit on fetched lines, so matches can be missing"
-        elif not (hit_page.complete or is_at_limit):
-            shortfall = ", but the store did not answer in full"
         note = (
-            f"parts of words were searched back to {format_cut_time(cut_time)}; in older lines, "
-            f"{self.name} looked for `{literal}` as whole words, with a limit on its hits{shortfall}; {_ADVICE}"
+            f"parts of words were searched back to {format_cut_time(cut_time)}; in older lines, {self.name} looked "
+            f"for `{literal}` as whole words, with a limit on its hits, so matches can be missing; {_ADVICE}"
         )
+        has_more = len(lines) == query.limit
         return replace(
-            add_notes_to_page(page, [note]),
-            lines=tuple(lines),
-            total=len(lines),
-            has_more=is_full,
-            has_all_whole_words=not shortfall,
+            add_notes_to_page(page, [note]), lines=tuple(lines), total=len(lines), has_more=has_more
         )
 
     def _fetch_hits(self, query: LogQuery, cut_time: datetime) -> LogPage:
@@ -136,17 +124,6 @@ class WordSearch:
         )
         with discard_gaps():  # they count hidden hits
             return self.store.search(hit_query, self.may_see)
-
-
-def _has_long_whole_words(literal: str, hits: Sequence[LogLine]) -> bool:
-    """Return whether a notice can confirm only long, whole words.
-
-    After a known word, a short one is easy to guess. An index of n-grams or stems also matches parts of words.
-    """
-    if min(map(len, re.findall(r"\w+", literal))) < MIN_LITERAL_LENGTH:
-        return False
-    pattern = re.compile(rf"\b{re.escape(literal)}\b", re.IGNORECASE)
-    return any(pattern.search(hit.text) for hit in hits)
 
 
 def _remove_known_lines(lines: Sequence[LogLine], known_lines: Sequence[LogLine]) -> list[LogLine]:

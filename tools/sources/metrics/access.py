@@ -14,23 +14,19 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from copy import copy
 from typing import Self, TypeVar
 
+from interlock.core.clusters.namespace_labels import NAMESPACE_LABELS, read_namespace_label
 from interlock.core.errors import PolicyDenied
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.policy.groups import resolve_groups
-from interlock.core.text.linear_regex import compile_linear
+from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.tools.named_sources import NamedSources
 from interlock.tools.read_redaction import ReadRedaction
 from interlock.tools.sources.metrics.heartbeats import has_heartbeat_labels
-from interlock.tools.sources.metrics.promql.query import LabelMatcher, parse_label_matchers, parse_promql
+from interlock.tools.sources.metrics.promql.query import LabelMatcher, parse_label_matchers, parse_sent_query
 from interlock.tools.sources.metrics.settings import EVERYBODY, ReadableService
 
 TOOL = "metrics_query"
 READERS_RULE = "metrics-readers"
-NAMESPACE_LABELS = ("namespace", "exported_namespace", "k8s_namespace_name", "namespace_name")
-"""Labels that hold a namespace.
-
-In order, they are used by scraped series, series that export their own namespace, OpenTelemetry and Knative.
-"""
 MAX_NAMESPACES = 2000
 ALERTS_QUERY = "active alerts"
 """The locator of a list of alerts. It is no PromQL; each alert has a read with its labels."""
@@ -70,6 +66,9 @@ class MetricServices(NamedSources[ServiceT]):
     def get_cluster(self, name: str) -> str:
         return self.configured[name].cluster
 
+    def get_readers_without_namespace(self, name: str) -> Collection[str]:
+        return self.configured[name].readers_without_namespace
+
     def build_access_matchers(
         self, name: str, list_label_values: Callable[[str], Iterable[str]]
     ) -> tuple[LabelMatcher, ...]:
@@ -80,7 +79,10 @@ class MetricServices(NamedSources[ServiceT]):
             raise PolicyDenied(f"you may not read the metric store {name}", rule=READERS_RULE)
         matcher_texts = filter(None, (settings.matchers, *reader_matchers))
         matchers = [matcher for text in matcher_texts for matcher in parse_label_matchers(text)]
-        if self.has_namespace_rules:
+        if (own_namespaces := self.find_own_namespaces()) is not None:
+            # The store is not asked, so the matchers do not tell which other namespaces it has.
+            matchers += [_match_namespaces_or_none(label, own_namespaces) for label in NAMESPACE_LABELS]
+        elif self.has_namespace_rules:
             for label in NAMESPACE_LABELS:
                 matchers += self._build_namespace_matchers(name, label, list_label_values(label))
         return tuple(matchers)
@@ -115,7 +117,11 @@ class MetricServices(NamedSources[ServiceT]):
         ]
         if allowed_namespaces == namespaces:
             return []
-        return [LabelMatcher(label, "=~", "|".join(["", *map(re.escape, allowed_namespaces)]))]
+        return [_match_namespaces_or_none(label, allowed_namespaces)]
+
+
+def _match_namespaces_or_none(label: str, namespaces: Iterable[str]) -> LabelMatcher:
+    return LabelMatcher(label, "=~", "|".join(["", *map(re.escape, namespaces)]))
 
 
 def omits_namespaces(sent_query: str) -> bool:
@@ -125,7 +131,7 @@ def omits_namespaces(sent_query: str) -> bool:
         and matcher.operator == "=~"
         and not matcher.value.partition("|")[0]
         and not _is_implied_by_selector(matcher, [other for other in selector.matchers if other != matcher])
-        for selector in parse_promql(sent_query).selectors
+        for selector in parse_sent_query(sent_query).selectors
         for matcher in selector.matchers
     )
 
@@ -141,7 +147,7 @@ def is_query_within_matchers(
     namespaces, `list_values` gives the values that its metric has there in another namespace label.
     The selector's other conditions are left out, because they could test for a hidden series.
     """
-    for selector in parse_promql(query).selectors:
+    for selector in parse_sent_query(query).selectors:
         scope = select_namespace_matchers(selector.matchers)
         untested_labels = set(NAMESPACE_LABELS) - {matcher.name.strip('"') for matcher in selector.matchers}
         name_matchers = [LabelMatcher("__name__", "=", selector.metric)] if selector.metric else []
@@ -183,11 +189,6 @@ def matches_all_label_matchers(matchers: Sequence[LabelMatcher], labels: Mapping
     return all(_matches_label_value(matcher, labels.get(matcher.name, "")) for matcher in matchers)
 
 
-def read_namespace_label(labels: Mapping[str, str]) -> str:
-    """Return the namespace from the labels of an alert or a series, or '' if there is none."""
-    return next((labels[name] for name in reversed(NAMESPACE_LABELS) if labels.get(name)), "")
-
-
 def is_alert_in_scope(labels: Mapping[str, str], namespaces: Collection[str]) -> bool:
     """Return whether an alert can be a problem of these namespaces, or of any if none is given.
 
@@ -214,5 +215,5 @@ def _list_exact_values(matcher: LabelMatcher) -> list[str]:
 def _matches_label_value(matcher: LabelMatcher, value: str) -> bool:
     if matcher.operator in ("=", "!="):
         return (value == matcher.value) is (matcher.operator == "=")
-    is_match = compile_linear(f"(?s:{matcher.value})").fullmatch(value) is not None
+    is_match = compile_user_pattern(f"(?s:{matcher.value})").fullmatch(value) is not None
     return is_match is (matcher.operator == "=~")

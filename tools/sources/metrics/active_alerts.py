@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from pydantic import JsonValue
 
+from interlock.core.authorization import NO_NAMESPACE
+from interlock.core.clusters.namespace_labels import list_silence_namespaces, read_namespace_label
+from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.sources.metrics.access import (
     MetricServices,
+    format_metric_source_label,
     matches_all_label_matchers,
-    read_namespace_label,
     report_label_reads,
 )
 from interlock.tools.sources.metrics.alertmanager import Alertmanager
-from interlock.tools.sources.metrics.promql.query import LabelMatcher
+from interlock.tools.sources.metrics.known_owners import has_known_owner, report_hidden_data
 from interlock.tools.sources.metrics.redacted_records import redact_records, sort_records
 from interlock.tools.sources.metrics.settings import MetricsSettings, ReadableService
 
@@ -69,22 +72,30 @@ class Alertmanagers(MetricServices[ReadableService]):
         """Return whether the principal may see an Alertmanager's alerts with these labels."""
         if name not in self.names:
             return False
-        matchers = self._build_alert_matchers(name, label_sets)
-        return all(matches_all_label_matchers(matchers, labels) for labels in label_sets)
+        return all(map(self._build_alert_filter(name, label_sets), label_sets))
 
-    def _build_alert_matchers(
+    def _build_alert_filter(
         self, name: str, label_sets: Sequence[Mapping[str, str]]
-    ) -> tuple[LabelMatcher, ...]:
-        return self.build_access_matchers(
+    ) -> Callable[[Mapping[str, str]], bool]:
+        matchers = self.build_access_matchers(
             name, lambda label: {labels.get(label, "") for labels in label_sets}
+        )
+        can_see_any_owner = self.can_read_without_namespace(name)
+        return lambda labels: (
+            (can_see_any_owner or has_known_owner(labels)) and matches_all_label_matchers(matchers, labels)
         )
 
     def _fetch_unredacted_alerts(self, name: str) -> list[JsonView]:
-        alerts = self._get_or_create_client(name).fetch_alerts()
-        matchers = self._build_alert_matchers(name, [alert.get_string_map("labels") for alert in alerts])
-        visible_alerts = [
-            alert for alert in alerts if matches_all_label_matchers(matchers, alert.get_string_map("labels"))
-        ]
+        client = self._get_or_create_client(name)
+        alerts = client.fetch_alerts()
+        can_see_labels = self._build_alert_filter(name, [alert.get_string_map("labels") for alert in alerts])
+        visible_alerts = [alert for alert in alerts if can_see_labels(alert.get_string_map("labels"))]
+        if not self.can_read_without_namespace(name):
+            report_hidden_data("monitors", "alerts and silences")
+            silence_ids = {
+                silence.get_text("id") for silence in filter(_has_namespace, client.fetch_silences())
+            }
+            visible_alerts = [_keep_silences(alert, silence_ids) for alert in visible_alerts]
         return sort_records(visible_alerts, self._redaction)
 
     def _iter_alerts_with_silences(self, name: str, namespace: str) -> Iterable[ActiveAlert]:
@@ -100,6 +111,8 @@ class Alertmanagers(MetricServices[ReadableService]):
             labels = alert.get_string_map("labels")
             if namespace in ("", read_namespace_label(labels)):
                 report_label_reads(name, [labels])
+                if not all(map(_has_namespace, alert.get_children("silences"))):
+                    report_source_reads([SourceRead(format_metric_source_label(name), NO_NAMESPACE)])
                 yield ActiveAlert(name, alert, tuple(alert.get_children("silences")))
 
     def close(self) -> None:
@@ -111,3 +124,16 @@ class Alertmanagers(MetricServices[ReadableService]):
         if name not in self._clients:
             self._clients.setdefault(name, Alertmanager(name, self.configured[name], self._environment))
         return self._clients[name]
+
+
+def _has_namespace(silence: JsonView) -> bool:
+    return bool(list_silence_namespaces(silence.get_children("matchers")))
+
+
+def _keep_silences(alert: JsonView, silence_ids: set[str]) -> JsonView:
+    """Return the alert as it would be if there were no other silences."""
+    status = alert.get_child("status")
+    kept_ids: list[JsonValue] = [*filter(silence_ids.__contains__, status.get_string_list("silencedBy"))]
+    is_suppressed = kept_ids or status.get_string_list("inhibitedBy") or status.get_string_list("mutedBy")
+    state = "suppressed" if is_suppressed else "active"
+    return JsonView({**alert.raw, "status": {**status.raw, "silencedBy": kept_ids, "state": state}})

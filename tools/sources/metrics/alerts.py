@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import reformat_time_as_utc
+from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
@@ -14,7 +15,6 @@ from interlock.tools.sources.kubernetes.tables import Row, TableTool, build_tabl
 from interlock.tools.sources.metrics.access import (
     ALERTS_QUERY,
     format_metric_source_label,
-    read_namespace_label,
 )
 from interlock.tools.sources.metrics.active_alerts import ActiveAlert, Alertmanagers
 from interlock.tools.sources.metrics.query import SourceArgs, resolve_metric_source

@@ -121,8 +121,11 @@ class PrometheusApi:
     def fetch_label_names(self, selector: str, start: datetime, end: datetime) -> list[str]:
         """Fetch the label names of the series that match the selector in a time range."""
         form = {"match[]": selector, "start": f"{start.timestamp():.3f}", "end": f"{end.timestamp():.3f}"}
-        names, _ = self._send_api_request("GET", "/api/v1/labels", form)
-        return sorted(JsonView({"names": names}).get_string_list("names"))
+        return self._request_label_names(form)
+
+    def fetch_historical_label_names(self, selector: str) -> list[str]:
+        """Fetch the label names of all series that ever matched the selector."""
+        return self._request_label_names({"match[]": selector, "start": "1"})
 
     def fetch_historical_label_values(self, label: str, selector: str = "") -> tuple[str, ...]:
         """Fetch every value that a label ever had.
@@ -154,6 +157,10 @@ class PrometheusApi:
     def close(self) -> None:
         """Close the HTTP connections."""
         self._reader.close()
+
+    def _request_label_names(self, form: Mapping[str, str]) -> list[str]:
+        names, _ = self._send_api_request("GET", "/api/v1/labels", form)
+        return sorted(JsonView({"names": names}).get_string_list("names"))
 
     def _request_label_values(self, label: str, form: Mapping[str, str]) -> tuple[str, ...]:
         label_values = self._send_api_request("GET", f"/api/v1/label/{label}/values", form)[0]

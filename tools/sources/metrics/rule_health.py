@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 
+from interlock.core.clusters.namespace_labels import NAMESPACE_LABELS
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import contains_whole_name
 from interlock.tools.sources.metrics.access import (
-    NAMESPACE_LABELS,
     is_alert_in_scope,
     matches_all_label_matchers,
 )

@@ -12,6 +12,7 @@ from pydantic import Field, field_validator, model_validator
 from interlock.core.errors import BadInput
 from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
+from interlock.tools.sources.shared.settings import ReadersWithoutNamespace
 
 _NAME_PATTERN = re.compile(r"[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?")
 EVERYBODY = "*"
@@ -44,6 +45,7 @@ class ReadableService(ServiceAccess):
         "fits a person applies, and a person without one is refused. If it is empty, everybody may read this "
         "source.",
     )
+    readers_without_namespace: ReadersWithoutNamespace = ()
     tenant: str = Field(
         "",
         description="The tenant that is sent in the `X-Scope-OrgID` header, which Mimir and Cortex require.",

@@ -10,6 +10,7 @@ from datetime import UTC, datetime, timedelta
 
 from pydantic import JsonValue
 
+from interlock.core.clusters.namespace_labels import NAMESPACE_LABELS, read_namespace_label
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed, PolicyDenied
 from interlock.core.evidence.gaps import dismiss_failed_read, report_error_gap
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
@@ -23,12 +24,24 @@ from interlock.tools.sources.metrics.access import (
     is_alert_in_scope,
     is_query_within_matchers,
     matches_all_label_matchers,
-    read_namespace_label,
     report_label_reads,
+)
+from interlock.tools.sources.metrics.known_owners import (
+    OWNER_MATCHERS,
+    has_known_owner,
+    list_implied_owner_matchers,
+    report_hidden_data,
+    selects_known_owners,
 )
 from interlock.tools.sources.metrics.monitors import Monitor, list_label_tags
 from interlock.tools.sources.metrics.prometheus import PrometheusApi
-from interlock.tools.sources.metrics.promql.query import LabelMatcher, PromQuery, parse_promql
+from interlock.tools.sources.metrics.promql.query import (
+    LabelMatcher,
+    PromQuery,
+    Selector,
+    parse_promql,
+    parse_sent_query,
+)
 from interlock.tools.sources.metrics.promql.tested_labels import find_function_labels
 from interlock.tools.sources.metrics.query_guard import QueryGuard
 from interlock.tools.sources.metrics.redacted_records import (
@@ -52,6 +65,7 @@ class MetricSource:
     """One metric store, with the label matchers that restrict a principal to the series they may see.
 
     No PromQL query is sent without those matchers. With a `redaction`, queries are guarded and records redacted.
+    With `needs_known_owner`, only the series of namespaces and nodes are read.
     """
 
     def __init__(
@@ -60,10 +74,14 @@ class MetricSource:
         settings: MetricSourceSettings,
         matchers: tuple[LabelMatcher, ...],
         redaction: ReadRedaction | None,
+        *,
+        needs_known_owner: bool = False,
     ) -> None:
         self.name = api.name
         self.system = format_metric_source_label(api.name)
         self.matchers = matchers
+        self._needs_known_owner = needs_known_owner
+        self._namespace_label_by_metric: dict[str, str] = {}
         self._api = api
         self._max_series = settings.most_series
         self._redaction = redaction
@@ -76,9 +94,20 @@ class MetricSource:
 
         Raises BadInput with the position of a syntax error.
         """
-        return (parse_promql(query) if isinstance(query, str) else query).render_with_matchers(self.matchers)
+        parsed_query = parse_promql(query) if isinstance(query, str) else query
+        return parsed_query.render_with_matchers(self.matchers, self._list_owner_matchers)
+
+    def can_see_labels(self, labels: Mapping[str, str]) -> bool:
+        """Return whether the principal may see an alert or a scrape target with these labels."""
+        if self._needs_known_owner and not has_known_owner(labels):
+            return False
+        return matches_all_label_matchers(self.matchers, labels)
 
     def can_see_query_result(self, sent_query: str) -> bool:
+        if self._needs_known_owner and not all(
+            map(selects_known_owners, parse_sent_query(sent_query).selectors)
+        ):
+            return False
         return is_query_within_matchers(self.matchers, sent_query, self._api.fetch_historical_label_values)
 
     def query_instant(self, query: str, at: datetime) -> Answer:
@@ -130,10 +159,17 @@ class MetricSource:
 
     def fetch_metric_names(self) -> tuple[str, ...]:
         """Fetch the name of each metric that has a series that satisfies the matchers."""
-        selector = (
-            str(parse_promql('{__name__!=""}').render_with_matchers(self.matchers)) if self.matchers else ""
-        )
-        return self._redact_label_values("__name__", self._api.fetch_label_values("__name__", selector))
+        every_series = parse_promql('{__name__!=""}')
+        selectors = [every_series.render_with_matchers(self.matchers) if self.matchers else ""]
+        if self._needs_known_owner:
+            report_hidden_data("metrics", "series")
+            selectors = [
+                every_series.render_with_matchers((owner, *self.matchers)) for owner in OWNER_MATCHERS
+            ]
+        names = {
+            name for selector in selectors for name in self._api.fetch_label_values("__name__", selector)
+        }
+        return self._redact_label_values("__name__", sorted(names))
 
     def fetch_label_names(
         self, metric: str, start: datetime, end: datetime, scope: Sequence[LabelMatcher] = ()
@@ -156,7 +192,7 @@ class MetricSource:
         """Fetch the values of a label in a time range, from the selected series that satisfy the matchers."""
         scoped_selector = self.add_access_matchers(selector)
         if self._guard:
-            self._guard.require_safe_selector(parse_promql(selector), start, end)
+            self._guard.require_safe_selector(self._add_owner_matchers(parse_promql(selector)), start, end)
         report_source_reads([SourceRead(self.system, detail=scoped_selector)])
         values = self._api.fetch_label_values_between(label, scoped_selector, start, end)
         return self._redact_label_values(label, values)
@@ -169,7 +205,7 @@ class MetricSource:
         scoped_query = self.add_access_matchers(parsed_query)
         chosen_labels: set[str] = set()
         if self._guard:
-            self._guard.require_safe_query(parsed_query, start, end, step)
+            self._guard.require_safe_query(self._add_owner_matchers(parsed_query), start, end, step)
             chosen_labels = {label.strip('"') for label in find_function_labels(parsed_query)}
         answer = send_query(scoped_query)
         if answer.series:
@@ -177,10 +213,39 @@ class MetricSource:
         series = redact_series(answer.series, chosen_labels, self._redaction)
         return self._truncate_to_max_series(replace(answer, series=series))
 
+    def _add_owner_matchers(self, query: PromQuery) -> PromQuery:
+        """Return the query for the guard, which leaves out some matchers and must still read no hidden series."""
+        if not self._needs_known_owner:
+            return query
+        selectors = []
+        for selector in query.selectors:
+            owner_matchers = self._list_owner_matchers(selector) or list_implied_owner_matchers(selector)
+            selectors.append(replace(selector, matchers=(*selector.matchers, *owner_matchers)))
+        return replace(query, selectors=tuple(selectors))
+
+    def _list_owner_matchers(self, selector: Selector) -> list[LabelMatcher]:
+        """Demand a namespace label. A selector cannot demand "any of them", so it gets the one that its metric has."""
+        if not self._needs_known_owner or selects_known_owners(selector):
+            return []
+        report_hidden_data("metrics", "series")
+        if selector.metric not in self._namespace_label_by_metric:
+            self._namespace_label_by_metric[selector.metric] = self._find_namespace_label(selector.metric)
+        return [LabelMatcher(self._namespace_label_by_metric[selector.metric], "!=", "")]
+
+    def _find_namespace_label(self, metric: str) -> str:
+        name_matcher = LabelMatcher("__name__", "=" if metric else "!=", metric)
+        conditions = ",".join(map(str, (name_matcher, *self.matchers)))
+        try:
+            names = self._api.fetch_historical_label_names(f"{{{conditions}}}")
+        except InterlockError as error:
+            dismiss_failed_read(error)
+            names = []
+        return next((label for label in NAMESPACE_LABELS if label in names), NAMESPACE_LABELS[0])
+
     def _select_visible_rows(self, rows: Sequence[JsonView]) -> list[JsonView]:
-        visible_rows = [
-            row for row in rows if matches_all_label_matchers(self.matchers, row.get_string_map("labels"))
-        ]
+        if self._needs_known_owner:
+            report_hidden_data("metrics", "alerts or targets")
+        visible_rows = [row for row in rows if self.can_see_labels(row.get_string_map("labels"))]
         return sort_records(visible_rows, self._redaction)
 
     def _redact_label_values(self, label: str, values: Sequence[str]) -> tuple[str, ...]:
@@ -232,7 +297,8 @@ class MetricSources(MetricServices[MetricSourceSettings]):
         settings = self.configured[name]
         api = self._get_or_create_client(name, settings)
         matchers = self.build_access_matchers(name, api.fetch_historical_label_values)
-        return MetricSource(api, settings, matchers, self._redaction)
+        needs_known_owner = not self.can_read_without_namespace(name)
+        return MetricSource(api, settings, matchers, self._redaction, needs_known_owner=needs_known_owner)
 
     def filter_by_cluster(self, cluster: str, namespaces: Collection[str] = ()) -> MetricSources:
         """Return a view with the stores that measure the cluster or name no cluster.

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import ClassVar, TypeVar
 
-from interlock.core.authorization import EVERY_NAMESPACE
+from interlock.core.authorization import EVERY_NAMESPACE, NO_NAMESPACE
 from interlock.core.errors import NotServed
 from interlock.core.evidence.provenance import CallRecord, SourceRead, report_source_reads
 from interlock.core.policy import AuthzRequest
@@ -67,6 +67,8 @@ class EntrySet(NamedSources[EntryT]):
 
     def can_read_namespace(self, name: str, namespace: str) -> bool:
         """Also obey the namespace rules of the entry's cluster, or of all clusters if it names none."""
+        if namespace == NO_NAMESPACE:
+            return self.can_read_without_namespace(name)
         if not (namespace and self.has_namespace_rules):
             return super().can_read_namespace(name, "")
         own_cluster = self.get_cluster(name)

@@ -23,6 +23,15 @@ def _restore_off(mode: object) -> object:
     return "off" if mode is False else mode
 
 
+ReadersWithoutNamespace = Annotated[
+    tuple[str, ...],
+    Field(
+        description="The groups of `policy.access.namespaces` that also see what this source holds without an "
+        "exact namespace, which can be any team's."
+    ),
+]
+
+
 class EntrySettings(StrictModel):
     """Says which cluster a source belongs to and who may read it."""
 

@@ -25,6 +25,7 @@ def build_trace_source(
         name=name,
         cluster=settings.cluster,
         readers=settings.readers,
+        readers_without_namespace=settings.readers_without_namespace,
         workloads=settings.workloads,
         store=open_store(name, settings, environment),
     )

@@ -132,7 +132,7 @@ def _digest_source(
     if isinstance(source.store, RecordedTraces):
         digest.not_read += source.store.gaps
     if spans.is_restricted:
-        digest.not_read.append("any spans of namespaces that you may not read")
+        digest.not_read.append(spans.describe_hidden_spans())
     digest.workloads = sorted(
         {span.workload or span.service for trace in traces for span in trace.spans.values()}
     )
@@ -143,12 +143,12 @@ def _digest_source(
 
 
 def _digest_one_trace(source: TraceSource, spans: SpanFilter, trace_id: str, digest: Digest) -> list[Trace]:
-    if (trace := source.store.fetch_trace(trace_id)) is None:
+    visible_traces = spans.filter_traces(filter(None, [source.store.fetch_trace(trace_id)]))
+    if not visible_traces:
+        visibility_note = " with a span that you may read" if spans.is_restricted else ""
         digest.facts.append(
-            f"the store has no trace {trace_id}; it may not have been sampled, or has expired"
+            f"the store has no trace {trace_id}{visibility_note}; it may not have been sampled, or has expired"
         )
-        return []
-    visible_traces = spans.filter_traces([trace])
     for visible_trace in visible_traces:
         digest.add_observations(describe_trace(visible_trace))
     return visible_traces
@@ -162,15 +162,22 @@ def _digest_sample(
     requested_names = list(filter(None, map(str.strip, args.service.split(","))))
     services = source.match_services(requested_names, traced_services)
     sample = sample_traces(source.store, services or traced_services, window_start, end)
+    if services and spans.is_restricted:  # A hidden service must look like one that does not exist.
+        visible_traces = spans.filter_traces(sample.traces)
+        if not any(trace.has_service(service) for trace in visible_traces for service in services):
+            services = []
+            sample = sample_traces(source.store, traced_services, window_start, end)
     sample.traces = sorted(spans.filter_traces(sample.traces), key=lambda trace: trace.start)
     sample.error_examples = spans.filter_traces(sample.error_examples)
     service_list = format_name_list(spans.filter_service_names(services))
     if services and not service_list:
         service_list = format_name_list(requested_names)
+    sample.is_complete &= not spans.is_restricted
     if requested_names and not services:
         visible_services = spans.filter_service_names(traced_services)
+        visibility_note = " with a span that you may read" if spans.is_restricted else ""
         digest.facts.append(
-            f"no traced service is named {format_name_list(requested_names)}, so all were sampled: "
+            f"no traced service{visibility_note} is named {format_name_list(requested_names)}, so all were sampled: "
             f"{format_name_list(visible_services, _MAX_NAMED_SERVICES) or 'there is none'}"
         )
     recent_count = sum(trace.start >= window_start for trace in sample.traces)
@@ -180,7 +187,7 @@ def _digest_sample(
         f"{len(sample.traces) - recent_count} in the hour before"
     )
     digest.add_observations(describe_sample(sample, find_slowdowns(sample.traces), window_start))
-    if sample.unseen_services:
+    if sample.unseen_services or (spans.is_restricted and not services):
         unseen_list = format_name_list(
             spans.filter_service_names(sample.unseen_services), _MAX_NAMED_SERVICES
         )

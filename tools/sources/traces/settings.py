@@ -8,7 +8,13 @@ from pydantic import Field, model_validator
 
 from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
-from interlock.tools.sources.shared.settings import EntryName, EntrySettings, OptionalGuid, QualifiedName
+from interlock.tools.sources.shared.settings import (
+    EntryName,
+    EntrySettings,
+    OptionalGuid,
+    QualifiedName,
+    ReadersWithoutNamespace,
+)
 
 
 class TraceStoreSettings(EntrySettings, ServiceAccess):
@@ -40,6 +46,7 @@ class TraceStoreSettings(EntrySettings, ServiceAccess):
         description="Maps a `service.name` in the traces to its `NAMESPACE/WORKLOAD`. List only the services "
         "whose workload has another name.",
     )
+    readers_without_namespace: ReadersWithoutNamespace = ()
     attributes: tuple[str, ...] = Field(
         (), description="More span attributes whose text may be shown, such as `tenant.tier`."
     )

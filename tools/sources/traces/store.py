@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Protocol
@@ -40,6 +40,7 @@ class TraceSource(Entry):
 
     store: TraceStore
     workloads: Mapping[str, str] = field(default_factory=dict)
+    readers_without_namespace: tuple[str, ...] = ()
 
     def match_services(self, names: Sequence[str], traced_services: Sequence[str]) -> list[str]:
         """Return the traced services that the names mean. A name may be `NAMESPACE/WORKLOAD`.
@@ -84,6 +85,9 @@ class TraceSources(EntrySet[TraceSource]):
     tool = "trace_digest"
     readers_rule = "traces-readers"
     unfiltered_data = "spans without k8s.namespace.name"
+
+    def get_readers_without_namespace(self, name: str) -> Collection[str]:
+        return self.configured[name].readers_without_namespace
 
     def close(self) -> None:
         """Close the connections of all stores."""

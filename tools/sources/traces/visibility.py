@@ -1,6 +1,7 @@
 """Removes the spans of namespaces that the user may not read, and reports the namespaces of the others.
 
-A span's namespace comes from `k8s.namespace.name` or the setting `workloads`. A span without one is shown.
+A span's namespace comes from `k8s.namespace.name` or the setting `workloads`. A span without one is hidden from the
+groups of `policy.access.namespaces`, unless `readers_without_namespace` names them.
 """
 
 from __future__ import annotations
@@ -8,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from interlock.core.authorization import EVERY_NAMESPACE
+from interlock.core.authorization import EVERY_NAMESPACE, NO_NAMESPACE
 from interlock.tools.sources.traces.span import Span
 from interlock.tools.sources.traces.spans import Trace, group_into_traces
 from interlock.tools.sources.traces.store import TraceSources, TraceStore
@@ -23,6 +24,11 @@ class SpanFilter:
         self._visible_services: set[str] = set()
         self.is_restricted = not self._can_read_namespace(EVERY_NAMESPACE)
         stores.report_namespaces(store_name, ())
+
+    def describe_hidden_spans(self) -> str:
+        """Name the spans that a restricted reader does not get, whether or not there are any."""
+        text = "any spans of namespaces that you may not read"
+        return text if self._can_read_namespace(NO_NAMESPACE) else f"{text}, or without a namespace"
 
     def filter_traces(self, traces: Iterable[Trace]) -> list[Trace]:
         """Return the traces with only their visible spans."""
@@ -58,4 +64,4 @@ def _undo_clock_shift(span: Span) -> Span:
 
 
 def _get_namespace(span: Span) -> str:
-    return span.workload.partition("/")[0]
+    return span.workload.partition("/")[0] or NO_NAMESPACE

@@ -17,7 +17,7 @@ from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
 from tests.fakes.elastic_server import Elastic
 from tests.fakes.http_service import Reply, Request
 from tests.fakes.loki_server import Loki
-from tests.tools.sources.logs.conftest import ANA, Open, minutes_ago, nanoseconds
+from tests.tools.sources.logs.conftest import ANA, STORE_FILTERS, Open, minutes_ago, nanoseconds
 
 Serve = Callable[[Any], str]
 SRE = Principal("local:ben", groups=("sre",))
@@ -155,10 +155,8 @@ def test_a_groups_namespace_takes_no_line_from_full_readers(url: str, product: O
         assert (text in search(runtime, ENGINEER).text) == is_shared
 
 
-# A word search admits its limit on fetched lines, so it can show that a visible word is frequent elsewhere.
-@pytest.mark.parametrize(
-    ("redaction", "own_text"), [({}, "paid"), ({}, "floodword"), (INITIAL_REDACTION_SETTINGS, "paid")]
-)
+@pytest.mark.parametrize("own_text", ["paid", "floodword"])
+@pytest.mark.parametrize("redaction", [{}, STORE_FILTERS, INITIAL_REDACTION_SETTINGS])
 def test_the_scan_limit_confirms_no_hidden_word(
     serve: Serve, product: Open, redaction: dict[str, Any], own_text: str
 ) -> None:
@@ -180,3 +178,20 @@ def test_the_scan_limit_confirms_no_hidden_word(
 def test_an_unknown_origin_is_claimed_only_of_readable_lines(url: str, product: Open) -> None:
     runtime = product({"all": {"kind": "loki", "url": url}}, policy={"access": ACCESS})
     assert "no line that you may read" in search(runtime, ENGINEER, service="sealer").limits[0]
+
+
+def test_a_group_of_two_namespaces_gets_the_lines_of_both_in_order(url: str, product: Open) -> None:
+    access = ACCESS | {"namespaces": {"dev": ["shop", "hr"]}}
+    runtime = product({"all": {"kind": "loki", "url": url}}, policy={"access": access})
+    own_lines = search(runtime, Principal("oidc:bo", groups=("dev",))).data["text"].splitlines()
+    all_lines = search(runtime, SRE).data["text"].splitlines()
+    assert own_lines == [line for line in all_lines if "node" not in line]
+    assert len(own_lines) == 2
+
+
+def test_without_settings_a_text_is_found_and_a_store_filter_names_its_grant(url: str, product: Open) -> None:
+    runtime = product({"all": {"kind": "loki", "url": url}}, redaction={})
+    assert search(runtime, ANA, text="from shop").text.endswith("from shop")
+    with pytest.raises(PolicyDenied) as refusal:
+        search(runtime, ANA, query='{namespace="shop"} | json | user="a"')
+    assert 'redaction.unredacted_search, as {"logs:all": [GROUP]}' in refusal.value.hint

@@ -24,7 +24,7 @@ from tests.tools.sources.logs.seeded_stores import Written
 WORD_SEARCH = NO_RIGHT | {"word_search": "people"}
 SCAN_LINES = 25
 FILLER = ["INFO tick and tock"] * (SCAN_LINES + 5)
-LIMIT_NOTICE = "reached its limit"
+LIMIT_NOTICE = "matches can be missing"
 WORLDS = (
     ("Xk3v" + "Pq9LmZ27", "4111 1111 1111 1111", "Zebra7" + "Quartz91xW", "Mq4T" + "z8KpW2vN"),
     ("Rb8w" + "Tn4JcD65", "4012 8888 8880 1111", "Otter3" + "Garnet52yV", "Hs6Y" + "c3LdR9xJ"),
@@ -102,12 +102,19 @@ def observe_search(search, **arguments):
 
 
 @pytest.mark.system
-def test_two_worlds_differ_only_in_the_notice_for_a_whole_word(store_rows, serve, product):
+def test_two_worlds_give_the_same_result_for_any_guess(store_rows, serve, product):
     searches = [connect_search(product, store_rows(serve, build_secret_rows(*world))) for world in WORLDS]
     password, card, yaml_secret, key_part = WORLDS[0]
     generator = random.Random(1)
     texts = [card[:9], f"declined card {card[:4]}", f"--- {card[:4]} ---", password[::-1], key_part[::-1]]
-    texts += [f"{password[:8]}*", f"value: {yaml_secret[:3]}", "rejected", "DB_PASSWORD"]
+    texts += [
+        f"{password[:8]}*",
+        f"value: {yaml_secret[:3]}",
+        "rejected",
+        "DB_PASSWORD",
+        password,
+        yaml_secret,
+    ]
     for secret in (password, yaml_secret, key_part):
         texts += [secret[: generator.randrange(8, len(secret))], secret[generator.randint(1, 4) :]]
     guesses = [{"text": text} for text in texts]
@@ -116,10 +123,6 @@ def test_two_worlds_differ_only_in_the_notice_for_a_whole_word(store_rows, serve
     for guess in guesses:
         right_result, wrong_result = (observe_search(search, **guess) for search in searches)
         assert right_result == wrong_result, guess
-    for secret in (password, yaml_secret):
-        right_result, wrong_result = (observe_search(search, text=secret) for search in searches)
-        assert LIMIT_NOTICE in right_result
-        assert re.sub(rf", but that search {LIMIT_NOTICE}.*?missing", "", right_result) == wrong_result
 
 
 def test_an_old_line_is_found_by_its_whole_words(store_rows, serve, product):
@@ -144,7 +147,6 @@ def test_an_old_line_is_found_by_its_whole_words(store_rows, serve, product):
         assert evidence.data["text"].startswith(rows[row_index]), arguments
         assert evidence.data["total"] == 1, arguments
     assert f"parts of words were searched back to {choose_start():%Y-%m-%dT%H:%M:%S}." in evidence.text
-    assert LIMIT_NOTICE not in evidence.text
 
 
 def test_a_phrase_is_found_inside_dotted_names_by_whole_words_only(store_rows, serve, product):
@@ -202,7 +204,6 @@ def test_a_hit_shows_nothing_that_its_neighbours_hide(serve, product, kind, copy
         source = serve_lines(kind, serve, stamp_rows([*[*rows, *FILLER[:5]] * copy_count, *FILLER]))
         evidence = connect_search(product, source)(text=secret)
         assert not evidence.data["total"], rows[:3]
-        assert LIMIT_NOTICE not in evidence.text
 
 
 @pytest.mark.parametrize("named_at", [0, 20, 41], ids=["oldest_read", "middle_read", "scan"])
@@ -233,7 +234,6 @@ def test_hits_beyond_the_budget_of_reads_are_kept(serve, product):
     search = connect_search(product, {"kind": "loki", "url": serve(loki), "scan_lines": 400})
     evidence = search(text="ord_55501234", limit=1000)
     assert evidence.data["total"] == 300
-    assert LIMIT_NOTICE not in evidence.text
     assert len(loki.asked) < 100
 
 

@@ -34,7 +34,8 @@ def build_reply(path, alerts):
         }
         for name in NAMES[:2]
     ]
-    documents = {"/api/v2/alerts": alerts, "/api/v2/silences": [{"id": "s1"}]}
+    silence = {"id": "s1", "matchers": [{"name": "namespace", "value": "shop"}]}
+    documents = {"/api/v2/alerts": alerts, "/api/v2/silences": [silence]}
     data = {"alerts": alerts, "groups": [{"rules": rules}]}
     return Reply.of(documents.get(path, {"status": "success", "data": data}))
 

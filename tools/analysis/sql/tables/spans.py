@@ -105,7 +105,7 @@ def _read_stores(
             continue
         spans |= {(span.trace_id, span.id): span for trace in traces for span in trace.spans.values()}
         if span_filter.is_restricted:
-            report_gap(stores.section, "restricted", "any spans of namespaces that you may not read")
+            report_gap(stores.section, "restricted", span_filter.describe_hidden_spans())
         if isinstance(source.store, RecordedTraces):
             for gap_text in source.store.gaps:
                 report_gap(stores.section, "cut", gap_text)

@@ -8,12 +8,13 @@ is sent without the matchers. Types and functions are left for the server to val
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.tools.sources.metrics.promql.reach import ALL_TIME, PINNED_TO_QUERY, TimeReach, parse_seconds
 from interlock.tools.sources.metrics.promql.tokens import (
+    MAX_QUERY_LENGTH,
     Token,
     build_syntax_error,
     format_label_name,
@@ -114,8 +115,12 @@ class PromQuery:
     def __str__(self) -> str:
         return self.render_with_matchers(())
 
-    def render_with_matchers(self, matchers: Sequence[LabelMatcher]) -> str:
-        """Return the query text with these matchers added to every selector.
+    def render_with_matchers(
+        self,
+        matchers: Sequence[LabelMatcher],
+        list_further_matchers: Callable[[Selector], Sequence[LabelMatcher]] = lambda _: (),
+    ) -> str:
+        """Return the query text with these matchers added to every selector, and further ones to single selectors.
 
         Raises PolicyDenied if there are matchers and the query uses a function that reads series that no
         selector names.
@@ -126,15 +131,10 @@ class PromQuery:
                 rule="metrics-matchers",
                 hint=f"ask without {unscopable_functions[0]}()",
             )
-        matcher_text = ",".join(map(str, matchers))
-        insertions = (
-            {
-                selector.insert_index: _format_matcher_insertion(selector, matcher_text)
-                for selector in self.selectors
-            }
-            if matcher_text
-            else {}
-        )
+        insertions: dict[int, str] = {}
+        for selector in self.selectors:
+            if matcher_text := ",".join(map(str, (*list_further_matchers(selector), *matchers))):
+                insertions[selector.insert_index] = _format_matcher_insertion(selector, matcher_text)
         parts: list[str] = []
         for index, token in enumerate(self.tokens):
             parts += [insertions.get(index, ""), " " if token.has_leading_space else "", token.text]
@@ -152,6 +152,13 @@ def parse_promql(query: str) -> PromQuery:
 
     Raises BadInput with the position of the first syntax error.
     """
+    if len(query) > MAX_QUERY_LENGTH:
+        raise BadInput(f"the PromQL query has {len(query)} characters; {MAX_QUERY_LENGTH} are read at most")
+    return parse_sent_query(query)
+
+
+def parse_sent_query(query: str) -> PromQuery:
+    """Parse a query of any length, because access matchers have made it longer."""
     if not query.strip():
         raise BadInput("the PromQL query is empty")
     return _PromqlParser(query).parse_query()

@@ -74,8 +74,6 @@ def tokenize_promql(query: str) -> list[Token]:
 
     Raises BadInput with the position of any text that is not PromQL.
     """
-    if len(query) > MAX_QUERY_LENGTH:
-        raise BadInput(f"the PromQL query has {len(query)} characters; {MAX_QUERY_LENGTH} are read at most")
     tokens: list[Token] = []
     position, open_bracket = 0, ""
     while True:
