@@ -197,7 +197,7 @@ class ChangeClient(ChangeViewer):
         if conversation and effective_policy.changes.night_rule:
             own_aliases = self._select_own_aliases(tuple(requester_ids), alias_ids)
         explicit_args = _dump_explicit_args(typed_args)
-        namespaces = list_shown_namespaces(target.namespace, explicit_args)
+        namespaces = list_shown_namespaces(action, target.namespace, explicit_args)
         is_reader = can_read_namespaces(effective_policy.policy, principal, target.cluster, namespaces)
         change_request = ChangeRequest(
             action=action,

@@ -15,8 +15,8 @@ from interlock.approvals.framework.model import (
 )
 from interlock.approvals.policy.cap_delay import find_cap_delay
 from interlock.approvals.policy.change_readers import (
-    can_read_namespaces,
-    list_read_requests,
+    can_read_change,
+    require_change_reader,
 )
 from interlock.approvals.policy.checks import collect_counted_approvers, describe_missing_approvals
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, PolicyLoader
@@ -24,7 +24,7 @@ from interlock.approvals.policy.owners import is_owner
 from interlock.approvals.policy.remaining_approvers import describe_missing_owner, find_remaining_approvers
 from interlock.approvals.reader import ChangeReader
 from interlock.approvals.state.cap_delay import CapDelay
-from interlock.approvals.state.changes import Change, list_shown_namespaces
+from interlock.approvals.state.changes import Change
 from interlock.approvals.state.holds import read_holding_messages
 from interlock.approvals.state.night_approvals import list_night_approvals
 from interlock.approvals.state.proposal import parse_and_verify_proposal, parse_stored_request
@@ -34,7 +34,6 @@ from interlock.core.authorization import authorize
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
-from interlock.core.policy import enforce
 from interlock.core.policy.restricted_text import ReaderCheck
 from interlock.core.policy.source_access import SourceAccess
 from interlock.core.redaction import Redactor
@@ -64,7 +63,7 @@ class ChangeViewer(ChangeReader):
         """
         row, decisions = self._change_store.follow_join(change_id)
         effective_policy = self._get_policy()
-        _require_row_reader(effective_policy, principal, row)
+        require_change_reader(effective_policy, principal, row)
         change = self._build_redacted_change(
             row,
             decisions,
@@ -77,7 +76,7 @@ class ChangeViewer(ChangeReader):
     def require_reader(self, principal: Principal, change_id: str) -> None:
         """Raise as `get` does. It leaves out the reason, whose check can lead to further changes."""
         row, _ = self._change_store.follow_join(change_id)
-        _require_row_reader(self._get_policy(), principal, row)
+        require_change_reader(self._get_policy(), principal, row)
 
     def list_visible_changes(
         self, principal: Principal, *, states: Collection[State] = (), limit: int = 50, conversation: str = ""
@@ -94,10 +93,7 @@ class ChangeViewer(ChangeReader):
 
         def is_visible(row: ChangeRow) -> bool:
             try:
-                is_reader = can_read_namespaces(
-                    effective_policy.policy, principal, row.cluster, _list_row_namespaces(row)
-                )
-                return is_reader and _can_read_sources(effective_policy, principal, row)
+                return can_read_change(effective_policy, principal, row)
             except (BadInput, UnknownName):
                 return False
 
@@ -167,15 +163,15 @@ class ChangeViewer(ChangeReader):
         effective_policy = self._get_policy()
         voter_ids = [decision.principal for decision in change.decisions]
         earlier_author_ids: tuple[str, ...] = ()
+        row, _ = self._change_store.get(change.id)
         with suppress(PolicyDenied):
-            row, _ = self._change_store.get(change.id)
             earlier_author_ids = row.load_proposal().earlier_authors
         excluded_ids = effective_policy.collect_linked_ids(
             *change.requesters, *earlier_author_ids, *voter_ids
         )
         if change.card is None or effective_policy.resolve_canonical_id(principal.id) in excluded_ids:
             return False
-        if not self.can_all_read_sources([principal], change):
+        if not can_read_change(effective_policy, principal, row):
             return False
         scope = ActionScope(change.action, cast("Risk", change.card.risk), change.cluster, change.namespace)
         return authorize(effective_policy.policy, principal, scope.build_authz_request("decide")).allowed
@@ -199,7 +195,7 @@ class ChangeViewer(ChangeReader):
         row, _ = self._change_store.get(change.id)
         request = parse_stored_request(row.request)
         barred_ids = request.requesters if keeps_requesters else request.authors
-        can_read = partial(_can_read_sources, effective_policy, row=row)
+        can_read = partial(can_read_change, effective_policy, row=row)
 
         def has_shortage(*requester_ids: str) -> bool:
             proposal = replace(row.load_proposal(), requesters=requester_ids)
@@ -272,7 +268,7 @@ class ChangeViewer(ChangeReader):
                 reason = f"not counted: {format_count(ended_count, 'approval')} by {_ENDED_VOTERS}"
                 note = "; ".join(filter(None, (shortfall, reason)))
             proposal = replace(proposal, requesters=(*proposal.requesters, *proposal.joiners))
-            can_read = partial(_can_read_sources, effective_policy, row=row)
+            can_read = partial(can_read_change, effective_policy, row=row)
             approvers = find_remaining_approvers(proposal, voter_ids, effective_policy, can_read)
             notice = describe_missing_owner(proposal, change.card.owner_groups, effective_policy, can_read)
         except InterlockError:
@@ -280,16 +276,6 @@ class ChangeViewer(ChangeReader):
         if not shows_names:
             approvers = approvers.model_copy(update={"known_ids": ()})
         return replace(change, note=note, approvers=approvers, owner_notice=notice)
-
-
-def _require_row_reader(effective_policy: EffectivePolicy, principal: Principal, row: ChangeRow) -> None:
-    for authz_request in list_read_requests(row.cluster, _list_row_namespaces(row)):
-        enforce(effective_policy.policy, principal, authz_request)
-    effective_policy.require_readable_sources(principal, parse_stored_request(row.request).sources)
-
-
-def _list_row_namespaces(row: ChangeRow) -> list[str]:
-    return list_shown_namespaces(row.namespace, parse_stored_request(row.request).args)
 
 
 def _can_read_sources(effective_policy: EffectivePolicy, principal: Principal, row: ChangeRow) -> bool:

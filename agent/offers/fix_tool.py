@@ -16,6 +16,11 @@ from interlock.agent.answers.offers import PULL_REQUEST, Offer, describe_change_
 from interlock.agent.follow_up.measurement import describe_value, measure_baseline
 from interlock.agent.offers.followed_runbook import resolve_followed_page
 from interlock.agent.offers.owners import GitOwnershipChecker, require_editable_in_git
+from interlock.approvals.clusters.access_review import (
+    NamespaceAccessReviewer,
+    NoOpAccessReviewer,
+    build_silence_access,
+)
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.errors import ManagedByGitOps
 from interlock.approvals.framework.pull_requests import PullRequestAction
@@ -23,11 +28,13 @@ from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import MAX_STEPS
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.approvals.settings import ApprovalsSettings
+from interlock.approvals.state.changes import list_shown_namespaces
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe
 from interlock.approvals.tasks.settings import HELM_ROLLBACK, TYPED_VALUE_HINT
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest
 from interlock.core.strict_model import StrictModel
@@ -222,6 +229,17 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             warnings=(*prediction.warnings, *notices),
         )
 
+    def _check_silence(self, step: FixStep, cluster: str, context: Context) -> None:
+        """Keep the offer from those who may not read its alerts, and offer none that the request would refuse."""
+        for namespace in list_shown_namespaces(step.action, "", step.args):
+            context.require_permission(AuthzRequest("kubernetes_get", cluster, namespace=namespace))
+        cluster_settings = self._settings.clusters.get(cluster)
+        if cluster_settings and cluster_settings.namespaces:
+            reviewer = NamespaceAccessReviewer(cluster_settings.namespaces, NoOpAccessReviewer())
+            reviewer.require_access(
+                self._principal.id, (), [build_silence_access("create", JsonView(step.args))]
+            )
+
     def _bind_helm_rollback(self, step: FixStep, context: Context) -> FixStep:
         """Bind a rollback to now, because someone may repair the release before the button is pressed."""
         task = self._settings.tasks.get(str(step.args.get("task")))
@@ -242,6 +260,8 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
                 raise BadInput("a step names another cluster", hint="name the cluster once, beside steps")
             target = action.resolve_target(action.parse_args({**step.args, "cluster": cluster}))
             context.require_permission(AuthzRequest("kubernetes_get", cluster, namespace=target.namespace))
+            if step.action == "silence":
+                self._check_silence(step, cluster, context)
             targets.append(target)
         if len(steps) > 1:
             return "steps", {"cluster": cluster, "steps": [step.model_dump(mode="json") for step in steps]}

@@ -26,6 +26,7 @@ from interlock.approvals.framework.pull_requests import PullRequestAction
 from interlock.approvals.policy.change_readers import can_read_namespaces
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.request_steps import list_request_steps
+from interlock.approvals.state.changes import list_shown_namespaces
 from interlock.core.errors import BadInput
 from interlock.core.text.wording import capitalize_sentence
 from interlock.tools.tool import Context
@@ -85,7 +86,8 @@ class OfferChange(TypedTool[RequestArgs, FixReport]):
         action = find_action(name)
         target = action.resolve_target(action.parse_args(args))
         policy = self._requester.runtime.policy
-        is_reader = can_read_namespaces(policy, self._requester.principal, target.cluster, [target.namespace])
+        namespaces = list_shown_namespaces(name, target.namespace, args)
+        is_reader = can_read_namespaces(policy, self._requester.principal, target.cluster, namespaces)
         if isinstance(action, PullRequestAction) or not is_reader:
             return FixReport(action=name, args=args)
         steps = [

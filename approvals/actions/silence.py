@@ -31,6 +31,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.formats.json_view import JsonView
+from interlock.core.text.linear_regex import compile_user_pattern
 
 _TIMESTAMP_PATTERN = r"^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)?$"
 _MAX_MEDIUM_RISK_DURATION = timedelta(hours=4)
@@ -333,16 +334,8 @@ def _alert_matches_all(alert: JsonView, matchers: list[Matcher]) -> bool:
 def _matches_label_value(label_value: str, matcher: Matcher) -> bool:
     if not matcher.is_regex:
         return label_value == matcher.value
-    import re2
-
-    try:
-        # Alertmanager also uses RE2, anchored at both ends.
-        return bool(re2.fullmatch(matcher.value, label_value))
-    except re2.error:
-        raise BadInput(
-            f"the matcher of {matcher.name} is not a valid regular expression",
-            hint="use RE2 syntax, as Alertmanager does",
-        ) from None
+    # Alertmanager also uses RE2, anchored at both ends.
+    return compile_user_pattern(matcher.value).fullmatch(label_value) is not None
 
 
 ACTIONS = (Silence(), SilenceExpire())

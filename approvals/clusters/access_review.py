@@ -31,13 +31,17 @@ from interlock.approvals.framework.writes import (
     PullRequestWrite,
 )
 from interlock.approvals.sequences.preview import ObservedSequence
+from interlock.core.authorization import NO_NAMESPACE
 from interlock.core.clusters.auth.impersonate import resolve_impersonated_user
+from interlock.core.clusters.namespace_labels import list_silence_namespaces
 from interlock.core.errors import PolicyDenied
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 
 ACCESS_REVIEW_PATH = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
 CLUSTER_RIGHTS_RULE = "cluster-rights"
+SILENCES = "Alertmanager silences"
+"""The kind of a permission that the cluster does not know. Only the limit on namespaces applies to it."""
 
 
 @dataclass(frozen=True)
@@ -101,13 +105,17 @@ class NamespaceAccessReviewer:
 
     def require_access(self, requester: str, groups: Sequence[str], permissions: Sequence[Access]) -> None:
         for access in permissions:
-            if access.namespace not in self.namespaces:
-                raise PolicyDenied(
-                    f"Interlock changes only {', '.join(self.namespaces)}, so it may not {access}",
-                    rule="namespaces",
-                    hint="an administrator lists them in pilot.namespaces or approvals.namespaces of the "
-                    "Helm values, or in the setting approvals.clusters.NAME.namespaces",
-                )
+            if access.namespace in self.namespaces:
+                continue
+            consequence = f"it may not {access}"
+            if access.kind == SILENCES:
+                consequence = f'a silence needs an exact matcher such as namespace="{self.namespaces[0]}"'
+            raise PolicyDenied(
+                f"Interlock changes only {', '.join(self.namespaces)}, so {consequence}",
+                rule="namespaces",
+                hint="an administrator lists them in pilot.namespaces or approvals.namespaces of the "
+                "Helm values, or in the setting approvals.clusters.NAME.namespaces",
+            )
         self.reviewer.require_access(requester, groups, permissions)
 
 
@@ -136,6 +144,8 @@ class SubjectAccessReviewer:
             Principal(requester, groups=tuple(groups)), self._users
         )
         for access in permissions:
+            if access.kind == SILENCES:
+                continue
             spec: dict[str, JsonValue] = {
                 "user": user,
                 "groups": [*cluster_groups],
@@ -151,6 +161,11 @@ class SubjectAccessReviewer:
                 raise PolicyDenied(
                     f"the cluster does not let {requester} ({user}) {access}", rule=CLUSTER_RIGHTS_RULE
                 )
+
+
+def build_silence_access(verb: str, silence: JsonView) -> Access:
+    *_, namespace = NO_NAMESPACE, *list_silence_namespaces(silence.get_children("matchers"))
+    return Access(verb, SILENCES, namespace)
 
 
 def list_required_permissions(
@@ -176,8 +191,10 @@ def list_required_permissions(
             write_permissions = [Access("delete", write.kind, write.namespace, write.name)]
         case Evict():
             write_permissions = [Access("create", "pods", write.namespace, write.name, "eviction")]
-        case CreateSilence() | ExpireSilence():
-            write_permissions = []
+        case CreateSilence():
+            write_permissions = [build_silence_access("create", JsonView(write.body))]
+        case ExpireSilence():
+            write_permissions = [build_silence_access("delete", observed.object)]
         case PullRequestWrite():
             # Few people may patch an object that is managed in Git. The person who merges makes the change.
             write_permissions = [Access("get", write.kind, write.namespace, write.name)] if write.kind else []

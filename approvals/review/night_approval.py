@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from pydantic import JsonValue
 
+from interlock.approvals.policy.change_readers import require_change_reader
 from interlock.approvals.policy.checks import (
     get_proposal_approval_requirements,
     require_authorized_approver,
@@ -125,7 +126,7 @@ def record_night_review(
     """Store the review of a change that its requester approved alone.
 
     Raises BadInput if the change needs no review, or has not ended. Raises PolicyDenied if the reviewer requested
-    the change or may not decide on it, and Unauthenticated if their login is too old.
+    the change or may not read or decide on it, and Unauthenticated if their login is too old.
     """
     row = transaction.row
     approval = find_night_approval(transaction.connection, row.id)
@@ -139,6 +140,7 @@ def record_night_review(
     if review.principal in effective_policy.collect_requester_ids(proposal):
         raise PolicyDenied("nobody reviews their own approval", rule=NIGHT_RULE, hint="ask another approver")
     require_authorized_approver(reviewer, proposal, effective_policy, "review", review.at)
+    require_change_reader(effective_policy, reviewer.principal.principal, row)
     store_night_review(transaction.connection, row.id, review)
     transaction.record_event(
         "review",

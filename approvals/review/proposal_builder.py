@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from interlock.approvals.clusters.access_review import list_required_permissions
+from interlock.approvals.clusters.access_review import SILENCES, Access, list_required_permissions
 from interlock.approvals.clusters.connector import ClusterConnection, ClusterConnector
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.model import ArgsT, Preview
@@ -171,7 +171,11 @@ class ProposalBuilder:
         preview = add_record_lines(preview, record)
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
         owner_groups = map(escape_invisible_chars, action.list_owner_groups(args, connection.context))
-        card = replace(card, owner_groups=tuple(map(self._redactor.clean_text, owner_groups)))
+        card = replace(
+            card,
+            owner_groups=tuple(map(self._redactor.clean_text, owner_groups)),
+            ended_namespaces=_list_ended_namespaces(list_required_permissions(action, args, observed)),
+        )
         if quorum_reason:
             card = replace(
                 card, quorum=f"{card.quorum}; {_explain_quorum(requirements.quorum, quorum_reason)}"
@@ -203,6 +207,12 @@ class ProposalBuilder:
             public_diff=public_diff,
             diff_with_addresses=() if diff_with_addresses == card.diff else diff_with_addresses,
         )
+
+
+def _list_ended_namespaces(permissions: Sequence[Access]) -> tuple[str, ...]:
+    return tuple(
+        access.namespace for access in permissions if (access.verb, access.kind) == ("delete", SILENCES)
+    )
 
 
 def _would_routine_lower_quorum(proposal: Proposal, effective_policy: EffectivePolicy) -> bool:

@@ -5,7 +5,7 @@ external system.
 
 Threat: someone approves who may not, or approves something other than what they saw. Mechanism: the approver
 must be a known person with a recent login over an allowed channel. The approver must not be a requester, unless
-the night rule applies. They must be allowed by the current policy, and must give the digest that they were shown.
+the night rule applies. They must be allowed by the current policy to read it and to decide, and must give the digest that they were shown.
 Each decision is signed.
 Guarantee: a change becomes APPROVED in the transaction of the decision that completes the quorum. That state
 alone authorizes nothing, because the executor checks everything again.
@@ -24,7 +24,7 @@ from interlock.approvals.clusters.connector import ClusterConnector
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import ApiStatusError, NotSent, Stale
 from interlock.approvals.framework.model import Risk
-from interlock.approvals.policy.change_readers import select_change_view
+from interlock.approvals.policy.change_readers import require_change_reader, select_change_view
 from interlock.approvals.policy.checks import (
     ProposalInvalid,
     require_authorized_approver,
@@ -154,8 +154,9 @@ class ApprovalWorkflow:
         if draft.restriction:
             stored_card[RESTRICTION_FIELD] = draft.restriction.model_dump(mode="json", exclude_defaults=True)
             card = draft.restriction.hide_lines(card)
-        # Whoever continues the conversation gets this message, and may not be a reader of the repository.
-        message = f"{card.title}: needs {card.quorum}" if request.sources else card.render_text()
+        # Whoever continues the conversation gets this message, and may not be a reader of the repository or silence.
+        is_restricted = request.sources or card.ended_namespaces
+        message = f"{card.title}: needs {card.quorum}" if is_restricted else card.render_text()
         with self._change_store.open_transaction(id) as transaction:
             if transaction.read_halt_reason():
                 transaction.apply_transition(
@@ -233,7 +234,7 @@ class ApprovalWorkflow:
             decisions = self._signer.verify_all_decisions(signed_decisions, row.id, row.digest)
             if not _has_regained_quorum(approver, row, decisions, effective_policy):
                 require_first_vote(approver, decisions, effective_policy)
-            _require_readable_sources(row, approver.principal, effective_policy)
+            require_change_reader(effective_policy, approver.principal.principal, row)
             self._require_verdict_allowed(approver, proposal, effective_policy, "approve")
         except InterlockError as error:
             return error
@@ -251,7 +252,8 @@ class ApprovalWorkflow:
         redacted_reason = self._redactor.clean_text(reason.strip()[:1_000])
         with self._change_store.open_transaction(self._follow_join(id)) as transaction:
             self._require_permission_to_revoke(transaction.row, revoker, effective_policy)
-            _require_readable_sources(transaction.row, revoker, effective_policy)
+            sources = parse_stored_request(transaction.row.request).sources
+            effective_policy.require_readable_sources(revoker.principal, sources)
             if transaction.row.state == "CLAIMED" and transaction.row.plan is not None:
                 transaction.update_columns(cancelled_by=revoker.principal.id)
                 transaction.append_audit_record(
@@ -284,7 +286,7 @@ class ApprovalWorkflow:
             require_authorized_approver(
                 approver, proposal, effective_policy, "settle", self._change_store.clock.now()
             )
-            _require_readable_sources(transaction.row, approver.principal, effective_policy)
+            require_change_reader(effective_policy, approver.principal.principal, transaction.row)
             outcome: dict[str, JsonValue] = {
                 "changed": applied,
                 "verified": False,
@@ -406,7 +408,7 @@ class ApprovalWorkflow:
         self._signer.verify_card_seal(id, row.digest, row.card)
         proposal = _require_proposal_open_for_voting(row, digest, self._change_store.read_halt_reason())
         alerts = self._require_verdict_allowed(approver, proposal, effective_policy, verdict)
-        _require_readable_sources(row, approver.principal, effective_policy)
+        require_change_reader(effective_policy, approver.principal.principal, row)
         return alerts
 
     def _require_verdict_allowed(
@@ -537,13 +539,6 @@ def _require_proposal_open_for_voting(row: ChangeRow, digest: str, halt_reason: 
             "this is not the proposal that you were shown", rule="digest", hint="look at it again"
         )
     return row.load_proposal()
-
-
-def _require_readable_sources(
-    row: ChangeRow, person: ResolvedPrincipal, effective_policy: EffectivePolicy
-) -> None:
-    """Refuse someone who may not see the change, because acting on it returns it."""
-    effective_policy.require_readable_sources(person.principal, parse_stored_request(row.request).sources)
 
 
 def _assess_request_risk(request: ChangeRequest) -> Risk:

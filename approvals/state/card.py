@@ -70,6 +70,8 @@ class Card:
     """Unchanged fields that use what changes, or that configure a resized workload."""
     owner_groups: tuple[str, ...] = ()
     """The groups that own the target, and are asked first. `owner` is the tool that manages it."""
+    ended_namespaces: tuple[str, ...] = ()
+    """The namespaces of the silences that the change ends. Their readers may read the change."""
 
     @property
     def owner_names(self) -> str:
@@ -94,7 +96,7 @@ class Card:
             for key, field_value in asdict(self).items()
             if key not in ("preview", "findings")
         }
-        for key in ("steps", "related", "owner_groups"):
+        for key in ("steps", "related", "owner_groups", "ended_namespaces"):
             if not document[key]:
                 del document[key]
         if self.findings:

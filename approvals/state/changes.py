@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 from hashlib import sha256
@@ -19,7 +19,9 @@ from interlock.approvals.state.night_approvals import NightApproval
 from interlock.approvals.state.remaining_approvers import RemainingApprovers
 from interlock.approvals.state.request_command import format_request_command
 from interlock.approvals.state.states import OPEN_STATES, State
+from interlock.core.authorization import NO_NAMESPACE
 from interlock.core.clock import format_stored_time
+from interlock.core.clusters.namespace_labels import list_silence_namespaces
 from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.restricted_text import RestrictedText
 
@@ -120,7 +122,8 @@ class Change:
     @property
     def namespaces(self) -> list[str]:
         """The namespaces that a viewer must be allowed to read."""
-        return list_shown_namespaces(self.namespace, self.args)
+        ended_namespaces = self.card.ended_namespaces if self.card else ()
+        return list_shown_namespaces(self.action, self.namespace, self.args, ended_namespaces)
 
     @property
     def can_request_undo(self) -> bool:
@@ -275,14 +278,19 @@ class Change:
         }
 
 
-def list_shown_namespaces(namespace: str, args: Mapping[str, JsonValue]) -> list[str]:
-    """Return a change's own namespace, and those that its steps or a silence name. No rule about a namespace matches ''."""
-    request_args = JsonView(args)
-    step_args = [step.get_child("args") for step in request_args.get_children("steps")]
-    named_namespaces = [step.get_text("namespace") for step in step_args]
-    for step in (request_args, *step_args):
-        for matcher in step.get_children("matchers"):
-            is_exact = matcher.get_value("is_equal") is not False and not matcher.get_bool("is_regex")
-            if is_exact and matcher.get_text("name") == "namespace":
-                named_namespaces.append(matcher.get_text("value"))
-    return list(dict.fromkeys((namespace, *filter(None, named_namespaces))))
+def list_shown_namespaces(
+    action: str, namespace: str, args: Mapping[str, JsonValue], ended_namespaces: Sequence[str] = ()
+) -> list[str]:
+    """Return a change's own namespace, and those of its steps and silences. No rule about a namespace matches ''.
+
+    Only the preview learns `ended_namespaces`, the namespaces of the silences that the change ends.
+    """
+    request = JsonView({"action": action, "args": dict(args)})
+    steps = request.get_children("args", "steps")
+    namespaces = [step.get_text("args", "namespace") for step in steps]
+    for step in (request, *steps):
+        if matchers := step.get_children("args", "matchers"):
+            namespaces += list_silence_namespaces(matchers) or [NO_NAMESPACE]
+        elif step.get_text("action") == "silence-expire":
+            namespaces += ended_namespaces or [NO_NAMESPACE]
+    return list(dict.fromkeys((namespace, *filter(None, namespaces))))

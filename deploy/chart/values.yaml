@@ -50,7 +50,7 @@ approvals:                      # the service that previews, takes decisions and
   clientSecretKey: approvals-client-secret   # the key of this client's secret in that Secret
   namespaces: []                # the only ones it may change; empty: all, and nodes
   strictNamespaces: false       # also refuse tasks and pull requests for other namespaces, and name the limit in each refusal; a moved pilot has it
-  alertmanager: {}              # {url: ...}: where approved silences are made, for any namespace's alerts
+  alertmanager: {}              # {url: ...}: where approved silences are made; a pilot or strictNamespaces limits them to its namespaces
   # Object edits, with their role and admission policy: {startingSet: true}, and the keys of docs/guides/edits.md. Needs Kubernetes 1.30.
   edits: {}
   # Where pull requests are opened; only this service gets the tokens. NAME: {kind: github, repositories: [acme/gitops], secret: team,

@@ -137,7 +137,7 @@ def _apply_old_values(team: TeamOptions, old_values: JsonView) -> TeamOptions:
 def _offer_silences(choices: InitChoices, *, is_interactive: bool) -> InitChoices:
     stores = choices.sources.stores
     url = next((store.url for store in stores if store.kind.name == "alertmanager" and not store.problem), "")
-    effect = f"people approve silences of any namespace's alerts in {url}"
+    effect = f"people approve silences of alerts in {url}"
     if not url or (is_interactive and not click.confirm(f"Let {effect}?", default=True)):
         return choices
     click.echo(f"silences: on, so {effect} (approvals.alertmanager)")

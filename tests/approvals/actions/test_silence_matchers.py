@@ -10,5 +10,5 @@ from interlock.core.formats.json_view import JsonView
 
 
 def test_an_invalid_regular_expression_is_bad_input():
-    with pytest.raises(BadInput, match="pod is not a valid regular expression"):
+    with pytest.raises(BadInput, match="is no regular expression"):
         _alert_matches_all(JsonView({"labels": {}}), [Matcher(name="pod", value="web-(", is_regex=True)])

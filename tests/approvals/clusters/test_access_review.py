@@ -10,6 +10,7 @@ import pytest
 from interlock.approvals.clusters.access_review import (
     ACCESS_REVIEW_PATH,
     CLUSTER_RIGHTS_RULE,
+    SILENCES,
     Access,
     NamespaceAccessReviewer,
     NoOpAccessReviewer,
@@ -38,6 +39,7 @@ from interlock.approvals.policy.effective_policy import (
 )
 from interlock.approvals.sequences.arguments import SequenceStep
 from interlock.approvals.sequences.preview import ObservedSequence
+from interlock.core.authorization import NO_NAMESPACE
 from interlock.core.errors import PolicyDenied, Unreachable
 from interlock.core.identity import Principal
 from interlock.core.policy.change_rules import ImpliedAction
@@ -258,8 +260,8 @@ WRITES: list[tuple[Write, tuple[Access, ...]]] = [
     (Create("jobs.batch", "shop", "run", {}), (Access("create", "jobs.batch", "shop"),)),
     (Delete("pods", "shop", "web-1", "u"), (Access("delete", "pods", "shop", "web-1"),)),
     (Evict("shop", "web-1", "u"), (Access("create", "pods", "shop", "web-1", "eviction"),)),
-    (CreateSilence({}), ()),
-    (ExpireSilence("s"), ()),
+    (CreateSilence({}), (Access("create", SILENCES, NO_NAMESPACE),)),
+    (ExpireSilence("s"), (Access("delete", SILENCES, NO_NAMESPACE),)),
     (PullRequestWrite("services", "shop", "web"), (Access("get", "services", "shop", "web"),)),
     (PullRequestWrite("", "shop", ""), ()),
 ]

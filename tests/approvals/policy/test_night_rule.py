@@ -471,6 +471,16 @@ def test_only_another_signed_in_approver_reviews_once_and_afterwards(night: Nigh
         night.review_change("dan", change)
 
 
+def test_whoever_may_not_read_a_change_cannot_review_it(night: NightWorld) -> None:
+    read_ban = '@id("no-shop") forbid (principal == Interlock::Person::"oidc:cho", action == Interlock::Action::"read", resource) when { context.namespace == "shop" };'
+    night.sign_night_rule(rules=RULES + read_ban)
+    change = night.approve_alone()
+    night.executor.execute_change(change.id)
+    with pytest.raises(PolicyDenied, match="no-shop"):
+        night.review_change("cho", change)
+    assert not night.review_change("dan", change).awaits_review
+
+
 class RendezvousSigner(Signer):
     """Lets two transactions go on only when both have counted the earlier uses."""
 

@@ -7,6 +7,7 @@ import pytest
 
 from interlock.approvals.policy.change_readers import UNREADABLE_NOTE, select_change_view
 from interlock.approvals.state.changes import Outcome
+from interlock.core.errors import PolicyDenied
 from tests.core.assessment.objects import build_workload
 from tests.support.change_routes import build_edit, open_gate
 from tests.support.gate.world import HEADER, PEOPLE, RULES
@@ -27,13 +28,8 @@ def cancel_change(gate, change):
 
 @pytest.mark.parametrize(
     "act",
-    [
-        lambda gate, change: change,
-        lambda gate, change: gate.say("ana", change, "deny"),
-        lambda gate, change: gate.say("ben", change, "approve"),
-        cancel_change,
-    ],
-    ids=["request", "deny", "approve", "cancel"],
+    [lambda gate, change: change, cancel_change],
+    ids=["request", "cancel"],
 )
 @pytest.mark.parametrize("is_reader", [True, False])
 def test_only_a_reader_gets_the_old_value_back(act, is_reader):
@@ -45,6 +41,18 @@ def test_only_a_reader_gets_the_old_value_back(act, is_reader):
     assert (PRIVATE_TEXT in json.dumps(result.to_json())) == is_reader
     assert (result.note == UNREADABLE_NOTE) != is_reader
     assert result.card.digest == result.digest
+
+
+@pytest.mark.parametrize("verdict", ["approve", "deny"])
+def test_only_a_reader_decides(verdict):
+    with open_gate(build_version(PRIVATE_TEXT)) as gate:
+        gate.bundle(HEADER, RULES + READ_BAN)
+        gate.restart(PEOPLE)
+        change = gate.request_action(build_edit(build_version(PRIVATE_TEXT), build_version("scratch")))
+        with pytest.raises(PolicyDenied, match="no-shop"):
+            gate.say("ben", change, verdict)
+        assert "no-shop" in str(gate.workflow.find_approval_blocker(gate.decider("ben"), change.id))
+        assert not gate.change_client.is_eligible_approver(gate.who("ben"), change)
 
 
 def test_one_unreadable_step_hides_every_field_that_was_read_from_the_cluster():

@@ -150,7 +150,7 @@ def test_the_page_knows_who_may_decide_without_anything_being_kept(world: World)
     }
     assert seen["ben"] is None
     assert "asked for this" in str(seen["ana"])
-    assert "may not decide" in str(seen["eve"])
+    assert "oidc:eve may not" in str(seen["eve"])
     assert isinstance(
         world.workflow.find_approval_blocker(world.decider("ben", age=9 * 3600), change.id), Unauthenticated
     )

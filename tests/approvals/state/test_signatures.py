@@ -27,6 +27,7 @@ from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_p
 from interlock.approvals.state.remaining_approvers import RemainingApprovers
 from interlock.core.assessment.bounds import BoundChange
 from interlock.core.audit.keys import load_or_create_signing_key
+from interlock.core.authorization import NO_NAMESPACE
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import encode_canonical_json
@@ -584,9 +585,10 @@ def test_hiding_the_reasons_of_decisions_hides_that_of_a_night_review():
     [
         ({}, ["shop", "billing"]),
         ({"is_equal": True, "is_regex": False}, ["shop", "billing"]),
-        ({"is_equal": False}, ["shop"]),
-        ({"is_regex": True}, ["shop"]),
-        ({"name": "team"}, ["shop"]),
+        ({"is_equal": False}, ["shop", NO_NAMESPACE]),
+        ({"is_regex": True}, ["shop", NO_NAMESPACE]),
+        ({"name": "team"}, ["shop", NO_NAMESPACE]),
+        ({"name": "exported_namespace"}, ["shop", "billing"]),
     ],
 )
 def test_a_viewer_must_read_the_namespace_that_a_silence_names_exactly(matcher_fields, namespaces):

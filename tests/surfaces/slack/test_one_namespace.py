@@ -1,8 +1,12 @@
 """Bo, whom `policy.access` gives only `shop`, investigates and requests there in his group's channel."""
 
+from contextlib import ExitStack
+
 import pytest
 
 from interlock.core.policy.change_rules import STARTING_SWITCHES
+from tests.fakes.changing_kube import changing_kube
+from tests.fakes.http_service import Reply, served
 from tests.support.company import READ_VAULT
 from tests.surfaces.slack.group_channel import build_parrot, read_channel
 from tests.surfaces.slack.scripted_threads import (
@@ -84,3 +88,50 @@ def test_he_presses_what_a_wider_channel_shows_with_his_own_rights(slack, tmp_pa
         assert len(team.list_changes()) == (namespace == "shop")
         team.say("bo", "@interlock and?")
         assert "zircon" not in team.model.prompts[-1]
+
+
+@pytest.fixture
+def open_silencing_team(slack, tmp_path):
+    with ExitStack() as stack:
+
+        def open_with_limit(*writable_namespaces):
+            approvals = {"alertmanager": {"url": stack.enter_context(served(lambda _: Reply.of([])))}}
+            if writable_namespaces:
+                write = {"url": stack.enter_context(changing_kube()).url}
+                approvals["clusters"] = {
+                    "toy": {"write": write, "rights": "policy", "namespaces": writable_namespaces}
+                }
+            options = {"access": ACCESS, "switches": STARTING_SWITCHES, "approvals": approvals}
+            return stack.enter_context(open_team(slack, tmp_path, tmp_path / "cache", **options))
+
+        yield open_with_limit
+
+
+def offer_silence(team, asker, **labels):
+    matchers = [{"name": name, "value": value} for name, value in {"alertname": "zircon", **labels}.items()]
+    args = {"matchers": matchers, "minutes": 60, "comment": "known"}
+    call = ("request_change", {"action": "silence", "args": args, "reason": "as asked"})
+    team.say(asker, "@interlock silence it", calls=[call])
+
+
+@pytest.mark.parametrize("labels", [{"namespace": "shop"}, {"namespace": "vault"}, {}])
+def test_his_channel_gets_only_the_offer_of_a_silence_in_his_namespace(open_silencing_team, labels):
+    team = open_silencing_team()
+    offer_silence(team, "ana", **labels)
+    assert "zircon" in str(team.slack.messages)
+    assert ("zircon" in read_channel(team, "COPS")) == (labels == {"namespace": "shop"})
+
+
+def test_a_pilot_offers_no_silence_that_it_would_refuse(open_silencing_team):
+    team = open_silencing_team("shop")
+    offer_silence(team, "ana")
+    assert "a silence needs an exact matcher" in team.model.prompts[-1]
+    assert "[Request: " not in read_channel(team, "COPS")
+
+
+def test_he_is_told_whom_to_ask_for_a_silence(open_silencing_team):
+    team = open_silencing_team()
+    offer_silence(team, "bo", namespace="shop")
+    press_newest_offer(team, "bo")
+    assert team.list_changes() == []
+    assert "ask somebody in policy.access.request" in str(team.slack.ephemerals)
