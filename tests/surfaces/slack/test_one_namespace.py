@@ -134,4 +134,4 @@ def test_he_is_told_whom_to_ask_for_a_silence(open_silencing_team):
     offer_silence(team, "bo", namespace="shop")
     press_newest_offer(team, "bo")
     assert team.list_changes() == []
-    assert "ask somebody in policy.access.request" in str(team.slack.ephemerals)
+    assert "ask somebody in policy.access.request" in str(team.slack.answers)

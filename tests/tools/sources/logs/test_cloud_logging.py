@@ -30,7 +30,10 @@ def google():
 def open_search(google, serve, open_product):  # noqa: F811
     def open_store(*rules, **settings):
         source = {"kind": "cloudlogging", "index": PROJECT, "url": serve(google), "secret_variable": "TOKEN"}
-        runtime = open_product(*rules, logs={"sources": {"gke": source | settings}}).runtime
+        logs = {"sources": {"gke": source | settings}}
+        runtime = open_product(
+            *rules, logs=logs, redaction={"unredacted_search": {"logs:gke": ["*"]}}
+        ).runtime
         return lambda **args: runtime.call_tool("log_search", args)
 
     return open_store
