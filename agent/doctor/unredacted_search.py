@@ -20,7 +20,7 @@ def check_unredacted_search(settings: Settings) -> Iterator[Health]:
     grants = settings.get_section(RedactionSettings).unredacted_search
     store_labels = _list_remote_store_labels(settings)
     if isinstance(grants, str):
-        grants = dict.fromkeys(store_labels, (grants,))
+        grants = dict.fromkeys(store_labels, (grants,)) if grants == "everybody" else {}
     if unknown_labels := sorted(grants.keys() - set(store_labels)):
         hint = (
             f"the remote stores are {format_name_list(store_labels)}" if store_labels else "remove the entry"

@@ -28,8 +28,8 @@ _SOURCE_LABEL_PATTERN = re.compile(r"(?:logs|metrics):\S+")
 class RedactionSettings(StrictModel):
     """Who may search data before its secrets are hidden."""
 
-    unredacted_search: Literal["everybody"] | dict[str, tuple[str, ...]] = Field(
-        default_factory=dict,
+    unredacted_search: Literal["nobody", "everybody"] | dict[str, tuple[str, ...]] = Field(
+        "nobody",
         description="Maps a store, as `logs:NAME` or `metrics:NAME`, to those whose own filters it may run on "
         "unredacted data: groups, `user:ID`, or `*` for all its readers. They can find out a secret in that store "
         "by guessing. `everybody` grants every store to its readers. Automatic triage never has this right.",
@@ -46,7 +46,7 @@ class RedactionSettings(StrictModel):
     def _validate_grants(cls, grants: JsonValue) -> JsonValue:
         if grants is None:
             return {}
-        if grants == "everybody":
+        if grants in ("nobody", "everybody"):
             return grants
         if not isinstance(grants, dict) or not all(
             isinstance(entry, list | tuple) for entry in grants.values()
@@ -68,7 +68,7 @@ class RedactionSettings(StrictModel):
         if principal.surface == TRIAGE_SURFACE:
             return False
         if isinstance(self.unredacted_search, str):
-            return True
+            return self.unredacted_search == "everybody"
         holders = self.unredacted_search.get(source_label, ())
         if _EVERY_READER in holders or f"{USER_PREFIX}{principal.id}" in holders:
             return True

@@ -50,7 +50,7 @@ _HARMLESS_VALUES: dict[SettingKey, tuple[JsonValue, ...]] = {
     ("approvals", "enabled"): (False,),
     ("knowledge", "embedder"): ({"provider": "none"}, {"provider": "local"}),
     ("knowledge", "vectors"): ("auto", "exact"),
-    ("redaction", "unredacted_search"): ({}, None),
+    ("redaction", "unredacted_search"): ({}, None, "nobody"),
     ("redaction", "word_search"): ("nobody",),
 }
 HARMLESS_SECTIONS = frozenset(HARMLESS_KEYS).union(key[0] for key in HARMLESS_ENTRY_KEYS)

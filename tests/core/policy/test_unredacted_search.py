@@ -32,6 +32,7 @@ def grant(grants):
     ("sections", "is_granted"),
     [
         ({}, False),
+        (grant("nobody"), False),
         (grant("everybody"), True),
         (yaml.safe_load(WITHHOLDING_LINE), False),
         (grant(None), False),
@@ -53,7 +54,7 @@ def test_a_group_with_the_name_of_a_user_entry_gains_nothing():
     )
 
 
-@pytest.mark.parametrize("grants", [False, "nobody", ["sre"], {"logs:prod": "sre"}, {"prod": ["sre"]}])
+@pytest.mark.parametrize("grants", [False, "all", ["sre"], {"logs:prod": "sre"}, {"prod": ["sre"]}])
 def test_a_mistyped_grant_is_refused(grants):
     with pytest.raises(BadInput, match="logs:"):
         has_right(grant(grants))

@@ -247,6 +247,8 @@ class LogPage:
     """The time of the oldest line that the scan read, matching or not."""
     is_scan_cut: bool = False
     """Whether the scan stopped at its limit, at `oldest_read`."""
+    has_all_whole_words: bool = False
+    """Interlock never sets it, because the value would depend on hidden hits."""
 
 
 @runtime_checkable
