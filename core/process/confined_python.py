@@ -17,7 +17,7 @@ import pydantic
 from interlock.core.errors import Forbidden, InterlockError
 from interlock.core.process.launch import Finished
 from interlock.core.process.run import describe_confinement, run, sandbox_problem
-from interlock.core.process.sandbox import Sandbox
+from interlock.core.process.sandbox import Sandbox, describe_inherited_memory_limit
 
 MAX_SECONDS = 900.0
 """It includes the time in which the process waits for downloads, renderers and plans."""
@@ -54,9 +54,10 @@ def raise_if_failed(finished: Finished) -> None:
         # The rest of the line can quote a file.
         last_line = finished.err.decode(errors="replace").strip().rpartition("\n")[2]
         error_name = last_line.partition(":")[0]
+        hint = describe_inherited_memory_limit()
         if error_name.isidentifier() and error_name.endswith("Error"):
-            raise InterlockError(f"it ended with a {error_name[:60]}")
-        raise InterlockError(f"it ended with code {finished.code}")
+            raise InterlockError(f"it ended with a {error_name[:60]}", hint=hint)
+        raise InterlockError(f"it ended with code {finished.code}", hint=hint)
 
 
 def find_confinement_problem() -> str:
@@ -72,7 +73,8 @@ def find_confinement_problem() -> str:
     except Forbidden as error:
         return error.format_with_hint()
     if finished.code in _CANNOT_START_CODES:
-        return f"this installation of Python does not start under {confinement}"
+        problem = f"this installation of Python does not start under {confinement}"
+        return "; ".join(filter(None, [problem, describe_inherited_memory_limit()]))
     _WORKING_CONFINEMENTS.add(confinement)
     return ""
 

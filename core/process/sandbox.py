@@ -17,6 +17,7 @@ from __future__ import annotations
 
 import math
 import os
+import resource
 import secrets
 import shutil
 import stat
@@ -266,15 +267,31 @@ def _iter_hidden_path_mount_args(sandbox: Sandbox) -> Iterator[str]:
 
 
 def _build_prlimit_args(sandbox: Sandbox, seconds: float) -> list[str]:
-    return [
-        f"--as={sandbox.memory}",
-        f"--data={sandbox.used_memory or sandbox.memory}",
-        f"--fsize={sandbox.bytes}",
-        f"--nproc={sandbox.processes}",
-        f"--nofile={sandbox.files}",
-        f"--cpu={math.ceil(seconds) + 1}",
-        "--core=0",
-    ]
+    limits = {
+        "as": sandbox.memory,
+        "data": sandbox.used_memory or sandbox.memory,
+        "fsize": sandbox.bytes,
+        "nproc": sandbox.processes,
+        "nofile": sandbox.files,
+        "cpu": math.ceil(seconds) + 1,
+        "core": 0,
+    }
+    return [f"--{name}={_cap_resource_limit(name, limit)}" for name, limit in limits.items()]
+
+
+def _cap_resource_limit(name: str, limit: int) -> int:
+    """Lower a limit, such as `as`, to the hard limit that this process inherited, which no child can raise."""
+    ceiling = resource.getrlimit(getattr(resource, f"RLIMIT_{name.upper()}"))[1]
+    return limit if ceiling == resource.RLIM_INFINITY else min(limit, ceiling)
+
+
+def describe_inherited_memory_limit() -> str | None:
+    """Return a hint for a program that ran out of memory, if this process has a limit that binds its children."""
+    for option, kind in (("-v", resource.RLIMIT_AS), ("-d", resource.RLIMIT_DATA)):
+        ceiling = resource.getrlimit(kind)[1]
+        if ceiling != resource.RLIM_INFINITY:
+            return f"Interlock was started with a memory limit of {ceiling // 10**6:,} MB; raise `ulimit {option}`"
+    return None
 
 
 def resolve_program_path(name: str) -> Path:

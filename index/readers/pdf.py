@@ -91,7 +91,9 @@ def _convert_stdin_pdf_to_text() -> int:
     import resource
 
     if sys.platform != "darwin":  # macOS rejects this limit; the timeout still applies
-        resource.setrlimit(resource.RLIMIT_AS, (_MAX_MEMORY_BYTES, _MAX_MEMORY_BYTES))
+        ceiling = resource.getrlimit(resource.RLIMIT_AS)[1]
+        limit = _MAX_MEMORY_BYTES if ceiling == resource.RLIM_INFINITY else min(_MAX_MEMORY_BYTES, ceiling)
+        resource.setrlimit(resource.RLIMIT_AS, (limit, limit))
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     import logging
 

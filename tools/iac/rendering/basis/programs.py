@@ -24,7 +24,7 @@ from interlock.core.formats.file_tree import Files, iter_parent_folders
 from interlock.core.process import Finished, Sandbox, run
 from interlock.core.process.confined_calls import delegate_to_parent
 from interlock.core.process.launch import MemoryExceeded
-from interlock.core.process.sandbox import resolve_program_path
+from interlock.core.process.sandbox import describe_inherited_memory_limit, resolve_program_path
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder
 from interlock.core.slots import SlotPool
 from interlock.index.code.cache_file import CacheFolder
@@ -163,7 +163,10 @@ def _run_job(job: _Job, error_marker: str) -> bytes:
                 if not (process.code and _OUT_OF_MEMORY_PATTERN.search(process.err)):
                     break
         else:
-            raise NotServed(f"{name} needs more than {budget_mb} MB, the limit that {MEMORY_VARIABLE} sets")
+            raise NotServed(
+                f"{name} needs more than {budget_mb} MB, the limit that {MEMORY_VARIABLE} sets",
+                hint=describe_inherited_memory_limit(),
+            )
     stderr = process.err.decode(errors="replace").replace(f"{root}/", "")
     if process.cut:
         raise BadInput(f"{name} printed more than {_MAX_OUTPUT_BYTES:,} bytes")
