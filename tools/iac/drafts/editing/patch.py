@@ -10,10 +10,10 @@ An MCP client gets no patch if a file with a secret was committed with CRLF line
 from __future__ import annotations
 
 import hashlib
-import re
 import zlib
 from base64 import b85encode
 from collections.abc import Iterator
+from functools import partial
 from itertools import zip_longest
 from string import ascii_lowercase, ascii_uppercase
 
@@ -21,17 +21,10 @@ from interlock.core.drafts.model import EXECUTABLE_MODE, PLAIN_MODE, DraftFile
 from interlock.core.redaction.markers import has_secret_marker
 from interlock.index.chunks import RedactText
 from interlock.tools.iac.drafts.editing.files import ChangedFile
-from interlock.tools.iac.drafts.editing.lines import (
-    format_hunks,
-    format_unified_diff,
-    list_line_changes,
-    split_lines,
-)
+from interlock.tools.iac.drafts.editing.hunk_places import iter_safe_contexts
+from interlock.tools.iac.drafts.editing.lines import format_hunks, list_line_changes, split_lines
 
 _LINE_LENGTHS = ascii_uppercase + ascii_lowercase
-_HUNK_HEADER_PATTERN = re.compile(r"^@@ .*\n", re.MULTILINE)
-_USUAL_CONTEXT = 3
-_MIN_CONTEXT_LINES = 2
 _MAX_INSERTED_BYTES = 0x7F
 _MAX_COPIED_BYTES = 0xFFFFFF
 
@@ -48,20 +41,14 @@ def format_file_patch(
         return header
     before = change.before or b""
     after = change.after or b""
-    for context in (_USUAL_CONTEXT, 1):
-        diff = change.build_diff(context).diff
-        if (
-            diff
-            and diff == format_unified_diff(before.decode(), after.decode(), context)
-            and redact(diff) == diff
-            and (context == _USUAL_CONTEXT or _has_clear_places(diff, split_lines(before.decode())))
-        ):
-            return header + _format_file_names(file) + diff
-    if any(
+    has_secret = any(
         has_secret_marker((text or b"").decode()) for text in (change.redacted_before, change.redacted_after)
-    ):
-        hunks = _format_visible_hunks(change, redact)
-        return None if hunks is None else header + _format_file_names(file) + hunks
+    )
+    hunks = _format_visible_hunks(change, redact, has_secret=has_secret)
+    if hunks:
+        return header + _format_file_names(file) + hunks
+    if has_secret:
+        return None
     algorithm = "sha256" if len(commit) == 64 else "sha1"
     header += (
         f"index {_compute_blob_id(change.before, algorithm)}..{_compute_blob_id(change.after, algorithm)}\n"
@@ -71,39 +58,30 @@ def format_file_patch(
     return header + _format_binary_hunk("delta", b"".join(_iter_delta(file, len(before), len(after))))
 
 
-def _format_visible_hunks(change: ChangedFile, redact: RedactText) -> str | None:
+def _format_visible_hunks(change: ChangedFile, redact: RedactText, *, has_secret: bool) -> str:
+    """Return hunks that show no hidden line and fit only one place, or '' if there are none.
+
+    Only a file with a secret gets hunks that are cut short, because it cannot get a binary delta.
+    """
+    if not change.build_diff().diff:
+        return ""
     old_lines = split_lines((change.before or b"").decode())
     new_lines = split_lines((change.after or b"").decode())
-    old_hidden_indexes = _find_hidden_indexes(old_lines, change.redacted_before)
+    hidden_indexes = _find_hidden_indexes(old_lines, change.redacted_before)
     new_hidden_indexes = _find_hidden_indexes(new_lines, change.redacted_after)
     changes = list_line_changes(old_lines, new_lines)
     for start, end, new_start, new_end in changes:
-        if old_hidden_indexes & {*range(start, end)} or new_hidden_indexes & {*range(new_start, new_end)}:
-            return None
-    hunks = format_hunks(old_lines, new_lines, changes, _USUAL_CONTEXT, old_hidden_indexes)
-    if redact(hunks) != hunks:
-        hunks = format_hunks(old_lines, new_lines, changes, 1, old_hidden_indexes)
-    return hunks if _has_clear_places(hunks, old_lines) else None
-
-
-def _has_clear_places(hunks: str, old_lines: list[str]) -> bool:
-    _, *hunk_bodies = _HUNK_HEADER_PATTERN.split(hunks)
-    return all(_has_one_place(body, old_lines) for body in hunk_bodies)
-
-
-def _has_one_place(hunk_body: str, old_lines: list[str]) -> bool:
-    """Git moves a hunk to the nearest place where it fits. With little context, that can be another environment."""
-    hunk_lines = split_lines(hunk_body)
-    expected_lines = [line[1:].removesuffix("\n") for line in hunk_lines if line.startswith((" ", "-"))]
-    file_lines = [line.removesuffix("\n") for line in old_lines]
-    starts = [
-        start
-        for start in range(len(file_lines))
-        if file_lines[start : start + len(expected_lines)] == expected_lines
-    ]
-    has_context = sum(line.startswith(" ") for line in hunk_lines) >= _MIN_CONTEXT_LINES
-    is_at_file_start = starts == [0]  # Git does not move such a hunk.
-    return is_at_file_start or (len(starts) == 1 and has_context)
+        if hidden_indexes & {*range(start, end)} or new_hidden_indexes & {*range(new_start, new_end)}:
+            return ""
+    format_with_context = partial(format_hunks, old_lines, new_lines, changes)
+    hunks = ""
+    for context in iter_safe_contexts(partial(format_with_context, hidden_indexes=hidden_indexes), old_lines):
+        hunks = format_with_context(context, hidden_indexes)
+        if has_secret and redact(hunks) == hunks.replace("\r\n", "\n"):
+            return hunks
+        if redact(hunks) == hunks == format_with_context(context):
+            return hunks
+    return hunks if has_secret else ""
 
 
 def _find_hidden_indexes(lines: list[str], redacted: bytes | None) -> set[int]:
