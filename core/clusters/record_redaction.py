@@ -23,7 +23,7 @@ from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.gc_pause import pause_garbage_collection
 from interlock.core.redaction import Redactor
-from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
+from interlock.core.redaction.names import may_name_secret
 
 Record: TypeAlias = Mapping[str, JsonValue]
 TextFields: TypeAlias = "Mapping[str, TextFields | Callable[[str, JsonValue], bool] | None]"
@@ -42,7 +42,7 @@ _MIN_COPIED_LENGTH = 6
 
 def _is_text_tag(key: str, value: JsonValue) -> bool:
     """Return whether a label or annotation is mere text. No known document has a key with a prefix."""
-    is_plain_key = "/" in key and rate_secret_likelihood(key) is SecretLikelihood.NO
+    is_plain_key = "/" in key and not may_name_secret(key)
     return is_plain_key and isinstance(value, str) and "{" not in value
 
 

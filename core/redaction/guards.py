@@ -333,6 +333,16 @@ def is_secret_looking(value: str) -> bool:
     )
 
 
+def is_password_looking(value: str) -> bool:
+    """Return whether a value is random or a typed password, and so no number, name, mode or algorithm."""
+    return is_random_looking(value) or _TYPED_PASSWORD_PATTERN.fullmatch(value[:200]) is not None
+
+
+_TYPED_PASSWORD_PATTERN = re.compile(
+    r"[a-z]{15,}|(?=.{8})(?:[A-Za-z]++\d{2,}+|(?=.*[A-Z])(?=.*[a-z])(?=.*\d)[A-Za-z\d]++"
+    r"|(?=.*[A-Za-z])(?=.*[!#$%^&*?+~])[\w!#$%^&*?+~@.-]++)"
+)
+"""Joined words, a word with a number, or a mix of capitals, small letters and digits, or of letters and symbols."""
 _CHAR_CLASS_PATTERNS = tuple(re.compile(pattern) for pattern in (r"[^\W\d_]", r"\d", r"[!#$%^&*?+=~@]"))
 
 

@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Mapping
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.markers import has_secret_marker
 from interlock.core.redaction.model import JsonValue, SecretMatch
-from interlock.core.redaction.names import SecretLikelihood, infer_secret_kind, rate_secret_likelihood
+from interlock.core.redaction.names import infer_secret_kind, may_name_secret
 from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.redaction.structure import JsonPath, find_structural_secrets_in_json, should_redact_copies
 
@@ -55,11 +55,7 @@ def _collect_secrets_by_key_name(
             )
         elif isinstance(node, list):
             pending.extend(((*path, index), name, child) for index, child in enumerate(node))
-        elif (
-            isinstance(node, (str, int))
-            and not isinstance(node, bool)
-            and rate_secret_likelihood(name) is not SecretLikelihood.NO
-        ):
+        elif isinstance(node, (str, int)) and not isinstance(node, bool) and may_name_secret(name):
             text = strip_control_characters(str(node)).text.removeprefix("Bearer ").removeprefix("Basic ")
             if (
                 path not in secret_paths

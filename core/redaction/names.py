@@ -2,14 +2,17 @@
 
 The words in the name decide, not a list of names, so `db_password`, `dbPassword`, `DB-PASSWORD_2` and
 `spring.datasource.password` are treated alike. `max_tokens`, `secretName`, `token_url` and `partition_key`
-are not secrets. A name rated `MAYBE` also needs a value that looks random.
+are not secrets. A name rated `MAYBE` also needs a value that looks random. Where further words follow
+the secret's word, as in `password_replica` and `password_policy`, the value decides too.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from enum import IntEnum
 from functools import lru_cache
+from itertools import takewhile
 
 
 class SecretLikelihood(IntEnum):
@@ -23,7 +26,7 @@ class SecretLikelihood(IntEnum):
 # A name that contains none of these stems can be skipped. The patterns that search for names use them.
 SECRET_NAME_STEMS = (
     "pass|pwd|phrase|secret|token|key|auth|cred|cookie|dsn|jwt|bearer|cvv|cvc|csc|otp|pin|pat|sas|signature"  # noqa: S105 - not a credential
-    "|hmac|security|session|sess|mnemonic|connection|conn|webhook|pw|salt|sid|license|licence|private"
+    "|hmac|security|session|sess|mnemonic|connection|conn|webhook|pw|salt|sid|license|licence|private|_wo\\b"
 )
 
 _NAME_WORD_PATTERN = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|[0-9]+")
@@ -91,6 +94,12 @@ _NEUTRAL_SUFFIXES = {
 _NON_SECRET_PREFIXES = {"existing", "pull", "image", "max", "min", "num", "number", "total", "count", "no", "has", "is",
               "use", "enable", "require", "requires", "allow", "disable", "missing", "invalid"}  # fmt: skip
 
+WRITE_ONLY_SUFFIX = "_wo"
+"""Terraform's providers end the name of each write-only argument with it."""
+_POINTER_WORDS = ("id", "name", "ref", "version")
+"""A name that ends with one of these only points at a secret."""
+_PASSWORD_LABEL_PATTERN = re.compile(r"pass(?:w|phrase|code)|pwd", re.IGNORECASE)
+
 
 def split_name_into_words(name: str) -> list[str]:
     """Split a name into lower-case words. For example, `dbPassword-2` gives db, password and 2."""
@@ -100,7 +109,41 @@ def split_name_into_words(name: str) -> list[str]:
 @lru_cache(maxsize=8192)
 def rate_secret_likelihood(name: str) -> SecretLikelihood:
     """Return how strongly the name indicates a secret."""
+    if name.endswith(WRITE_ONLY_SUFFIX) or _is_password_label(name):
+        return SecretLikelihood.SURE
+    return _rate_last_words(split_name_into_words(name))
+
+
+@lru_cache(maxsize=8192)
+def _is_password_label(name: str) -> bool:
+    """Return whether the name's subject is a password, as in `Admin password` and `Password for backup`."""
+    subject_words = list(takewhile(lambda word: word not in ("for", "of"), split_name_into_words(name)))
+    return (
+        has_password_word(" ".join(subject_words))
+        and _rate_last_words(subject_words) is SecretLikelihood.SURE
+    )
+
+
+@lru_cache(maxsize=8192)
+def may_name_secret(name: str) -> bool:
+    """Return whether any value could be a secret under this name. A secret's word can have further words after it."""
+    if rate_secret_likelihood(name) is not SecretLikelihood.NO:
+        return True
     name_words = split_name_into_words(name)
+    if not name_words or name_words[-1] in _POINTER_WORDS:
+        return False
+    return any(
+        _rate_last_words(name_words[:end]) is SecretLikelihood.SURE for end in range(1, len(name_words))
+    )
+
+
+def has_password_word(name: str) -> bool:
+    """Unlike `is_password_name`, this takes no word with another meaning, such as `pass` or `code`."""
+    return _PASSWORD_LABEL_PATTERN.search(name) is not None
+
+
+def _rate_last_words(words: Sequence[str]) -> SecretLikelihood:
+    name_words = list(words)
     if tuple(name_words[-2:]) in _SECRET_WORD_PAIRS:
         return SecretLikelihood.SURE
     while len(name_words) > 1 and (name_words[-1] in _NEUTRAL_SUFFIXES or name_words[-1].isdigit()):

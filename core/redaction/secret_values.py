@@ -10,8 +10,10 @@ import re
 from interlock.core.redaction import guards
 from interlock.core.redaction.names import (
     SecretLikelihood,
+    has_password_word,
     infer_secret_kind,
     is_password_name,
+    may_name_secret,
     rate_secret_likelihood,
     split_name_into_words,
 )
@@ -31,15 +33,17 @@ def should_redact_value(name: str, value: str, *, quoted: bool = True, prose: bo
     """
     likelihood = rate_secret_likelihood(name)
     if (
-        likelihood is SecretLikelihood.NO
+        not may_name_secret(name)
         or not 2 < len(value) < 1_000_000
         or not any(char > " " for char in value[:64])
     ):
         return False
     if guards.is_placeholder(value) or guards.is_quantity_or_date(value) or _is_name_of_secret(name, value):
         return False
-    if likelihood is SecretLikelihood.MAYBE:
-        return guards.is_random_looking(value) and not guards.is_uuid(value) and "://" not in value[:40]
+    if likelihood is not SecretLikelihood.SURE:
+        is_telling = guards.is_password_looking if has_password_word(name) else guards.is_random_looking
+        is_sentence = likelihood is SecretLikelihood.NO and " " in value.strip()
+        return is_telling(value) and not (is_sentence or guards.is_uuid(value) or "://" in value[:40])
     return _should_redact_under_secret_name(name, value, quoted=quoted, prose=prose)
 
 
@@ -89,7 +93,9 @@ def _should_redact_under_secret_name(name: str, value: str, *, quoted: bool, pro
     if not any(char.isalnum() for char in value[:256]):
         return is_password_name(name) and len(value) >= 6
     if prose:
-        return guards.is_secret_looking(value)
+        return guards.is_secret_looking(value) or (
+            has_password_word(name) and guards.is_password_looking(value)
+        )
     if guards.is_common_word(value) and not (quoted and is_password_name(name) and len(value) > 7):
         return False
     return not (

@@ -28,7 +28,8 @@ from interlock.core.redaction.yaml_lists import find_flow_argument_credentials, 
 
 JsonPath = tuple[str | int, ...]
 _MAX_NESTING_DEPTH = 3
-_DECLARATION_KEYWORDS = ("ata:", "secretGenerator:", ": [", 'resource "', "set_sensitive")
+_TERRAFORM_KEYWORDS = ('resource "', "set_sensitive", "_wo ")
+_DECLARATION_KEYWORDS = ("ata:", "secretGenerator:", ": [", *_TERRAFORM_KEYWORDS)
 """`_find_declared_secrets` finds nothing in a text without one of these."""
 
 
@@ -73,7 +74,7 @@ def _find_declared_secrets(text: str) -> Iterator[tuple[int, int, str]]:
         spans += find_generator_literals(text)
     if ": [" in text:
         spans += find_flow_argument_credentials(text)
-    if 'resource "' in text or "set_sensitive" in text:
+    if any(keyword in text for keyword in _TERRAFORM_KEYWORDS):
         spans += find_terraform_secret_literals(text)
     actions = find_template_actions(text) if spans else []
     for start, end, kind in spans:

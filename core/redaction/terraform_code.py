@@ -1,5 +1,5 @@
-"""Finds the literals that Terraform code declares as secrets: the data of a `kubernetes_secret`, the value of a
-SecureString parameter, and the values of `set_sensitive`.
+"""Finds the literals that Terraform code declares as secrets: write-only arguments, the content of a resource whose
+type is named after a secret, the value of a SecureString parameter, and the values of `set_sensitive`.
 
 It reads each token once, and needs no valid code.
 """
@@ -10,10 +10,11 @@ import re
 from collections.abc import Iterator
 
 from interlock.core.redaction.listings import skip_line_number
+from interlock.core.redaction.names import WRITE_ONLY_SUFFIX, SecretLikelihood, rate_secret_likelihood
 
 _BLOCK_PATTERN = re.compile(
-    r'resource[ ]{1,9}"(?:kubernetes_secret\w{0,20}|(?P<parameter>aws_ssm_parameter))"[ ]{1,9}"[\w-]{1,200}"[ ]{0,9}\{'
-    r"|\bset_sensitive[ =]{0,40}[\[{]"
+    r'resource[ ]{1,9}"(?P<type>\w{1,200})"[ ]{1,9}"[\w-]{1,200}"[ ]{0,9}\{'
+    r"|\bset_(?:sensitive|wo)[ =]{0,40}[\[{]|(?P<write_only>_wo[ ]{1,80}=)(?!=)"
 )
 _TOKEN_PATTERN = re.compile(
     r'"(?P<string>(?:\$\{[^}\n]*+\}?|[^"\\\n]|\\.)*+)"?(?P<key>[ ]*+=(?!=))?'
@@ -21,33 +22,55 @@ _TOKEN_PATTERN = re.compile(
 )
 _INTERPOLATION_PATTERN = re.compile(r"\$\{[^}\n]*+\}")
 _REFERENCE_START_PATTERN = re.compile(r"(?:file(?:base64)?\(|\w\[)\Z")
-_SECRET_ARGUMENTS = frozenset(("data", "binary_data", "data_wo", "value", "value_wo"))
+_CONTENT_PATTERN = re.compile(
+    r"(?:\w*_)?(?:value|data|content|payload|string|(?:plain)?text)(?:_json|_base64)?"
+)
 _Span = tuple[int, int]
+
+
+def is_secret_argument(resource_type: str, name: str) -> bool:
+    """Return whether an argument is write-only, or is the content of a resource that stores a secret."""
+    return name.endswith(WRITE_ONLY_SUFFIX) or (_stores_secret(resource_type) and _is_content(name))
+
+
+def _stores_secret(resource_type: str) -> bool:
+    """A secret's version holds its content too. Its policy and its rotation do not."""
+    return rate_secret_likelihood(resource_type.removesuffix("_version")) is SecretLikelihood.SURE
+
+
+def _is_content(name: str) -> bool:
+    return _CONTENT_PATTERN.fullmatch(name.removesuffix(WRITE_ONLY_SUFFIX)[-200:]) is not None
 
 
 def find_terraform_secret_literals(text: str) -> Iterator[tuple[int, int, str]]:
     """Yield (start, end, marker kind) for each literal. References, keys and file names are left out."""
     position = 0
     while block := _BLOCK_PATTERN.search(text, position):
-        spans, position = _read_secret_arguments(text, block.end())
-        if not block["parameter"] or '"SecureString"' in text[block.end() : position]:
+        position = block.end()
+        is_parameter = block["type"] == "aws_ssm_parameter"
+        if block["type"] and not (is_parameter or _stores_secret(block["type"])):
+            continue
+        spans, position = _read_secret_arguments(text, position, is_in_argument=bool(block["write_only"]))
+        if not is_parameter or re.search(r'"SecureString"|_wo\b', text[block.end() : position]):
             yield from ((start, end, "secret-data") for start, end in spans if start < end)
 
 
-def _read_secret_arguments(text: str, position: int) -> tuple[list[_Span], int]:
-    """Return the literals in the secret arguments of the block that is open, and where it ends."""
+def _read_secret_arguments(text: str, position: int, *, is_in_argument: bool) -> tuple[list[_Span], int]:
+    """Return the literals in the secret arguments of the block or the argument that is open, and where it ends."""
     spans = []
     depth = 1
-    argument_depth = 0
+    argument_depth = int(is_in_argument)
     while depth and (token := _TOKEN_PATTERN.search(text, position)):
         position = token.end()
         if token[0] in ("{", "[", "("):
             depth += 1
         elif token[0] in ("}", "]", ")", ",", "\n"):
             if depth == argument_depth:
+                if is_in_argument:
+                    break
                 argument_depth = 0
             depth -= token[0] in ("}", "]", ")")
-        elif token["equals"] and token["name"] in _SECRET_ARGUMENTS:
+        elif token["equals"] and (_is_content(token["name"]) or token["name"].endswith(WRITE_ONLY_SUFFIX)):
             argument_depth = argument_depth or depth
         elif token["heredoc"]:
             lines, position = _read_heredoc(text, position, token["heredoc"])

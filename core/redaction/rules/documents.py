@@ -10,13 +10,15 @@ from itertools import accumulate, chain
 
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.engine import compile_re2_pattern
-from interlock.core.redaction.guards import is_random_looking
+from interlock.core.redaction.guards import is_common_word, is_password_looking, is_prose, is_random_looking
 from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.names import (
     SECRET_NAME_STEMS,
     SecretLikelihood,
+    has_password_word,
     infer_secret_kind,
     is_password_name,
+    may_name_secret,
     rate_secret_likelihood,
 )
 from interlock.core.redaction.rule import FakeSecret, Rule
@@ -28,17 +30,20 @@ _MAX_NAME_CHARS = 60
 _MIN_BARE_SECRET_CHARS = 8
 _FORMAT_MARKS = b"*_`~\"'"
 _HEADER_RULER_PATTERN = r"\n[ \t]*[|+: ]*-[-: ]*[|+][-|+: ]*\r?\n"
-_ALIGNED_TABLE_PATTERN = r"(?m)^.*\n *-+(?:  -+)+ *\r?(?:\n *[^\s\x00].*)+"
+_ALIGNED_TABLE_PATTERN = r"(?m)^.*\n *(?:-+(?:  -+)+|-{4,}) *\r?(?:\n *[^\s\x00].*)+"
 _SINGLE_COLUMN_PATTERN = (
     rf'(?i)(?:\A|\x00\n|```\n?)"?[\w.-]*(?:{SECRET_NAME_STEMS})\w*"?(?: *\r?\n[^\s\x00]+)+'
 )
+_LABEL = rf"(?:\w[\w .-]*)?(?:{SECRET_NAME_STEMS})[a-z]*(?:[ _-][\w ./()'-]*[a-z0-9)])?"
 _LABEL_PATTERN = (
-    rf"(?i)(?:\*\*?|\b__?|\| *[*_`]{{0,3}})((?:\w[\w .-]*)?(?:{SECRET_NAME_STEMS})[a-z]*)"
+    rf"(?i)(?:\*\*?|\b__?|\| *[*_`]{{0,3}})({_LABEL})"
     r"(?::?[*_`]{1,3}:? *\||: *\||:[*_]{1,3}|[*_]{1,3} ?:) *((?:[^\s|\\]|\\\S)+)"
 )
-_LABEL_PARAGRAPH_PATTERN = (
-    rf"(?im)^[ #*]*([a-z ]*(?:{SECRET_NAME_STEMS})[a-z]*)[:* ]*\n(?:\n|\n?: ) *([^\s.]+\.?[^\s.]*)$"
+_LABEL_LINE_PATTERN = (
+    r"(?im)^[ #*>-]*([a-z ]*pass(?:w|phrase|code)[a-z]*(?: [\w ./()'-]*[a-z0-9)])?)(:?\**\n\n?: +|: +)(\S+)"
 )
+"""A term of a definition list, or a label of several words, which is no setting's name."""
+_LABEL_PARAGRAPH_PATTERN = rf"(?im)^[ #*]*([a-z ]*(?:{SECRET_NAME_STEMS})[a-z]*(?: [a-z ]*[a-z])?)[:* ]*\n(?:\n|\n?: ) *([^\s.]+\.?[^\s.]*)$"
 """A word with several dots is a host or a qualified name, as below the field `secret` of an API's schema."""
 _CELL_PATTERN_BY_DELIMITER = {
     b"|": re.compile(rb"(?:^|\|)((?:[^|\\]|\\.?)*+)"),
@@ -53,6 +58,8 @@ _SHORT_WORDS_PATTERN = re.compile(r"[a-z]{1,14}\d{0,4}(?:[-/][a-z]{0,14}\d{0,4})
 _NAME_STEM_PATTERN = re.compile(SECRET_NAME_STEMS.encode())
 _WORD_PATTERN = re.compile(rb"\S+")
 _SINGLE_CELL_PATTERN = re.compile(rb"[^\s\x00`]\S*")
+_LABELLED_TEXT_PATTERN = re.compile(rb"(?:[^\t\n\x00|\\]|\\\S){0,300}")
+_WHOLE_VALUE_PATTERN = re.compile(rb"\s*+(?:`([^`]++)`.*|([^\s(][^(]*?)\s*+(?: ?\([^()]*+\)\s*+)?)")
 _REMARK_PATTERN = re.compile(r"\([^()]*\)")
 
 
@@ -69,7 +76,7 @@ def find_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 
 def find_aligned_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
-    """Do the same for the tables of `az`, whose columns stand two spaces apart."""
+    """Do the same for the tables of `az`, whose columns stand two spaces apart, and for one column of psql."""
     for table in compile_re2_pattern(_ALIGNED_TABLE_PATTERN).finditer(raw):
         rows = table.group().split(b"\n")
         column_starts = [dashes.start() for dashes in _ALIGNED_CELL_PATTERN.finditer(rows[1])]
@@ -136,15 +143,53 @@ def find_labelled_secrets(raw: bytes) -> Iterator[SecretMatch]:
     """Find the value after a label such as `**Password:**`, `| Password: |` or a paragraph `Password`."""
     for pattern in (_LABEL_PATTERN, _LABEL_PARAGRAPH_PATTERN):
         for match in compile_re2_pattern(pattern).finditer(raw):
-            name = match.group(1).decode(errors="replace")[-_MAX_NAME_CHARS:]
+            name = _REMARK_PATTERN.sub("", match.group(1).decode(errors="replace"))[-_MAX_NAME_CHARS:]
+            if pattern == _LABEL_PATTERN:
+                yield from _iter_password_after_label(name, raw, match.start(2))
             may_be_step = " " in name.strip()
-            if not may_be_step or _looks_like_bare_secret(match.group(2)):
+            if not may_be_step or _looks_like_bare_secret(name, match.group(2)):
                 yield from _iter_secret_words(name, match.group(2), match.start(2))
+    for match in compile_re2_pattern(_LABEL_LINE_PATTERN).finditer(raw):
+        name = _read_secret_name(match.group(1))
+        if name and (b" " in match.group(1) or b"\n" in match.group(2)):
+            yield from _iter_password_after_label(name, raw, match.start(3))
+
+
+def _iter_password_after_label(label: str, raw: bytes, start: int) -> Iterator[SecretMatch]:
+    text = _LABELLED_TEXT_PATTERN.match(raw, start)
+    return _iter_whole_password(label, text[0] if text else b"", start)
+
+
+def _iter_whole_password(label: str, text: bytes, offset: int) -> Iterator[SecretMatch]:
+    """Under a password's label, all of the text is the password, unless it reads as a sentence or a place."""
+    whole_value = _WHOLE_VALUE_PATTERN.fullmatch(text) if len(text) < _MAX_HEADER_BYTES else None
+    if not (whole_value and has_password_word(label)):
+        return
+    content = (whole_value[1] or whole_value[2]).strip(_FORMAT_MARKS)
+    value = content.decode(errors="replace")
+    words = value.split()
+    if len(words) > 1:
+        starts_with_verb = len(words[0]) <= 3 and len(words) <= 3  # see, ask, use
+        is_value = not (starts_with_verb or is_prose(value)) and all(
+            word.isalnum() and not is_common_word(word) for word in words
+        )
+    else:
+        is_other_label = value.istitle() and value.isalpha() and len(value) < 6
+        is_value = any(map(str.isalnum, value)) and not (is_other_label or is_common_word(value))
+    is_step = is_prose(re.split(r" (?:for|of) ", label)[0]) and not is_password_looking(value)
+    if (
+        is_value
+        and not (is_step or _names_secret_store(label, value))
+        and should_redact_value(label, value, quoted=False)
+    ):
+        start = offset + text.index(content)
+        yield SecretMatch(start, start + len(content), infer_secret_kind(label), RANK_CONTEXT)
 
 
 def is_secret_cell(header: str, cell: str) -> bool:
     name = _read_secret_name(header.encode(errors="replace"))
-    return bool(name) and any(_iter_secret_words(name, cell.encode(errors="replace"), 0))
+    text = cell.encode(errors="replace")
+    return bool(name) and any(chain(_iter_secret_words(name, text, 0), _iter_whole_password(name, text, 0)))
 
 
 def _iter_single_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
@@ -153,7 +198,7 @@ def _iter_single_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
         header, *cells = _SINGLE_CELL_PATTERN.finditer(raw, column.start(), column.end())
         name = _read_secret_name(header[0])
         for cell in cells:
-            if name and _looks_like_bare_secret(cell[0]):
+            if name and _looks_like_bare_secret(name, cell[0]):
                 yield from _iter_secret_words(name, cell[0], cell.start())
 
 
@@ -174,23 +219,33 @@ def _iter_cell_secrets(
 ) -> Iterator[SecretMatch]:
     """A sheet has no fixed header, so any cell may name the rest of its row and of its column.
 
-    Such a cell may also be a step, as `Rotate password` is. It hides only cells that look like nothing but a secret.
+    Such a cell may also be a step, as `Rotate password` is. It hides only cells that look like nothing but a secret,
+    unless its row has just one other cell.
     """
     header_names: dict[int, str] = {}
     possible_names: dict[int, str] = {}
     for row_number, row in enumerate(rows):
+        cells = list(row)
+        is_pair = row_number > 0 and sum(bool(cell.strip()) for _, cell in cells) == 2
         row_name = ""
-        for column, (offset, cell) in enumerate(row):
-            name = header_names.get(column) or possible_names.get(column) or row_name
-            if name and (column in header_names or _looks_like_bare_secret(cell)):
-                yield from _iter_secret_words(name, cell, offset)
-            if cell_name := read_name(cell):
+        for column, (offset, cell) in enumerate(cells):
+            header_name = header_names.get(column, "")
+            for name in filter(None, dict.fromkeys((header_name, possible_names.get(column), row_name))):
+                if name == header_name or (is_pair and name == row_name):
+                    yield from _iter_whole_password(name, cell, offset)
+                if name == header_name or _looks_like_bare_secret(name, cell):
+                    yield from _iter_secret_words(name, cell, offset)
+            cell_name = read_name(cell) or ""
+            if rate_secret_likelihood(cell_name) is SecretLikelihood.SURE:
                 row_name = possible_names[column] = cell_name
+            elif cell_name:  # a name with further words displaces no surer one
+                row_name = row_name or cell_name
+                possible_names.setdefault(column, cell_name)
         if row_number == 0:
             header_names = dict(possible_names)
 
 
-def _looks_like_bare_secret(text: bytes) -> bool:
+def _looks_like_bare_secret(name: str, text: bytes) -> bool:
     """Return whether a text is one word that is random, or has capitals, small letters and digits.
 
     Hosts, tickets, versions and commands are neither.
@@ -199,7 +254,8 @@ def _looks_like_bare_secret(text: bytes) -> bool:
     if len(value) < _MIN_BARE_SECRET_CHARS or " " in value or _DOTTED_NAME_PATTERN.fullmatch(value):
         return False
     has_every_class = all(any(map(is_class, value)) for is_class in (str.isupper, str.islower, str.isdigit))
-    return has_every_class or (value.isalnum() and is_random_looking(value))
+    is_telling = is_password_looking if has_password_word(name) else is_random_looking
+    return has_every_class or (value.isalnum() and is_telling(value))
 
 
 def _read_secret_name(cell: bytes) -> str:
@@ -208,7 +264,9 @@ def _read_secret_name(cell: bytes) -> str:
     name = _REMARK_PATTERN.sub("", text).strip(_FORMAT_MARKS.decode() + " \r:\ufeff")
     if len(name) > _MAX_NAME_CHARS or not re.fullmatch(r"[\w ./-]+", name):
         return ""
-    return name if rate_secret_likelihood(name) is SecretLikelihood.SURE else ""
+    return (
+        name if may_name_secret(name) and rate_secret_likelihood(name) is not SecretLikelihood.MAYBE else ""
+    )
 
 
 def _iter_secret_words(name: str, text: bytes, offset: int) -> Iterator[SecretMatch]:
@@ -237,10 +295,10 @@ RULES: tuple[Rule, ...] = (
     Rule("column", "Markdown tables", (b"|",), find_column_secrets,
          ("| host | pass", "word |\n|---|---|\n| db | ", FakeSecret(14), " |"),
          "| host | password |\n|---|---|\n| db-01 | see the vault |"),
-    Rule("aligned-column", "Azure CLI: table output", (b"-  -",), find_aligned_column_secrets,
+    Rule("aligned-column", "Azure CLI: table output", (b"-  -", b"----"), find_aligned_column_secrets,
          ("host  pass", "word\n----  --------\ndb    ", FakeSecret(14)), "host  password\n----  --------\ndb    see the vault"),
     Rule("csv-column", "RFC 4180", (b"\n",), find_csv_column_secrets,
          ("pass", "word,host\n", FakeSecret(14), ",db"), "password,host\nrequired,db-01"),
-    Rule("label", "emphasis and cells in Markdown", (b"*", b"_", b"|", b"\n\n", b"\n: "), find_labelled_secrets,
+    Rule("label", "emphasis and cells in Markdown", (b"*", b"_", b"|", b"\n\n", b": "), find_labelled_secrets,
          ("**Pass", "word:** ", FakeSecret(14)), "**Password:** ask the team"),
 )  # fmt: skip

@@ -17,6 +17,7 @@ from interlock.core.redaction.names import (
     SECRET_NAME_STEMS,
     SecretLikelihood,
     infer_secret_kind,
+    may_name_secret,
     rate_secret_likelihood,
 )
 from interlock.core.redaction.rule import FakeSecret, Rule
@@ -43,6 +44,8 @@ _PROGRAM_PATTERN = re.compile(r"[a-z./][a-z0-9_./-]{1,60}")
 _OPTION_PATTERN = re.compile(r"--?[A-Za-z][\w-]*(?:=.*)?")
 _FUNCTION_CALL_PATTERN = re.compile(rb'(?:[a-z][a-z0-9_]{1,30}\()+"')
 _ARGUMENT_VALUE_PATTERN = re.compile(rb"""(?:--[\w-]{1,60}=)?["']?([^\s"']+)""")
+_ADVICE_PATTERN = re.compile(rb"[a-z]{3} the [a-z]")
+"""A short verb and its object, as in `Password: see the vault`."""
 _NAME_CHARS = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-")
 
 
@@ -62,7 +65,7 @@ def find_assigned_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[SecretMatch]:
     name, name_end = _read_assignment_name(raw, match.start(), match.end())
-    if rate_secret_likelihood(name) is SecretLikelihood.NO:
+    if not may_name_secret(name):
         return
     line_start_offset = find_line_start(raw, match.start())
     indent = match.start() - line_start_offset
@@ -88,6 +91,8 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
         else span
     )
     value_text = decode_byte_span(raw, span.start, span.end)
+    if starts_line and name.istitle() and _ADVICE_PATTERN.match(raw, value_start):
+        return
     if name.lower().endswith("cookie") and "=" in value_text:
         return  # the cookie rule handles this, and keeps cookie names and attributes readable
     if raw[span.start - 1 : span.start] == b"`" and span.quoted and _is_command_line(value_text):

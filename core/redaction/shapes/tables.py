@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from interlock.core.redaction.names import SecretLikelihood, infer_secret_kind, rate_secret_likelihood
+from interlock.core.redaction.names import infer_secret_kind, may_name_secret
 from interlock.core.redaction.rules.documents import is_secret_cell
 from interlock.core.redaction.shapes import SecretPath, Shape
 
@@ -16,9 +16,7 @@ def find_secret_cell_paths(node: Mapping[str, object]) -> Iterator[SecretPath]:
         return
     names = [column.get("name") if isinstance(column, dict) else column for column in columns]
     secret_names = {
-        index: name
-        for index, name in enumerate(names)
-        if isinstance(name, str) and rate_secret_likelihood(name) is SecretLikelihood.SURE
+        index: name for index, name in enumerate(names) if isinstance(name, str) and may_name_secret(name)
     }
     if not secret_names:
         return

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from interlock.core.redaction.shapes import SecretPath, Shape
+from interlock.core.redaction.terraform_code import is_secret_argument
 
 _MARK_AND_VALUE_KEYS = (
     ("sensitive_values", "values"),
@@ -89,6 +90,39 @@ def _parse_attribute_path_step(step: Mapping[str, object]) -> str | int:
     return int(str(value)) if str(value).isdecimal() else str(value)
 
 
+def find_stored_secret_paths(node: Mapping[str, object]) -> Iterator[SecretPath]:
+    """Yield the paths of a resource's secret arguments, in a plan, a state or a `.tf.json` file."""
+    resource_type = node.get("type")
+    if isinstance(resource_type, str) and "_" in resource_type:
+        for key in ("change", "values", "instances", "expressions"):
+            yield from _iter_secret_argument_paths(resource_type, (key,), node.get(key))
+    resources = node.get("resource")
+    if isinstance(resources, Mapping):
+        for resource_type, blocks in resources.items():
+            yield from _iter_secret_argument_paths(resource_type, ("resource", resource_type), blocks)
+
+
+def _iter_secret_argument_paths(
+    resource_type: str, path: tuple[str | int, ...], body: object
+) -> Iterator[SecretPath]:
+    pending = [(path, body)]
+    while pending:
+        current_path, node = pending.pop()
+        if isinstance(node, list):
+            pending.extend(((*current_path, index), child) for index, child in enumerate(node))
+        for name, child in node.items() if isinstance(node, Mapping) else ():
+            if name == "constant_value" or not is_secret_argument(resource_type, name):
+                pending.append(((*current_path, name), child))
+            elif not _is_expression(child):
+                yield (*current_path, name), "secret-data"
+
+
+def _is_expression(value: object) -> bool:
+    if isinstance(value, Mapping):
+        return "references" in value
+    return isinstance(value, str) and value.startswith("${") and value.endswith("}")
+
+
 _EXAMPLE_PLAN = {
     "a": {"values": {"password": "SECRET-11"}, "sensitive_values": {"password": True}},
     "b": {"text": "copy of SECRET-11"},
@@ -103,4 +137,6 @@ SHAPES: tuple[Shape, ...] = (
            "configuration": {"root_module": {"variables": {"x": {"sensitive": True}}}}}, "SECRET-11"),
     Shape("terraform-state", "Terraform state version 4", ("sensitive_attributes",), find_sensitive_state_attribute_paths,
           {"attributes": {"x": "SECRET-11"}, "sensitive_attributes": [[{"type": "get_attr", "value": "x"}]]}, "SECRET-11"),
+    Shape("stored-secret", "Terraform's JSON formats", ("_secret", "_password", '_wo"'), find_stored_secret_paths,
+          {"type": "azurerm_key_vault_secret", "values": {"value": "SECRET-11"}}, "SECRET-11"),
 )  # fmt: skip

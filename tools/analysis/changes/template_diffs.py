@@ -19,6 +19,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import TextChange, diff_flattened_fields
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
+from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.text.linear_regex import compile_linear
 
 # Controllers write these fields to distinguish revisions, or leave them in patches. They are never a user's
@@ -83,7 +84,9 @@ def mask_secret_values(name: str, old: str | None, new: str | None) -> tuple[str
     Existing redaction markers are kept too.
     """
     likelihood = rate_secret_likelihood(name)
-    if likelihood is SecretLikelihood.NO:
+    if likelihood is SecretLikelihood.NO and not any(
+        should_redact_value(name, value or "") for value in (old, new)
+    ):
         return old, new
     old, new = (
         f"<secret:{marker_label}>" if value and _should_mask_value(value, likelihood) else value
@@ -94,7 +97,7 @@ def mask_secret_values(name: str, old: str | None, new: str | None) -> tuple[str
 
 def _should_mask_value(value: str, likelihood: SecretLikelihood) -> bool:
     return not _REDACTION_MARKER_PATTERN.match(value) and (
-        likelihood is SecretLikelihood.SURE or len(value) >= _MIN_POSSIBLE_SECRET_LENGTH
+        likelihood is not SecretLikelihood.MAYBE or len(value) >= _MIN_POSSIBLE_SECRET_LENGTH
     )
 
 

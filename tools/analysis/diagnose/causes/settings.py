@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
+from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.text.linear_regex import compile_linear, contains_whole_name
 from interlock.tools.analysis.diagnose.causes.case import Case
 from interlock.tools.analysis.diagnose.inputs.dependencies import Setting, iter_workload_settings
@@ -111,6 +112,7 @@ def _list_displayable_settings(case: Case) -> list[Setting]:
         and len(setting.text) <= _MAX_VALUE_LENGTH
         and "\n" not in setting.text
         and rate_secret_likelihood(setting.key) is SecretLikelihood.NO
+        and not should_redact_value(setting.key, setting.text)
     ]
 
 

@@ -19,6 +19,7 @@ from interlock.core.clusters.sanitize import SECRET_PLACEHOLDER
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
+from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.text.wording import format_name_list
 from interlock.tools.iac.drift.comparison.compare import FieldDrift, find_field_drift
 from interlock.tools.iac.drift.comparison.live_objects import LiveObjects
@@ -304,6 +305,10 @@ def _has_secret_like_name(difference: FieldDrift) -> bool:
     return is_value and (
         rate_secret_likelihood(env_name) is not SecretLikelihood.NO
         or rate_secret_likelihood(last_key) is SecretLikelihood.SURE
+        or any(
+            should_redact_value(env_name or last_key, str(side))
+            for side in (difference.code, difference.live)
+        )
     )
 
 

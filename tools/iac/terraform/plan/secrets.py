@@ -21,10 +21,10 @@ from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView, iter_json_strings, parse_json_or_none
 from interlock.core.redaction import Redactor
-from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.redaction.own_credentials import list_secret_encodings
 from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.redaction.structure import should_redact_copies
+from interlock.core.redaction.terraform_code import is_secret_argument
 from interlock.tools.iac.terraform.plan.leaves import parse_json_or_yaml
 
 _MIN_SECRET_LENGTH = 4
@@ -172,7 +172,7 @@ def iter_scalar_strings(value: JsonValue, depth: int = 0) -> Iterator[str]:
 def _iter_secret_values(root: JsonView) -> Iterator[JsonValue]:
     for key in ("resource_changes", "resource_drift"):
         for change in root.get_children(key):
-            yield from _iter_resource_secrets(change.get_child("change"))
+            yield from _iter_resource_secrets(change.get_child("change"), change.get_text("type"))
     for action in root.get_children("action_invocations"):
         yield from _iter_resource_secrets(action)
     for output in _list_child_objects(root.get_child("output_changes")):
@@ -184,15 +184,17 @@ def _iter_secret_values(root: JsonView) -> Iterator[JsonValue]:
             if output.get_bool("sensitive")
         )
     for resource in _iter_module_resources(root.get_child("prior_state", "values", "root_module")):
-        yield from _iter_resource_secrets(resource)
+        yield from _iter_resource_secrets(resource, resource.get_text("type"))
     yield from _iter_configuration_secrets(root)
 
 
-def _iter_resource_secrets(node: JsonView) -> Iterator[JsonValue]:
+def _iter_resource_secrets(node: JsonView, resource_type: str = "") -> Iterator[JsonValue]:
     for value_key, marks_key in _VALUE_AND_MARK_KEYS:
         if (value := node.get_value(value_key)) is not None:
             yield from _iter_values_marked_sensitive(value, node.get_value(marks_key))
             yield from _find_secrets_by_name(value)
+        arguments = node.get_child(value_key).raw
+        yield from (arguments[name] for name in arguments if is_secret_argument(resource_type, name))
 
 
 def _iter_values_marked_sensitive(value: JsonValue, mark: JsonValue) -> Iterator[JsonValue]:
@@ -230,11 +232,7 @@ def _find_secrets_by_name(value: JsonValue) -> Iterator[JsonValue]:
                 name = sibling_name if isinstance(sibling_name, str) else key
                 if isinstance(child, dict | list):
                     pending.append(child)
-                elif (
-                    isinstance(child, str)
-                    and rate_secret_likelihood(name) is not SecretLikelihood.NO
-                    and should_redact_value(name, child)
-                ):
+                elif isinstance(child, str) and should_redact_value(name, child):
                     yield child
                 elif isinstance(child, str) and (key == "yaml_body" or child[:1] in "{["):
                     pending.append(parse_json_or_yaml(child))

@@ -1,0 +1,124 @@
+"""Under any password label, in a write-only argument and in a stored secret, only the value changes nothing."""
+
+import json
+import random
+import string
+
+import pytest
+
+from interlock.core.redaction import Redactor
+
+WORDS = ["correct", "horse", "battery", "staple", "purple", "monkey", "window", "garden"]
+DRAW_VALUE = {
+    "random": lambda draw: "Zk8" + "".join(draw.sample(string.ascii_letters + string.digits, 13)),
+    "word and year": lambda draw: f"{draw.choice(WORDS)}{draw.randint(2000, 2030)}",
+    "joined words": lambda draw: "".join(draw.sample(WORDS, 3)),
+    "one word": lambda draw: draw.choice(WORDS),
+    "hyphens": lambda draw: "-".join(draw.sample(WORDS, 3)),
+    "spaces": lambda draw: " ".join(draw.sample(WORDS, 4)),
+}
+TELLING_KINDS = ["random", "word and year", "joined words"]
+DOCUMENTS = [
+    "**NAME:** VALUE\n",
+    "- **NAME**: `VALUE` until May\n",
+    "**NAME:** VALUE (rotated yearly)\n",
+    "| Item | Value |\n|---|---|\n| NAME | VALUE |\n",
+    "| Host | NAME |\n|---|---|\n| db-01 | VALUE |\n",
+    "NAME\n:   VALUE\n",
+    " NAME\n------------------\n VALUE\n(1 row)\n",
+    "+----+\n| NAME |\n+----+\n| VALUE |\n+----+\n",
+    "Log in.\n\nNAME: VALUE\n",
+]
+SETTINGS = ['NAME = "VALUE"', "NAME: VALUE", "INFO NAME=VALUE ok", '{"NAME": "VALUE"}', "- name: NAME\n  value: VALUE", "run --NAME VALUE"]  # fmt: skip
+CODE = [
+    'resource "aws_db_instance" "db" {\n  name = "orders-db"\n  password_wo = "VALUE"\n}\n',
+    'resource "aws_ssm_parameter" "db" {\n  name = "orders-db"\n  value_wo = base64encode("VALUE")\n}\n',
+    'resource "acme_thing" "db" {\n  body_wo = <<EOT\nVALUE\nEOT\n  name = "orders-db"\n}\n',
+    'resource "helm_release" "db" {\n  set_wo = [{\n    name = "orders-db"\n    value = "VALUE"\n  }]\n}\n',
+    'resource "azurerm_key_vault_secret" "db" {\n  name = "orders-db"\n  value = "VALUE"\n}\n',
+    'resource "github_actions_secret" "db" {\n  repository = "orders-db"\n  plaintext_value = "VALUE"\n}\n',
+    'resource "vault_kv_secret_v2" "db" {\n  name = "orders-db"\n  data_json = jsonencode({ a = "VALUE" })\n}\n',
+    'resource "acme_secret_version" "db" {\n  content_type = "orders-db"\n  payload = "VALUE"\n}\n',
+    'resource "acme_application_password" "db" {\n  display_name = "orders-db"\n  value = "VALUE"\n}\n',
+    '{"resource": {"acme_secret": {"db": {"name": "orders-db", "value": "VALUE"}}}}',
+    '{"type": "acme_secret", "change": {"after": {"name": "orders-db", "value": "VALUE"}}}',
+    '{"type": "acme_secret", "instances": [{"attributes": {"name": "orders-db", "value": "VALUE"}}]}',
+    '{"type": "acme_db", "name": "orders-db", "expressions": {"body_wo": {"constant_value": "VALUE"}}}',
+]
+
+
+def redact_with_any_value(layout, kinds):
+    generator = random.Random(layout)
+    values = [DRAW_VALUE[kind](generator) for kind in kinds for _ in range(4)]
+    (redacted_text,) = {Redactor().clean_text(layout.replace("VALUE", value)) for value in values}
+    return redacted_text
+
+
+@pytest.mark.parametrize("layout", DOCUMENTS)
+@pytest.mark.parametrize("label", ["Password", "Password for backup", "Passphrase of the key"])
+def test_any_value_is_hidden_under_a_password_label(layout, label):
+    assert label in redact_with_any_value(layout.replace("NAME", label), DRAW_VALUE)
+
+
+@pytest.mark.parametrize("layout", DOCUMENTS)
+@pytest.mark.parametrize("label", ["Password replica", "Password (EU)", "Admin password EU 2"])
+def test_a_further_word_does_not_cancel_a_label(layout, label):
+    assert label in redact_with_any_value(layout.replace("NAME", label), TELLING_KINDS)
+
+
+@pytest.mark.parametrize("layout", SETTINGS)
+@pytest.mark.parametrize(
+    ("name", "kinds"),
+    [("DB_PASSWORD_REPLICA", TELLING_KINDS), ("passwordEu", TELLING_KINDS), ("api_key_billing", ["random"])],
+)
+def test_a_further_word_does_not_cancel_a_name(layout, name, kinds):
+    assert name in redact_with_any_value(layout.replace("NAME", name), kinds)
+
+
+@pytest.mark.parametrize("layout", CODE)
+def test_terraform_hides_what_it_stores_and_keeps_its_name(layout):
+    assert "orders-db" in redact_with_any_value(layout, DRAW_VALUE)
+    if layout.startswith("{"):
+        assert "horse" not in str(Redactor().clean_value(json.loads(layout.replace("VALUE", "horse")))[0])
+
+
+@pytest.mark.parametrize("layout", SETTINGS)
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("password_length", "16"),
+        ("password_wo_version", "20240131"),
+        ("secret_name", "payments-tls-2026"),
+        ("passwordSecretRef", "postgres14"),
+        ("password_policy", "StrongPasswordPolicy"),
+        ("password_encryption", "scram-sha-256"),
+        ("password_file", "/run/secrets/db1"),
+        ("password_changed_at", "2026-11-23T10:00:00Z"),
+        ("secret_version", "4387e9f3d6e14c459867679a90fd0f79"),
+        ("token_type", "oauth2"),
+    ],
+)
+def test_a_setting_about_a_secret_stays(layout, name, value):
+    text = layout.replace("NAME", name).replace("VALUE", value)
+    assert Redactor().clean_text(text) == text
+
+
+@pytest.mark.parametrize("layout", [layout for layout in DOCUMENTS if "`" not in layout])
+@pytest.mark.parametrize("advice", ["see the vault", "ask Ana", "required", "kv/prod/db"])
+def test_advice_under_a_password_label_stays(layout, advice):
+    text = layout.replace("NAME", "Password for backup").replace("VALUE", advice)
+    assert Redactor().clean_text(text) == text
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Password: see the vault\n",
+        "| Password | Host |\n|---|---|\n| none | db-01 |\n",
+        "Failed password for root from 10.0.0.7 port 22: ssh2\n",
+        'resource "aws_secretsmanager_secret_policy" "db" {\n  policy = "orders"\n}\n',
+        'resource "aws_db_instance" "db" {\n  password_wo = var.login\n  engine = "postgres"\n}\n',
+    ],
+)
+def test_text_without_a_secret_stays(text):
+    assert Redactor().clean_text(text) == text
