@@ -16,7 +16,9 @@ from dataclasses import replace
 from functools import cached_property, lru_cache
 from pathlib import Path
 
+from interlock.core.formats.file_tree import Files
 from interlock.core.hcl.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames, hide_sensitive_values
+from interlock.core.redaction.guards import is_password_looking
 from interlock.index.chunks import RedactText
 from interlock.index.folder import SourceFile, read_file_bytes, walk_source_files
 from interlock.index.formats import MAX_FILE_BYTES
@@ -32,6 +34,8 @@ class SourceRedactor:
         self._redact = redact
         self._root = root
         self._is_included = is_included
+        self.past_values: list[str] = []
+        """What the marks of the history cover, the longest first. An older commit can have it under no name."""
 
     def __call__(self, text: str) -> str:
         return self._redact(text)
@@ -44,11 +48,18 @@ class SourceRedactor:
         terraform_files = tuple(file for file in files if file.path.endswith(TERRAFORM_SUFFIXES))
         return SensitiveNames(_read_sensitive_names(root, terraform_files))
 
+    def add_past_files(self, files: Files) -> None:
+        self.marks.add_files(files)
+        values = filter(is_password_looking, self.marks.collect_values())
+        self.past_values = sorted(values, key=lambda value: (-len(value), value))
+
     def hide_values(self, path: str, text: str) -> str:
         """Of a file that may hold such a value and cannot be parsed, keep only the keys and the blocks."""
         if not path.endswith(TERRAFORM_SUFFIXES):
             return text
-        content = hide_sensitive_values(path, text.encode(), self.marks.names, SENSITIVE_MARKER)
+        for value in self.past_values:
+            text = text.replace(value, SENSITIVE_MARKER)
+        content = hide_sensitive_values(path, text.encode(), self.marks.names, lambda _: SENSITIVE_MARKER)
         if content is None:
             return "\n".join(map(_hide_rest_of_line, text.split("\n")))
         return content.decode()

@@ -2,7 +2,7 @@
 
 Threat: a value under an ordinary name passes the redactor, because its mark stands in another file.
 Mechanism: the code gives the names of the sensitive variables, and of the variables and locals that are handed
-to them. Their literals are hidden in every folder, because a variable file can lie anywhere.
+to them or to a write-only argument. Their literals are hidden in every folder, because a variable file can lie anywhere.
 A reference inside a string is not followed.
 """
 
@@ -10,8 +10,9 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from posixpath import dirname
 from typing import TYPE_CHECKING
 
 from interlock.core.formats.file_tree import Files
@@ -40,6 +41,8 @@ class SensitiveNames:
 
     def __init__(self, names: Iterable[str] = (), *, follows_parts: bool = False) -> None:
         self.names = set(names)
+        self.declarations: set[tuple[str, str]] = set()
+        """The folder and the name of each mark in the added files."""
         self._follows_parts = follows_parts
         self._unread_files: set[tuple[str, bytes]] = set()
         self._parsed_files: list[Block] = []
@@ -60,33 +63,48 @@ class SensitiveNames:
         relevant_files = {entry for entry in self._unread_files if _may_hold_values(entry[1], self.names)}
         self._unread_files -= relevant_files
         for path, content in relevant_files:
+            marked_names = []
             if path.endswith(JSON_CODE_SUFFIXES):
-                self.names.update(_list_json_marked_names(content))
+                marked_names = _list_json_marked_names(content)
             elif file := parse_hcl_file(content, path):
                 self._parsed_files.append(file)
-                self.names.update(_iter_marked_names(file))
+                marked_names = list(_iter_marked_names(file))
+            self.names.update(marked_names)
+            self.declarations.update((dirname(path), name) for name in marked_names)
+
+    def collect_values(self) -> set[str]:
+        """Return the strings that the added files give to these names."""
+        expressions = (
+            node for file in self._parsed_files for node in _iter_sensitive_expressions(file, self.names)
+        )
+        literals = (read_node_text(node) for expression in expressions for node in _iter_literals(expression))
+        return {literal[1:-1] for literal in literals if literal.startswith('"')}
 
 
-def hide_sensitive_values(path: str, content: bytes, names: set[str], replacement: str) -> bytes | None:
+def hide_sensitive_values(
+    path: str, content: bytes, names: set[str], build_marker: Callable[[str], str]
+) -> bytes | None:
     """Keep the line numbers. Return None for a file that may hold such a value and cannot be parsed."""
     if not path.endswith(TERRAFORM_SUFFIXES) or not _may_hold_values(content, names):
         return content
-    hidden_literal = f'"{replacement}"'
     if path.endswith(".json"):
-        return _hide_json_values(content, names, hidden_literal)
+        return _hide_json_values(content, names, build_marker)
     file = parse_hcl_file(content, path)
     if file is None:
         return None
     expressions = _iter_sensitive_expressions(file, names)
     literals = {node for expression in expressions for node in _iter_literals(expression)}
-    plain_literals = (
-        node for node in literals if not _REDACTED_LITERAL_PATTERN.fullmatch(read_node_text(node))
-    )
-    return apply_hcl_edits(content, path, [(node, hidden_literal) for node in plain_literals])
+    texts = {node: read_node_text(node) for node in sorted(literals, key=lambda node: node.start_byte)}
+    edits = [
+        (node, json.dumps(build_marker(text.strip('"'))))
+        for node, text in texts.items()
+        if not _REDACTED_LITERAL_PATTERN.fullmatch(text)
+    ]
+    return apply_hcl_edits(content, path, edits)
 
 
 def _may_hold_values(content: bytes, names: set[str]) -> bool:
-    words = (*_MARKS, *(name.partition(".")[2] for name in names))
+    words = (*_MARKS, "_wo ", *(name.partition(".")[2] for name in names))
     return any(word.encode() in content for word in words)
 
 
@@ -95,6 +113,14 @@ def _iter_marked_names(file: Block) -> Iterator[str]:
         flags = (block.attributes[mark].expression for mark in _MARKS if mark in block.attributes)
         if any(convert_to_json(evaluate_literal(flag), lambda _: True) for flag in flags):
             yield f"var.{block.name}"
+    for name, expression in _iter_assignments(file):
+        if read_node_text(expression).startswith("sensitive(") and name.startswith("local."):
+            yield name
+    for block in file.find_nested_blocks("resource"):
+        write_only = (entry for name, entry in block.attributes.items() if name.endswith("_wo"))
+        yield from filter(
+            _REFERENCE_PATTERN.fullmatch, (read_node_text(entry.expression) for entry in write_only)
+        )
 
 
 def _list_json_marked_names(content: bytes) -> list[str]:
@@ -151,7 +177,7 @@ def _iter_code_nodes(expression: Node, leaf_types: tuple[str, ...]) -> Iterator[
             pending_nodes += node.named_children
 
 
-def _hide_json_values(content: bytes, names: set[str], hidden_literal: str) -> bytes | None:
+def _hide_json_values(content: bytes, names: set[str], build_marker: Callable[[str], str]) -> bytes | None:
     keys = {name.partition(".")[2] for name in names}
     text = content.decode(errors="replace")
     parts = []
@@ -165,7 +191,7 @@ def _hide_json_values(content: bytes, names: set[str], hidden_literal: str) -> b
             return None
         is_declaration = isinstance(value, dict) and any(value.get(mark) is True for mark in _MARKS)
         # Code must stay valid, because it is evaluated.
-        replacement = hidden_literal
+        replacement = hidden_literal = json.dumps(build_marker(str(value)))
         if is_declaration:
             default = f', "default": {hidden_literal}' if "default" in value else ""
             replacement = f'{{"sensitive": true{default}}}'

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
+from posixpath import basename, dirname, join
 
 from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.hcl.sensitive_values import TERRAFORM_SUFFIXES
@@ -16,7 +17,7 @@ from interlock.index.chunks import FileWarning, RedactText
 from interlock.index.formats import MAX_FILE_BYTES
 from interlock.index.git.history import Line
 from interlock.index.git.repository import Repository
-from interlock.index.git.revisions import FileChange, read_blobs
+from interlock.index.git.revisions import FileChange, list_later_changes, read_blobs
 from interlock.index.git.tree_entries import list_tree_entries
 from interlock.index.source_redactor import SourceRedactor
 from interlock.index.sources import extract_redacted_lines
@@ -33,27 +34,39 @@ class RedactedVersions:
         self._redact = redact
         self._is_visible = is_visible
         self._scanned_commits = {""}
-        self._scanned_blobs: set[str] = set()
+        self._scanned_versions: set[tuple[str, str]] = set()
         self._contents: dict[str, bytes | None] = {}
         self._lines: dict[tuple[str, str], list[str] | None] = {}
 
     def add_marks(self, path: str, *commits: str) -> None:
-        """Before a file is read at these commits, learn which variables were sensitive there."""
-        if not (isinstance(self._redact, SourceRedactor) and path.endswith(TERRAFORM_SUFFIXES)):
+        """Before a file is read at these commits, learn which values were sensitive there or at any time since."""
+        if not path.endswith(TERRAFORM_SUFFIXES):
             return
         for commit in set(commits) - self._scanned_commits:
-            blobs = {
-                name: entry.blob
-                for name, entry in list_tree_entries(self._repository, commit).items()
-                if name.endswith(TERRAFORM_SUFFIXES)
-                and entry.blob not in self._scanned_blobs
-                and self._is_visible(name)
-            }
-            contents = read_blobs(self._repository, list(blobs.values()), MAX_FILE_BYTES)
-            self._redact.marks.add_files({name: contents.get(blob, b"") for name, blob in blobs.items()})
-            self._scanned_blobs.update(blobs.values())
+            entries = list_tree_entries(self._repository, commit)
+            self._scan_versions((name, entry.blob) for name, entry in entries.items())
+            self.add_later_marks(commit)
             self._scanned_commits.add(commit)
-            self._lines.clear()
+
+    def add_later_marks(self, commit: str, *other_tips: str) -> None:
+        changes = list_later_changes(self._repository, commit, [self._repository.commit, *other_tips])
+        self._scan_versions((change.path, change.blob) for change in changes if change.blob)
+
+    def _scan_versions(self, paths_and_blobs: Iterable[tuple[str, str]]) -> None:
+        versions = {
+            (path, blob)
+            for path, blob in set(paths_and_blobs) - self._scanned_versions
+            if path.endswith(TERRAFORM_SUFFIXES) and self._is_visible(path)
+        }
+        if not (versions and isinstance(self._redact, SourceRedactor)):
+            return
+        contents = read_blobs(self._repository, sorted({blob for _, blob in versions}), MAX_FILE_BYTES)
+        # A name with the blob in it keeps the versions of one file apart.
+        self._redact.add_past_files(
+            {join(dirname(path), blob + basename(path)): contents.get(blob, b"") for path, blob in versions}
+        )
+        self._scanned_versions |= versions
+        self._lines.clear()
 
     def read_lines(self, path: str, blob: str) -> list[str] | None:
         """Return the redacted lines of a blob, or None if it is missing, refused, binary or too large."""

@@ -240,6 +240,13 @@ def read_blob_sizes(repository: Repository, names: Sequence[str]) -> dict[str, i
     return {name: int(reply.split()[1]) for name, reply in replies if reply.startswith(b"blob ")}
 
 
+def list_later_changes(repository: Repository, commit: str, tips: Sequence[str]) -> list[FileChange]:
+    """List the file changes of every commit that leads from `commit` to one of `tips`."""
+    options = ("--format=", "--raw", "-z", "--no-abbrev", "--no-renames", "--root")
+    listing = repository.read("log", *options, *tips, f"^{commit}", "--", limit=100_000_000)
+    return list(_parse_raw_changes(listing.decode(errors="replace")))
+
+
 def read_blobs(repository: Repository, names: Sequence[str], max_bytes: int) -> dict[str, bytes]:
     """Return the content of each blob that exists and has at most `max_bytes`."""
     sizes = {name: size for name, size in read_blob_sizes(repository, names).items() if size <= max_bytes}

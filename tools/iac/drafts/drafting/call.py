@@ -59,7 +59,10 @@ def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftRepor
         raise BadInput(error.errors()[0]["msg"].removeprefix("Value error, ")) from None
     patch, limits = _format_patch(draft, changes, repository)
     tree_changes = _list_tree_changes(repository, changes)
-    comparison = TreeComparison(repository.tree.evaluator, tree_changes, repository.redact_source)
+    evaluator = repository.tree.evaluator
+    if args.revert:
+        evaluator = evaluator.apply_changes(repository.hide_past_values())
+    comparison = TreeComparison(evaluator, tree_changes, repository.redact_source)
     placement = place_units(comparison.units, context, "")
     checks = check_placed_units(comparison.units, placement, context)
     checks = _add_sensitive_findings(checks, repository, tree_changes, context)

@@ -128,7 +128,17 @@ class DraftRepository:
             content = file.read_bytes()
         except OSError as error:
             raise BadInput(f"{path} cannot be read: {error.strerror}") from None
-        return FileView(path, self._restore_line_ends(path, content), self.texts[self.to_source_path(path)])
+        shown_content = self._hide_marked_values(path, self.texts[self.to_source_path(path)])
+        return FileView(path, self._restore_line_ends(path, content), shown_content)
+
+    def hide_past_values(self) -> dict[str, bytes | None]:
+        """Return the tree's files that change by the marks which a revert has found in the history."""
+        texts = {path: self.texts[real_path] for path, real_path in self.tree.source_paths.items()}
+        hidden_texts = {path: self._hide_marked_values(path, text) for path, text in texts.items()}
+        return {path: text for path, text in hidden_texts.items() if text != texts[path]}
+
+    def _hide_marked_values(self, path: str, text: bytes) -> bytes:
+        return self.redact_source.hide_values(path, text.decode()).encode()
 
     def _restore_line_ends(self, path: str, content: bytes) -> bytes:
         """Undo the conversion of `core.autocrlf` and `eol=crlf`, because patches and commits apply to Git's form.

@@ -15,7 +15,7 @@ from interlock.tools.iac.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.preview import TreeComparison
 from interlock.tools.iac.drafts.review.ranges import CommitRange, require_git
-from interlock.tools.iac.drafts.review.sensitive_values import SensitiveValues
+from interlock.tools.iac.drafts.review.sensitive_values import SensitiveValues, hide_later_marked_values
 from interlock.tools.iac.drafts.review.trees import read_changed_trees
 from interlock.tools.iac.repositories.change_views import View
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -31,7 +31,8 @@ class LoadedChange:
     def __init__(self, library: KnowledgeBase, repository: DraftRepository, commits: CommitRange) -> None:
         self.library = library
         self.repository = repository
-        self.trees = read_changed_trees(repository, require_git(repository), commits)
+        trees = read_changed_trees(repository, require_git(repository), commits)
+        self.trees = hide_later_marked_values(trees, repository, commits)
         self.views: dict[str, View] = {}
         self.lock = threading.RLock()
         self.redact_file = cache(partial(redact_file, redact=repository.redact))

@@ -1,22 +1,72 @@
 """Hides the values that Terraform code marks as sensitive, in the files and differences of a change.
 
 That covers a `sensitive` or `ephemeral` variable, a variable or local that is handed to one, and `sensitive(…)`. A
-variable of the same name is hidden in every folder.
+variable of the same name is hidden in every folder. A value that was marked only later becomes a marker before it is
+evaluated, so that nothing derived from it shows it.
 """
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import cached_property
 
 from interlock.core.drafts.preview import Difference
 from interlock.core.formats.file_tree import Files
-from interlock.core.hcl.sensitive_values import SensitiveNames, hide_sensitive_values
+from interlock.core.hcl.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames, hide_sensitive_values
+from interlock.index.git.redacted_versions import RedactedVersions
 from interlock.index.source_redactor import SourceRedactor
+from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.preview.differences import get_block_address
 from interlock.tools.iac.drafts.preview.hidden_fields import HIDDEN_VALUE
 from interlock.tools.iac.drafts.preview.list_shifts import remove_entry_mark
 from interlock.tools.iac.drafts.preview.secret_fields import SecretFields
 from interlock.tools.iac.drafts.preview.units import get_top_key
+from interlock.tools.iac.drafts.review.ranges import CommitRange, require_git
+from interlock.tools.iac.drafts.review.trees import ChangedTrees
+
+
+def hide_later_marked_values(
+    trees: ChangedTrees, repository: DraftRepository, commits: CommitRange
+) -> ChangedTrees:
+    """Replace what a mark covers today, or covered since the change, but not in the change's own files."""
+    if not any(path.endswith(TERRAFORM_SUFFIXES) for path in (*trees.before, *trees.after)):
+        return trees
+    redactor = repository.redact_source
+    versions = RedactedVersions(
+        require_git(repository), redactor, lambda path: not repository.is_hidden(path)
+    )
+    versions.add_later_marks(commits.base, *filter(None, [commits.head]))
+    own_marks = SensitiveNames()
+    for files in (trees.before, trees.after):
+        own_marks.add_files(files)
+    if not redactor.marks.names:
+        return trees
+    for files in (trees.before, trees.after):
+        redactor.add_past_files(files)
+    names = redactor.marks.names - own_marks.names
+    names.update(name for _, name in redactor.marks.declarations - own_marks.declarations)
+    own_values = own_marks.collect_values()
+    values = [value for value in redactor.past_values if value not in own_values]
+    numbers: dict[str, int] = {}
+
+    def build_marker(value: str) -> str:
+        return f"<secret:sensitive#{numbers.setdefault(value, len(numbers) + 1)}>"
+
+    def hide_values(path: str, content: bytes) -> bytes:
+        if not path.endswith(TERRAFORM_SUFFIXES):
+            return content
+        if names:
+            content = hide_sensitive_values(path, content, names, build_marker) or content
+        for value in values:
+            if value.encode() in content:
+                content = content.replace(value.encode(), build_marker(value).encode())
+        return content
+
+    before, after = (
+        {path: hide_values(path, files[path]) for path in sorted(files)}
+        for files in (trees.before, trees.after)
+    )
+    return replace(trees, before=before, after=after)
 
 
 class SensitiveValues:
@@ -28,7 +78,7 @@ class SensitiveValues:
 
     def hide_values(self, path: str, content: bytes) -> bytes | None:
         """Keep the line numbers. Return None for a file that may hold such a value and cannot be parsed."""
-        return hide_sensitive_values(path, content, self._names, HIDDEN_VALUE)
+        return hide_sensitive_values(path, content, self._names, lambda _: HIDDEN_VALUE)
 
     def has_field(self, subject: str, key: str) -> bool:
         """Return whether an evaluated variable, local or argument of a module call is sensitive."""

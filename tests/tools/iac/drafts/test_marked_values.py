@@ -1,0 +1,115 @@
+"""Two repositories differ only in a value that is or was marked as a secret, so every result is the same in both."""
+
+import json
+import random
+import re
+import string
+
+import pytest
+
+from interlock.core.errors import InterlockError
+from interlock.core.redaction import Redactor
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from tests.support.git_files import commit_files, run_git
+
+pytestmark = pytest.mark.system
+MAIN = "envs/prod/main.tf"
+VARIABLES = "envs/prod/variables.tf"
+VALUES = "envs/prod/terraform.tfvars"
+BACKEND = 'terraform {\n  backend "local" {}\n}\n'
+USER = BACKEND + 'resource "aws_sqs_queue" "orders" {\n  name = "orders"\n  policy = %s\n}\n'
+PLAIN = 'variable "login" {\n  type = string\n}\n'
+MARKED = PLAIN.replace("string\n", "string\n  sensitive = true\n")
+START = {MAIN: USER % '"as ${var.login}"', VARIABLES: PLAIN, VALUES: 'size = 1\nlogin = "OLD"\n'}
+SETTING = {VALUES: 'size = 2\nlogin = "NEW"\n'}
+STORE = BACKEND + 'resource "azurerm_key_vault_secret" "orders" {\n  name = "orders"\n  value = %s\n}\n'
+WRITE_ONLY = BACKEND + 'resource "aws_db_instance" "orders" {\n  name = "orders"\n  password_wo = %s\n}\n'
+LOCAL = USER % "local.login" + "locals {\n  login = %s\n}\n"
+HISTORIES = {
+    "marked later": [START, SETTING, {VARIABLES: MARKED}],
+    "marked by the commit": [START, SETTING | {VARIABLES: MARKED}],
+    "marked in between": [START, SETTING, {VARIABLES: MARKED}, {MAIN: BACKEND, VARIABLES: "\n"}],
+    "unmarked again": [START | {VALUES: "size = 1\n"}, SETTING, {VARIABLES: MARKED}, {VARIABLES: PLAIN}],
+    "marked first elsewhere": [START | {"envs/dev/variables.tf": MARKED}, SETTING, {VARIABLES: MARKED}],
+    "wrapped later": [{MAIN: LOCAL % '"OLD"'}, {MAIN: LOCAL % '"NEW"'}, {MAIN: LOCAL % 'sensitive("NEW")'}],
+    "moved into a variable": [
+        {MAIN: USER % '"none"'},
+        {MAIN: USER % '"NEW"'},
+        {MAIN: USER % "var.login", VARIABLES: MARKED, **SETTING},
+    ],
+    "stored secret": [{MAIN: STORE % '"OLD"'}, {MAIN: STORE % '"NEW"'}],
+    "write-only": [{MAIN: WRITE_ONLY % '"OLD"'}, {MAIN: WRITE_ONLY % '"NEW"'}],
+    "write-only variable": [START | {MAIN: WRITE_ONLY % "var.login"}, SETTING],
+}
+PAST_CALLS = [
+    ("iac_review", {"revisions": "setting^..setting", "code_only": True}),
+    ("iac_draft", {"title": "Revert", "revert": "setting"}),
+    ("iac_history", {"commit": "setting"}),
+    ("iac_history", {"path": "infra/envs/prod"}),
+    ("iac_history", {"query": "Xk3v"}),
+    ("iac_read", {"paths": [f"infra/{MAIN}@setting", f"infra/{VALUES}@setting"]}),
+]
+PRESENT_CALLS = [
+    ("iac_read", {"paths": [f"infra/{MAIN}"]}),
+    ("iac_grep", {"pattern": "Xk3v"}),
+    ("iac_search", {"query": "orders"}),
+    ("iac_values", {"where": "orders"}),
+    (
+        "iac_draft",
+        {"title": "Rename", "edits": [{"path": MAIN, "old": 'name = "orders"', "new": 'name = "sales"'}]},
+    ),
+]
+
+
+def open_history(calls, folder, history, old_value="a", new_value="b"):
+    for number, files in enumerate(history):
+        commit_files(
+            folder,
+            {path: text.replace("OLD", old_value).replace("NEW", new_value) for path, text in files.items()},
+        )
+        if number == 1:
+            run_git(folder, "tag", "setting")
+    return calls(KnowledgeBase([KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test"))
+
+
+def read_result(runner, tool, arguments):
+    try:
+        evidence = runner.call_tool(tool, arguments)
+    except InterlockError as error:
+        return error.message
+    return re.sub(r"\b[0-9a-f]{7,}\b|\d\d:\d\d[\d:]*", "", evidence.text + json.dumps(evidence.data))
+
+
+@pytest.mark.parametrize("name", HISTORIES)
+def test_no_result_depends_on_a_marked_value(calls, tmp_path, name):
+    generator = random.Random(name)
+    is_marked_today = name not in ("marked in between", "unmarked again")
+    tool_calls = [*PAST_CALLS, *PRESENT_CALLS] if is_marked_today else PAST_CALLS
+    worlds = []
+    for start in ("Xk3v", "Rt8w"):
+        values = [start + "".join(generator.sample(string.ascii_letters, 8)) for _ in range(2)]
+        runner = open_history(calls, tmp_path / start / "infra", HISTORIES[name], *values)
+        worlds.append([read_result(runner, *call).replace(str(tmp_path / start), "") for call in tool_calls])
+    for call, first, second in zip(tool_calls, *worlds, strict=True):
+        assert first == second, call
+    assert "envs/prod" in worlds[0][0]
+
+
+def test_a_review_does_not_pass_a_change_of_a_value_that_was_marked_later(calls, tmp_path):
+    runner = open_history(calls, tmp_path / "infra", HISTORIES["marked later"], "first", "second")
+    review = read_result(runner, *PAST_CALLS[0])
+    assert "not checked: policy of aws_sqs_queue.orders" in review
+    assert "second" not in review
+
+
+def test_a_mark_that_ended_before_a_commit_hides_nothing_in_it(calls, tmp_path):
+    history = [START | {VARIABLES: MARKED}, {VARIABLES: PLAIN}, SETTING]
+    runner = open_history(calls, tmp_path / "infra", history, "first", "second")
+    assert "as second" in read_result(runner, "iac_review", {"revisions": "HEAD^..HEAD", "code_only": True})
+
+
+def test_a_revert_of_another_line_works_after_a_mark_has_ended(calls, tmp_path):
+    history = [START, {VALUES: 'size = 2\nlogin = "OLD"\n'}, {VARIABLES: MARKED}, {VARIABLES: PLAIN}]
+    draft = read_result(open_history(calls, tmp_path / "infra", history, "first"), *PAST_CALLS[1])
+    assert "+size = 1" in draft
+    assert "first" not in draft
