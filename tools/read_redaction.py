@@ -32,6 +32,8 @@ class ReadRedaction:
     can_search_words: bool = False
     """Whether a log store may get the asker's whole words; see `tools.sources.logs.word_search`."""
     write_audit_event: Callable[[str, Mapping[str, JsonValue]], bool] = lambda _kind, _body: False
+    learn_pod_secrets: Callable[[str], None] = lambda _namespace: None
+    """Makes `redactor` hide the secrets of a namespace's pods, or of all. Call it before reading what pods wrote."""
 
 
 @runtime_checkable

@@ -69,6 +69,7 @@ from interlock.tools.tool import Args, RestrictedBackend, Result, Tool, Workspac
 
 if TYPE_CHECKING:  # listing the tools does not need the database
     from interlock.core.audit import AuditLog
+    from interlock.core.clusters.pod_secrets import SharedPodSecrets
     from interlock.core.redaction import Redactor
     from interlock.core.store.evidence import EvidenceStore
     from interlock.tools.hidden_values import HiddenValues
@@ -298,6 +299,7 @@ class ToolRunner:
         )
         argument_uses = self._map_argument_uses(tool, redacted_args)
         redactor = self._select_result_redactor(redacted_args, argument_uses)
+        pod_secrets = self._open_pod_secrets(redactor, cluster)
         redaction = ReadRedaction(
             redactor,
             self.hidden_values,
@@ -305,8 +307,9 @@ class ToolRunner:
             serves_fixed_checks=tool.runs_fixed_checks,
             can_search_words=self._dependencies.can_search_words,
             write_audit_event=lambda kind, body: self.write_audit_event(kind, tool, body),
+            learn_pod_secrets=pod_secrets.learn_secrets,
         )
-        tool_context = _ToolCallContext(self, tool, redaction)
+        tool_context = _ToolCallContext(self, tool, redaction, pod_secrets)
         try:
             self._enforce_policy_decision(request, decision)
             resolved_args = self._resolve_markers(tool, validated_args, argument_uses)
@@ -432,6 +435,13 @@ class ToolRunner:
         return self._dependencies.redactor.copy_for_origin(
             "typed" if can_repeat_guess else "live"
         ).copy_for_call()
+
+    def _open_pod_secrets(self, redactor: Redactor, cluster: str) -> SharedPodSecrets:
+        from interlock.core.clusters.pod_secrets import SharedPodSecrets
+
+        return SharedPodSecrets(
+            redactor, self._dependencies.clusters, cluster or self._dependencies.default_cluster
+        )
 
     def _resolve_markers(self, tool: Tool[Any], args: Args, uses: Mapping[str, ArgumentUse]) -> Args:
         given_args = args.model_dump(mode="json", exclude_unset=True)
@@ -734,7 +744,10 @@ def _build_authorization_request(tool: Tool[Any], args: Args, cluster: str, work
 class _ToolCallContext:
     """The `Context` of one running tool. It tracks what the tool reads and which reads the cluster denies."""
 
-    def __init__(self, runner: ToolRunner, tool: Tool[Any], redaction: ReadRedaction) -> None:
+    def __init__(
+        self, runner: ToolRunner, tool: Tool[Any], redaction: ReadRedaction, pod_secrets: SharedPodSecrets
+    ) -> None:
+        self._pod_secrets = pod_secrets
         self.clock = runner.clock
         self.redaction = redaction
         self._tool = tool
@@ -758,7 +771,9 @@ class _ToolCallContext:
     def _open_cluster_reader(self, name: str) -> ClusterReads:
         from interlock.core.clusters.pod_secrets import PodSecretHider
 
-        return PodSecretHider(self._runner.get_cluster_reader(name), self.redaction.redactor, self._pod_specs)
+        return PodSecretHider(
+            self._runner.get_cluster_reader(name), self.redaction.redactor, self._pod_specs, self._pod_secrets
+        )
 
     def _track_reads(self, reader: ClusterReads, name: str) -> ClusterReads:
         reader = wrap_reader_to_record_denials(reader, self.access_denials)

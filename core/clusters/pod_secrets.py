@@ -1,25 +1,41 @@
-"""Hides the secrets of a pod's own environment and arguments in its logs and termination messages.
+"""Hides the secrets of a pod's own environment and arguments in logs, termination messages, events and spans.
 
 Threat: a program prints its password without a name, so no rule knows it, and a search can spell it out.
-Mechanism: the pod's specification names the value, and its copies are hidden before a caller gets the log.
+Mechanism: the pod's specification names the value, and its copies are hidden before a caller gets the text.
 No Secret is read, so a value from `secretKeyRef` or `envFrom` stays unknown.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import json
+import threading
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import replace
+from functools import lru_cache, partial
 from typing import Any, Unpack
 from urllib.parse import unquote
 
+from interlock.core.cancellation import map_in_threads
+from interlock.core.clusters.history_records import HistoryPage
 from interlock.core.clusters.log_redaction import redact_log
 from interlock.core.clusters.objects import KubeObject, cache_on_object
-from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions, RedactedLog, count_log_bytes
-from interlock.core.errors import Forbidden, NotFound, PolicyDenied
+from interlock.core.clusters.reader import (
+    ClusterReads,
+    Listing,
+    ListOptions,
+    RedactedLog,
+    TableOptions,
+    count_log_bytes,
+)
+from interlock.core.clusters.tables import Table
+from interlock.core.errors import Forbidden, InterlockError, NotFound, PolicyDenied
+from interlock.core.evidence.gaps import discard_gaps
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.redaction import Redactor, argv
+from interlock.core.redaction.guards import is_kubernetes_name
 from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.redaction.structure import list_copy_encodings, should_redact_copies
 from interlock.core.text.untrusted import Untrusted
@@ -28,6 +44,7 @@ PodSpecs = dict[tuple[str, str, str], JsonView]
 """The specifications of pods by cluster, namespace and name."""
 _CONTAINER_FIELDS = ("initContainers", "containers", "ephemeralContainers")
 _STATUS_FIELDS = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
+_MAX_READ_CLUSTERS = 4
 _MAX_PLAIN_WORD_LENGTH = 13
 """A password such as `postgres` is also a word of the log. Hiding that word would tell the password."""
 
@@ -35,20 +52,78 @@ _MAX_PLAIN_WORD_LENGTH = 13
 def hide_pod_secrets(log_text: str, pod_spec: JsonView, redactor: Redactor) -> str:
     """Return the log without the pod's secrets. The caller must still redact it as usual."""
     redactor = redactor.copy_for_matching()
-    containers = [container for field in _CONTAINER_FIELDS for container in pod_spec.get_children(field)]
-    secrets = {secret.strip() for container in containers for secret in _iter_secrets(container, redactor)}
-    spellings = [
-        spelling
-        for secret in filter(_is_distinctive, secrets)
-        for spelling in list_copy_encodings(secret)
-        if spelling in log_text
-    ]
+    spellings = [spelling for spelling in _list_spellings(pod_spec) if spelling in log_text]
     if not spellings:
         return log_text
     # All rules run at once, because a marker inside a longer secret would keep its rule from finding it.
     redacted_log = RedactedLog(redact_log(log_text, redactor.copy_with_known_secrets(spellings)))
     redacted_log.source_bytes = count_log_bytes(log_text)
     return redacted_log
+
+
+class SharedPodSecrets:
+    """Gives one call's redactor the secrets of the pods that the asker may read, for the texts of other sources."""
+
+    def __init__(
+        self, redactor: Redactor, clusters: Mapping[str, ClusterReads], default_cluster: str
+    ) -> None:
+        self._redactor = redactor
+        self._clusters = clusters
+        self._default_cluster = default_cluster
+        self._read_scopes: set[tuple[str, str]] = set()
+        self._spellings: set[str] = set()
+        self._lock = threading.Lock()
+
+    def learn_secrets(self, namespace: str = "", cluster: str = "") -> None:
+        """Read the pods of a namespace, or of all. A store does not say its cluster, so all count, unless many."""
+        names = [cluster or self._default_cluster]
+        if not cluster and len(self._clusters) <= _MAX_READ_CLUSTERS:
+            names = list(self._clusters)
+        with self._lock:
+            names = [
+                name
+                for name in names
+                if name and self._read_scopes.isdisjoint({(name, ""), (name, namespace)})
+            ]
+            if not names:
+                return
+            read_spellings = partial(self._read_spellings, namespace=namespace)
+            spellings = set[str]().union(*map_in_threads(read_spellings, names, _MAX_READ_CLUSTERS))
+            self._redactor.add_source_secrets(spellings - self._spellings)
+            self._spellings |= spellings
+            self._read_scopes.update((name, namespace) for name in names)
+
+    def _read_spellings(self, cluster: str, namespace: str) -> set[str]:
+        """A store is needed most when its cluster is down, so a failed read fails no search."""
+        try:
+            with discard_gaps():
+                pods = self._clusters[cluster].list_objects("pods", namespace or None).objects
+        except InterlockError:
+            return set()
+        # A variable such as DB_SECRET can name a workload. Hiding that name would make every result useless.
+        names = "\n".join(f"{pod.namespace}\n{pod.name}" for pod in pods)
+        spellings = set[str]().union(*map(_list_pod_spellings, pods))
+        return {text for text in spellings if not (is_kubernetes_name(text) and text in names)}
+
+
+@cache_on_object
+def _list_pod_spellings(pod: KubeObject) -> list[str]:
+    return _list_spellings(pod.get_child("spec"))
+
+
+def _list_spellings(pod_spec: JsonView) -> list[str]:
+    containers = (container for field in _CONTAINER_FIELDS for container in pod_spec.get_children(field))
+    inputs = (
+        {key: container.get_value(key) for key in ("command", "args", "env")} for container in containers
+    )
+    return [text for fields in inputs for text in _list_container_spellings(encode_compact_json(fields))]
+
+
+@lru_cache(maxsize=4_096)
+def _list_container_spellings(container_json: bytes) -> tuple[str, ...]:
+    """The replicas of a workload share the result."""
+    secrets = {secret.strip() for secret in _iter_secrets(JsonView(json.loads(container_json)))}
+    return tuple(text for secret in filter(_is_distinctive, secrets) for text in list_copy_encodings(secret))
 
 
 def hide_secrets_in_status(pod: KubeObject, redactor: Redactor) -> KubeObject:
@@ -82,7 +157,7 @@ def _is_distinctive(secret: str) -> bool:
     return not is_plain_word and should_redact_copies(secret, strict=False)
 
 
-def _iter_secrets(container: JsonView, redactor: Redactor) -> Iterator[str]:
+def _iter_secrets(container: JsonView) -> Iterator[str]:
     texts = [*container.get_string_list("command"), *container.get_string_list("args")]
     for credential in (*argv.find_client_credential_spans(texts), *argv.find_secret_option_values(texts)):
         yield texts[credential.argument_index][credential.start : credential.end]
@@ -92,7 +167,7 @@ def _iter_secrets(container: JsonView, redactor: Redactor) -> Iterator[str]:
         if should_redact_value(variable.get_text("name"), value):
             yield value
     text = "\n;\n".join(texts)
-    for span in redactor.clean(Untrusted(text)).spans:
+    for span in Redactor().copy_for_matching().clean(Untrusted(text)).spans:
         yield text[span.start : span.end]
         yield unquote(text[span.start : span.end])  # a URL holds its password encoded
 
@@ -100,7 +175,10 @@ def _iter_secrets(container: JsonView, redactor: Redactor) -> Iterator[str]:
 class PodSecretHider:
     """Stands in for a cluster's reader during one tool call. It fetches only the pods that the call has not read."""
 
-    def __init__(self, reader: ClusterReads, redactor: Redactor, pod_specs: PodSpecs) -> None:
+    def __init__(
+        self, reader: ClusterReads, redactor: Redactor, pod_specs: PodSpecs, shared_secrets: SharedPodSecrets
+    ) -> None:
+        self._shared_secrets = shared_secrets
         self._reader = reader
         self._redactor = redactor
         self._pod_specs = pod_specs
@@ -111,6 +189,7 @@ class PodSecretHider:
     def get(self, resource: str, name: str, namespace: str | None = None) -> KubeObject:
         kube_object = self._reader.get(resource, name, namespace)
         self._remember_pod(kube_object)
+        self._learn_for_events(kube_object.resource, namespace)
         return hide_secrets_in_status(kube_object, self._redactor)
 
     def list_objects(
@@ -119,8 +198,29 @@ class PodSecretHider:
         listing = self._reader.list_objects(resource, namespace, **options)
         for kube_object in listing.objects:
             self._remember_pod(kube_object)
+        if any(listed.get_text("type") == "Warning" for listed in listing.objects):
+            self._learn_for_events(listing.type.full_name, namespace)
         objects = tuple(hide_secrets_in_status(listed, self._redactor) for listed in listing.objects)
         return replace(listing, objects=objects)
+
+    def read_table(
+        self, resource: str, namespace: str | None = None, **options: Unpack[TableOptions]
+    ) -> Table | None:
+        table = self._reader.read_table(resource, namespace, **options)
+        if table and table.rows:
+            self._learn_for_events(table.type.full_name, namespace)
+        return table
+
+    def read_history(self, resource: str, namespace: str | None = None, **options: Any) -> HistoryPage:  # noqa: ANN401
+        page = self._reader.read_history(resource, namespace, **options)
+        if page.records:
+            self._learn_for_events(resource, namespace)
+        return page
+
+    def _learn_for_events(self, resource: str, namespace: str | None) -> None:
+        """The warning about a failed probe or hook quotes the program's output."""
+        if resource in ("events", "events.events.k8s.io"):
+            self._shared_secrets.learn_secrets(namespace or "", self._reader.name)
 
     def logs(self, namespace: str, pod: str, container: str = "", **options: Any) -> str:  # noqa: ANN401
         log_text = self._reader.logs(namespace, pod, container, **options)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 _MAX_LITERALS = 2_000
 
@@ -18,3 +18,10 @@ def build_literals_pattern(values: Iterable[str | bytes]) -> bytes:
         key=lambda literal: (-len(literal), literal),
     )[:_MAX_LITERALS]
     return "|".join("\\x" + literal.hex(" ").replace(" ", "\\x") for literal in longest_first).encode()
+
+
+def iter_literals_patterns(values: Iterable[str]) -> Iterator[bytes]:
+    """Yield as many patterns as it takes to include every value."""
+    sorted_values = sorted(values)
+    for start in range(0, len(sorted_values), _MAX_LITERALS):
+        yield build_literals_pattern(sorted_values[start : start + _MAX_LITERALS])

@@ -35,7 +35,8 @@ from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.redaction import markers, own_credentials, structure
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.decoded_parts import DecodedParts
-from interlock.core.redaction.literals import build_literals_pattern
+from interlock.core.redaction.engine import compile_re2_pattern
+from interlock.core.redaction.literals import build_literals_pattern, iter_literals_patterns
 from interlock.core.redaction.marker_numbers import PERSONAL_KINDS, CountedMarkers, KeyedMarkers, TextOrigin
 from interlock.core.redaction.markers import (
     MarkedText,
@@ -109,6 +110,7 @@ class Redactor:
         self._typed_bytes = b""
         self._seen_spellings: set[bytes] | None = None
         self._earlier_spellings: Collection[bytes] = ()
+        self._source_patterns: list[bytes] | None = None
         self._select_personal_kinds(pii)
 
     def _select_personal_kinds(self, pii: Collection[Pii]) -> None:
@@ -127,7 +129,21 @@ class Redactor:
         """Return a redactor for one tool call. It notes the secrets that it finds, for `copy_for_result`."""
         redactor = copy(self)
         redactor._seen_spellings = set()
+        redactor._source_patterns = []
         return redactor
+
+    def add_source_secrets(self, spellings: Collection[str]) -> None:
+        """Hide what one source knows as secrets in all later texts of this call, also in this redactor's copies."""
+        if self._source_patterns is not None:
+            self._source_patterns += iter_literals_patterns(spellings)
+
+    def find_source_secrets(self, text: str | bytes) -> set[bytes]:
+        """Return those of the added spellings that a text has."""
+        if not self._source_patterns:
+            return set()
+        raw = text.encode(errors="replace") if isinstance(text, str) else text
+        patterns = map(compile_re2_pattern, tuple(self._source_patterns))
+        return {match.group() for pattern in patterns for match in pattern.finditer(raw)}
 
     def copy_for_result(self, typed_text: str) -> Redactor:
         """Return a redactor that also hides the copies of the secrets which the call's readers have found.
@@ -159,7 +175,7 @@ class Redactor:
         if spellings:
             marker_spans, _ = markers.find_markers_and_imitations(raw, [self._own_secrets_pattern])
             self._remember_spellings(spellings, raw, marker_spans)
-        return {spelling.decode() for spelling in spellings}
+        return {spelling.decode() for spelling in (*spellings, *self.find_source_secrets(raw))}
 
     @contextmanager
     def hide_copies_found_in(self, contents: Iterable[bytes]) -> Iterator[bool]:
@@ -232,7 +248,9 @@ class Redactor:
     def detection_key(self) -> bytes:
         """Equal for the redactors of this process that find the same secrets, whatever their markers."""
         options = (self._hides_whole_connection_strings, self._typed_bytes, self._earlier_spellings)
-        return compute_content_key(self._settings_key + repr(options).encode())
+        return compute_content_key(
+            self._settings_key + repr(options).encode() + b"".join(self._source_patterns or ())
+        )
 
     def iter_personal_values(self, text: str) -> Iterator[tuple[str, str]]:
         """Yield the marker and the value of each e-mail address and IBAN. None is a part of a secret."""
@@ -420,6 +438,7 @@ class Redactor:
         spellings = _list_secret_spellings(raw, {*copy_values, *structural_values}, matches)
         new_spellings = tuple(spellings)
         spellings += [spelling for spelling in self._earlier_spellings if spelling in raw]
+        spellings += self.find_source_secrets(raw)
         known_secret_patterns.append(build_literals_pattern(spellings))
         spellings = [spelling for spelling in spellings if spelling.lower() not in self._typed_bytes]
         matches += _find_secret_copies(raw, _select_repeated_spellings(raw, spellings, matches))

@@ -19,11 +19,19 @@ class Secrets:
     old_password: str
     url_password: str
     token_body: str
+    pod_password: str
+    """Only a pod's specification names it. Every other source has bare copies."""
+    labelled_password: str
+    """Only its label, its argument or its resource tells what it is."""
 
     @property
     def sentence(self):
         """A text for any place, which every guess of a card or password hits."""
         return f"declined card {self.card} password={self.password}"
+
+    @property
+    def bare_sentence(self):
+        return f"declined login with {self.pod_password} again"
 
     @property
     def token(self):
@@ -53,6 +61,8 @@ FIRST_SECRETS = Secrets(
     old_password="Wd5hGy2NsC84ja",
     url_password="Hn6cVr4TzK19fe",
     token_body="Jm4Qx8Lw2Zr7Vc5Nb9Ty3Hk6Pd1Gs0FaUe8o",
+    pod_password="Gq8zXc2VnB57ke",
+    labelled_password="walruskettlemango",
 )
 SECOND_SECRETS = Secrets(
     card="4728613597481111",
@@ -61,6 +71,8 @@ SECOND_SECRETS = Secrets(
     old_password="Ep7zMb1XgV39qo",
     url_password="Sa2jYk8QwL73di",
     token_body="Cz7Wn1Ka5Mf3Ry9Dq2Eu6Xo8Bi4Tl5SvHg3j",
+    pod_password="Uy4tLw9HdS16pa",
+    labelled_password="zebrapickleviolin",
 )
 NUMBER_BETWEEN_CARDS = "4500000000000000"
 
@@ -102,4 +114,5 @@ def draw_other_guesses(generator):
         draw_guess(generator, "password", "password=", FIRST_SECRETS.old_password),
         draw_guess(generator, "dsn", "postgres://app:", FIRST_SECRETS.url_password),
         draw_guess(generator, "token", TOKEN_PREFIX, FIRST_SECRETS.token_body),
+        draw_guess(generator, "login", "login with ", FIRST_SECRETS.pod_password),
     ]

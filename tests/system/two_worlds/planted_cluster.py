@@ -31,6 +31,7 @@ def build_pod_spec(stage, secrets):
     variables = {
         "DB_PASSWORD": secrets.password,
         "DATABASE_URL": secrets.database_url,
+        "DB_PASSWORD_REPLICA": secrets.pod_password,
         "GITHUB_TOKEN": secrets.token,
         "LAST_ERROR": secrets.sentence,
         "LEDGER_URL": f"http://app:{secrets.url_password}@ledger:80",
@@ -92,7 +93,7 @@ def build_event(stage, secrets, name, kind, object_name):
     return event | {
         "type": "Warning",
         "reason": "Failed",
-        "message": secrets.sentence,
+        "message": f"{secrets.sentence}; {secrets.bare_sentence}",
         "count": 4,
         "firstTimestamp": stage.format_time(20),
         "lastTimestamp": stage.format_time(9),

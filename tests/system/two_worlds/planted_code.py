@@ -25,6 +25,10 @@ resource "terraform_data" "ledger" {{
   }}
 }}
 
+resource "terraform_data" "replica" {{
+  input = {{ password_wo = "{secrets.labelled_password}" }}
+}}
+
 resource "terraform_data" "refund" {{
   for_each = toset(["card {secrets.card}"])
 }}
@@ -49,6 +53,8 @@ def format_runbook(secrets):
 
 The log says: {secrets.sentence}
 
+**Password for backup:** {secrets.labelled_password}
+
 ```sh
 psql {secrets.database_url}
 gh auth login --with-token {secrets.token}
@@ -63,6 +69,7 @@ def write_code(stage, secrets):
         "prod/kustomization.yaml": "resources: [web.yaml, settings.yaml]\n",
         "infra/main.tf": format_terraform(secrets),
         "live/ledger/terragrunt.hcl": format_terragrunt(secrets),
+        "vault/main.tf": f'resource "acme_secret" "db" {{\n  value = "{secrets.labelled_password}"\n}}\n',
         "notes.txt": f"pool 5\n{secrets.sentence}\n",
     }
     for path, text in texts_by_path.items():

@@ -29,6 +29,7 @@ def list_log_entries(stage):
         f"WARN charge failed card={secrets.other_card} status=402",
         f"ERROR connection refused by {secrets.database_url}",
         f"WARN clone failed with {secrets.token}",
+        f"ERROR {secrets.bare_sentence}",
         "INFO served",
     ]
     return [(20 - position, text) for position, text in enumerate(texts)]

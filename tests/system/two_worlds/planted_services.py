@@ -32,7 +32,13 @@ def plant_traces(stage):
     parent = {"traceID": TRACE_ID, "spanID": "1", "refType": "CHILD_OF"}
     spans = [
         span | {"spanID": "1", "processID": "web", "operationName": secrets.sentence, "tags": tags},
-        span | {"spanID": "2", "processID": "refund", "operationName": "refund", "references": [parent]},
+        span
+        | {
+            "spanID": "2",
+            "processID": "refund",
+            "operationName": secrets.bare_sentence,
+            "references": [parent],
+        },
         span | {"spanID": "3", "processID": "refund", "operationName": "chat", "tags": gen_ai_tags},
     ]
     processes = {"web": {"serviceName": "web"}, "refund": {"serviceName": f"card-{secrets.card}"}}

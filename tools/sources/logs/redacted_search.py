@@ -42,9 +42,22 @@ def needs_redacted_lines(query: LogQuery, redaction: ReadRedaction) -> bool:
 
 def search_local_lines(search: LogSearch, query: LogQuery, redaction: ReadRedaction | None) -> LogPage:
     """Search lines that this process reads itself, and return them redacted."""
-    if redaction is None or not needs_redacted_lines(query, redaction):
+    if redaction is None:
         return search(query)
+    redaction.learn_pod_secrets(query.namespace)
+    if not needs_redacted_lines(query, redaction):
+        return hide_pod_secrets_in_page(search(query), redaction)
     return redact_log_page(search_with_local_filter(search, query, redaction), query, redaction)
+
+
+def hide_pod_secrets_in_page(page: LogPage, redaction: ReadRedaction) -> LogPage:
+    """Serve a fixed check, which could quote only the start of a secret. It gets other real values."""
+    redactor = redaction.redactor.copy_for_matching()
+    lines = (
+        redact_line_runs([[line]], redactor)[0][0] if redactor.find_source_secrets(line.text) else line
+        for line in page.lines
+    )
+    return replace(page, lines=tuple(lines))
 
 
 def search_with_local_filter(
@@ -94,7 +107,7 @@ def redact_log_page(page: LogPage, query: LogQuery, redaction: ReadRedaction) ->
 def _reject_secret_labels(query: LogQuery, redaction: ReadRedaction) -> None:
     """A store compares a label's whole value, which tests no hidden value if redaction leaves the pair alone."""
     pairs = [format_logfmt_pair(name, value) for name, value in query.labels]
-    if pairs and redaction.redactor.copy_with_pii(()).clean_texts(pairs) != pairs:
+    if pairs and redaction.hidden_values.redactor.copy_with_pii(()).clean_texts(pairs) != pairs:
         raise BadInput("a secret or a card number cannot be searched for", hint="search by another label")
 
 

@@ -120,12 +120,15 @@ class LogSources(NamedSources[LogSourceSettings]):
         store or any store. Raises BadInput if a native query names no store and there are several. If every
         store fails, the first store's error is raised.
         """
-        from interlock.tools.sources.logs.redacted_search import needs_redacted_lines, redact_log_page
+        from interlock.tools.sources.logs import redacted_search
 
+        if self._redaction is None:
+            return self._search_stores(query)
+        self._redaction.learn_pod_secrets(query.namespace)
         page = self._search_stores(query)
-        if self._redaction and needs_redacted_lines(query, self._redaction):
-            return redact_log_page(page, query, self._redaction)
-        return page
+        if redacted_search.needs_redacted_lines(query, self._redaction):
+            return redacted_search.redact_log_page(page, query, self._redaction)
+        return redacted_search.hide_pod_secrets_in_page(page, self._redaction)
 
     def count_lines(self, request: CountRequest) -> list[LineCount]:
         """Have the named store count, under the rules of `search`. The caller must redact the labels."""

@@ -51,7 +51,7 @@ def choose_literal(query: LogQuery, redaction: ReadRedaction) -> str:
     literals: list[str] = []
     for text in texts:
         candidates = _LITERAL_PATTERN.findall(_FIELD_NAME_PATTERN.sub("=", text))
-        if redaction.redactor.clean_texts([text, *candidates]) == [text, *candidates]:
+        if redaction.hidden_values.redactor.clean_texts([text, *candidates]) == [text, *candidates]:
             literals += filter(_has_usable_length, candidates)
     return max(literals, key=len, default="")
 

@@ -74,6 +74,7 @@ class TraceDigest(TypedTool[TraceArgs, TraceDigestReport]):
         selected = backend.select_entries(args.source, context.resolve_cluster_name(args.cluster))
         sources, end = selected[:MAX_ENTRIES_PER_CALL], _resolve_end(args.at, context)
         backend.report_reads(sources)
+        context.redaction.learn_pod_secrets("")
         replies = map_in_threads(
             lambda source: _digest_source(source, SpanFilter(backend, source.name), args, end),
             sources,

@@ -90,6 +90,7 @@ def _read_stores(
         report_gap(stores.section, "cut", f"the trace store {source.name}")
     read_sources = sources[:MAX_ENTRIES_PER_CALL]
     stores.report_reads(read_sources)
+    context.redaction.learn_pod_secrets("")
     spans: dict[tuple[str, str], Span] = {}
     for source in read_sources:
         span_filter = SpanFilter(stores, source.name)
