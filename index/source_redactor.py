@@ -17,11 +17,11 @@ from functools import cached_property, lru_cache
 from pathlib import Path
 
 from interlock.core.formats.file_tree import Files
-from interlock.core.hcl.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames, hide_sensitive_values
 from interlock.core.redaction.guards import is_password_looking
 from interlock.index.chunks import RedactText
 from interlock.index.folder import SourceFile, read_file_bytes, walk_source_files
 from interlock.index.formats import MAX_FILE_BYTES
+from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames, hide_sensitive_values
 
 SENSITIVE_MARKER = "<secret:sensitive>"
 _LINE_START_PATTERN = re.compile(r'\s*+(?:[\w-]++ ++= ++|\w++(?: "[\w-]++")*+ \{)?')

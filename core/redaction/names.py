@@ -109,13 +109,13 @@ def split_name_into_words(name: str) -> list[str]:
 @lru_cache(maxsize=8192)
 def rate_secret_likelihood(name: str) -> SecretLikelihood:
     """Return how strongly the name indicates a secret."""
-    if name.endswith(WRITE_ONLY_SUFFIX) or _is_password_label(name):
+    if name.endswith(WRITE_ONLY_SUFFIX) or is_password_label(name):
         return SecretLikelihood.SURE
     return _rate_last_words(split_name_into_words(name))
 
 
 @lru_cache(maxsize=8192)
-def _is_password_label(name: str) -> bool:
+def is_password_label(name: str) -> bool:
     """Return whether the name's subject is a password, as in `Admin password` and `Password for backup`."""
     subject_words = list(takewhile(lambda word: word not in ("for", "of"), split_name_into_words(name)))
     return (

@@ -12,13 +12,13 @@ from difflib import SequenceMatcher
 from posixpath import basename, dirname, join
 
 from interlock.core.formats.secret_files import find_file_refusal_reason
-from interlock.core.hcl.sensitive_values import TERRAFORM_SUFFIXES
 from interlock.index.chunks import FileWarning, RedactText
 from interlock.index.formats import MAX_FILE_BYTES
 from interlock.index.git.history import Line
 from interlock.index.git.repository import Repository
 from interlock.index.git.revisions import FileChange, list_later_changes, read_blobs
 from interlock.index.git.tree_entries import list_tree_entries
+from interlock.index.sensitive_values import TERRAFORM_SUFFIXES
 from interlock.index.source_redactor import SourceRedactor
 from interlock.index.sources import extract_redacted_lines
 

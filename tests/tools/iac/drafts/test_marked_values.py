@@ -40,6 +40,8 @@ HISTORIES = {
     "stored secret": [{MAIN: STORE % '"OLD"'}, {MAIN: STORE % '"NEW"'}],
     "write-only": [{MAIN: WRITE_ONLY % '"OLD"'}, {MAIN: WRITE_ONLY % '"NEW"'}],
     "write-only variable": [START | {MAIN: WRITE_ONLY % "var.login"}, SETTING],
+    "password variable": [START | {MAIN: WRITE_ONLY.replace("_wo", "") % "var.login"}, SETTING],
+    "stored variable": [START | {MAIN: STORE % "var.login"}, SETTING],
 }
 PAST_CALLS = [
     ("iac_review", {"revisions": "setting^..setting", "code_only": True}),
@@ -100,6 +102,11 @@ def test_a_review_does_not_pass_a_change_of_a_value_that_was_marked_later(calls,
     review = read_result(runner, *PAST_CALLS[0])
     assert "not checked: policy of aws_sqs_queue.orders" in review
     assert "second" not in review
+
+
+def test_a_region_that_is_stored_as_a_secret_stays_readable(calls, tmp_path):
+    runner = open_history(calls, tmp_path / "infra", HISTORIES["stored variable"], "eu-west-1", "eu-west-2")
+    assert "eu-west-2" in read_result(runner, "iac_read", {"paths": [f"infra/{VALUES}"]})
 
 
 def test_a_mark_that_ended_before_a_commit_hides_nothing_in_it(calls, tmp_path):

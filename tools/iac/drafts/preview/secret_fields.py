@@ -15,7 +15,6 @@ from dataclasses import dataclass
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.drafts.preview import Difference
-from interlock.core.redaction.names import WRITE_ONLY_SUFFIX
 from interlock.tools.iac.drafts.preview.differences import (
     get_block_address,
     is_input,
@@ -123,7 +122,7 @@ def _is_declared_secret(setting: Setting, holders: frozenset[str], variables: se
     top_key = get_top_key(setting.key.removeprefix("manifest."))
     if setting.subject in holders:
         return top_key not in _DESCRIBING_KEYS
-    if "sensitive" in top_key or top_key.endswith(WRITE_ONLY_SUFFIX):
+    if "sensitive" in top_key:
         return isinstance(setting.value, str) and not setting.key.endswith(".name")
     # The second form is the argument of a module call.
     return (setting.subject, top_key) in variables or (f"{setting.subject}.var", top_key) in variables

@@ -12,8 +12,8 @@ from functools import cached_property
 
 from interlock.core.drafts.preview import Difference
 from interlock.core.formats.file_tree import Files
-from interlock.core.hcl.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames, hide_sensitive_values
 from interlock.index.git.redacted_versions import RedactedVersions
+from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames, hide_sensitive_values
 from interlock.index.source_redactor import SourceRedactor
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.preview.differences import get_block_address
@@ -43,10 +43,16 @@ def hide_later_marked_values(
         return trees
     for files in (trees.before, trees.after):
         redactor.add_past_files(files)
-    names = redactor.marks.names - own_marks.names
+    declared_names = {name for _, name in own_marks.declarations}
+    names = (redactor.marks.names - own_marks.names) | (own_marks.argument_names - declared_names)
     names.update(name for _, name in redactor.marks.declarations - own_marks.declarations)
     own_values = own_marks.collect_values()
     values = [value for value in redactor.past_values if value not in own_values]
+    return _replace_values(trees, names, values)
+
+
+def _replace_values(trees: ChangedTrees, names: set[str], values: list[str]) -> ChangedTrees:
+    """Number the markers, so that a changed value remains a change."""
     numbers: dict[str, int] = {}
 
     def build_marker(value: str) -> str:

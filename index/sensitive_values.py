@@ -2,8 +2,10 @@
 
 Threat: a value under an ordinary name passes the redactor, because its mark stands in another file.
 Mechanism: the code gives the names of the sensitive variables, and of the variables and locals that are handed
-to them or to a write-only argument. Their literals are hidden in every folder, because a variable file can lie anywhere.
-A reference inside a string is not followed.
+to them, to a password or to a write-only argument. Their literals are hidden in every folder, because a variable
+file can lie anywhere.
+A reference inside a string is not followed. A store can also hold a region or a name, so of a variable that is
+only stored as a secret, just a value that looks like a password is hidden.
 """
 
 from __future__ import annotations
@@ -21,12 +23,22 @@ from interlock.core.hcl.blocks import Block, apply_hcl_edits, parse_hcl_file
 from interlock.core.hcl.expressions import convert_to_json, evaluate_literal
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, JSON_CODE_SUFFIXES, VARIABLE_FILE_SUFFIXES
 from interlock.core.hcl.parser import iter_descendants, read_node_text
+from interlock.core.redaction.guards import is_password_looking
+from interlock.core.redaction.names import (
+    WRITE_ONLY_SUFFIX,
+    SecretLikelihood,
+    is_password_label,
+    rate_secret_likelihood,
+)
+from interlock.core.redaction.terraform_code import is_secret_argument
 
 if TYPE_CHECKING:
     from tree_sitter import Node
 
 TERRAFORM_SUFFIXES = (*CODE_FILE_SUFFIXES, *VARIABLE_FILE_SUFFIXES, ".hcl")
 _MARKS = ("sensitive", "ephemeral")
+_ARGUMENT_HINTS = (b"_wo ", b"password", b"_secret")
+_STORED_PREFIX = "stored "
 _LITERAL_TYPES = ("string_lit", "quoted_template", "heredoc_template", "numeric_lit")
 _REFERENCE_PATTERN = re.compile(r"(?:var|local)\.[\w-]+")
 _JSON_KEY_PATTERN = re.compile(r'"([\w-]+)"\s*:\s*')
@@ -43,6 +55,8 @@ class SensitiveNames:
         self.names = set(names)
         self.declarations: set[tuple[str, str]] = set()
         """The folder and the name of each mark in the added files."""
+        self.argument_names: set[str] = set()
+        """The names that a resource takes as a password or a write-only argument."""
         self._follows_parts = follows_parts
         self._unread_files: set[tuple[str, bytes]] = set()
         self._parsed_files: list[Block] = []
@@ -55,12 +69,17 @@ class SensitiveNames:
             known_count = len(self.names)
             self._read_relevant_files()
             for file in self._parsed_files:
+                self.names.update(list(_iter_handed_stored_names(file, self.names)))
                 for expression in list(_iter_sensitive_expressions(file, self.names)):
                     if self._follows_parts or _REFERENCE_PATTERN.fullmatch(read_node_text(expression)):
                         self.names.update(_iter_references(expression))
 
     def _read_relevant_files(self) -> None:
-        relevant_files = {entry for entry in self._unread_files if _may_hold_values(entry[1], self.names)}
+        relevant_files = {
+            entry
+            for entry in self._unread_files
+            if _may_hold_values(entry[1], self.names) or any(hint in entry[1] for hint in _ARGUMENT_HINTS)
+        }
         self._unread_files -= relevant_files
         for path, content in relevant_files:
             marked_names = []
@@ -69,8 +88,24 @@ class SensitiveNames:
             elif file := parse_hcl_file(content, path):
                 self._parsed_files.append(file)
                 marked_names = list(_iter_marked_names(file))
+                self._add_argument_names(file)
             self.names.update(marked_names)
             self.declarations.update((dirname(path), name) for name in marked_names)
+
+    def _add_argument_names(self, file: Block) -> None:
+        for block in file.find_nested_blocks("resource"):
+            for argument, entry in block.attributes.items():
+                name = read_node_text(entry.expression)
+                if (
+                    not _REFERENCE_PATTERN.fullmatch(name)
+                    or rate_secret_likelihood(name) is SecretLikelihood.SURE
+                ):
+                    continue  # the redactor knows such a name by itself
+                if argument.endswith(WRITE_ONLY_SUFFIX) or is_password_label(argument):
+                    self.argument_names.add(name)
+                elif is_secret_argument(block.name.partition(".")[0], argument):
+                    self.names.add(_STORED_PREFIX + name)
+        self.names |= self.argument_names
 
     def collect_values(self) -> set[str]:
         """Return the strings that the added files give to these names."""
@@ -104,7 +139,7 @@ def hide_sensitive_values(
 
 
 def _may_hold_values(content: bytes, names: set[str]) -> bool:
-    words = (*_MARKS, "_wo ", *(name.partition(".")[2] for name in names))
+    words = (*_MARKS, *(name.partition(".")[2] for name in names))
     return any(word.encode() in content for word in words)
 
 
@@ -116,11 +151,12 @@ def _iter_marked_names(file: Block) -> Iterator[str]:
     for name, expression in _iter_assignments(file):
         if read_node_text(expression).startswith("sensitive(") and name.startswith("local."):
             yield name
-    for block in file.find_nested_blocks("resource"):
-        write_only = (entry for name, entry in block.attributes.items() if name.endswith("_wo"))
-        yield from filter(
-            _REFERENCE_PATTERN.fullmatch, (read_node_text(entry.expression) for entry in write_only)
-        )
+
+
+def _iter_handed_stored_names(file: Block, names: set[str]) -> Iterator[str]:
+    for name, expression in _iter_assignments(file):
+        if _STORED_PREFIX + name in names and _REFERENCE_PATTERN.fullmatch(read_node_text(expression)):
+            yield _STORED_PREFIX + read_node_text(expression)
 
 
 def _list_json_marked_names(content: bytes) -> list[str]:
@@ -134,6 +170,12 @@ def _iter_sensitive_expressions(file: Block, names: set[str]) -> Iterator[Node]:
     for name, expression in _iter_assignments(file):
         if name in names:
             yield expression
+        elif _STORED_PREFIX + name in names:
+            yield from (
+                node
+                for node in _iter_literals(expression)
+                if is_password_looking(read_node_text(node).strip('"'))
+            )
     yield from (call for function, call in file.function_calls if function == "sensitive")
 
 
@@ -178,7 +220,7 @@ def _iter_code_nodes(expression: Node, leaf_types: tuple[str, ...]) -> Iterator[
 
 
 def _hide_json_values(content: bytes, names: set[str], build_marker: Callable[[str], str]) -> bytes | None:
-    keys = {name.partition(".")[2] for name in names}
+    keys = {name.partition(".")[2] for name in names if not name.startswith(_STORED_PREFIX)}
     text = content.decode(errors="replace")
     parts = []
     position = 0
