@@ -36,8 +36,8 @@ _SINGLE_COLUMN_PATTERN = (
 )
 _LABEL = rf"(?:\w[\w .-]*)?(?:{SECRET_NAME_STEMS})[a-z]*(?:[ _-][\w ./()'-]*[a-z0-9)])?"
 _LABEL_PATTERN = (
-    rf"(?i)(?:\*\*?|\b__?|\| *[*_`]{{0,3}})({_LABEL})"
-    r"(?::?[*_`]{1,3}:? *\||: *\||:[*_]{1,3}|[*_]{1,3} ?:) *((?:[^\s|\\]|\\\S)+)"
+    rf"(?i)(?:\*\*?|\b__?|<b>|<strong>|\| *[*_`]{{0,3}})({_LABEL})"
+    r"(?::?[*_`]{1,3}:? *\||: *\||:[*_]{1,3}|[*_]{1,3} ?:|:</\w+>|</\w+>:) *((?:[^\s|\\]|\\\S)+)"
 )
 _LABEL_LINE_PATTERN = (
     r"(?im)^[ #*>-]*([a-z ]*pass(?:w|phrase|code)[a-z]*(?: [\w ./()'-]*[a-z0-9)])?)(:?\**\n\n?: +|: +)(\S+)"
@@ -58,7 +58,7 @@ _SHORT_WORDS_PATTERN = re.compile(r"[a-z]{1,14}\d{0,4}(?:[-/][a-z]{0,14}\d{0,4})
 _NAME_STEM_PATTERN = re.compile(SECRET_NAME_STEMS.encode())
 _WORD_PATTERN = re.compile(rb"\S+")
 _SINGLE_CELL_PATTERN = re.compile(rb"[^\s\x00`]\S*")
-_LABELLED_TEXT_PATTERN = re.compile(rb"(?:[^\t\n\x00|\\]|\\\S){0,300}")
+_LABELLED_TEXT_PATTERN = re.compile(rb"(?:(?!</|<br)[^\t\n\x00|\\]|\\\S){0,300}")
 _WHOLE_VALUE_PATTERN = re.compile(rb"\s*+(?:`([^`]++)`.*|([^\s(][^(]*?)\s*+(?: ?\([^()]*+\)\s*+)?)")
 _REMARK_PATTERN = re.compile(r"\([^()]*\)")
 
@@ -167,7 +167,7 @@ def _iter_whole_password(label: str, text: bytes, offset: int) -> Iterator[Secre
         return
     content = (whole_value[1] or whole_value[2]).strip(_FORMAT_MARKS)
     value = content.decode(errors="replace")
-    words = value.split()
+    words = value.removesuffix(".").split()
     if len(words) > 1:
         starts_with_verb = len(words[0]) <= 3 and len(words) <= 3  # see, ask, use
         is_value = not (starts_with_verb or is_prose(value)) and all(
@@ -176,7 +176,9 @@ def _iter_whole_password(label: str, text: bytes, offset: int) -> Iterator[Secre
     else:
         is_other_label = value.istitle() and value.isalpha() and len(value) < 6
         is_value = any(map(str.isalnum, value)) and not (is_other_label or is_common_word(value))
-    is_step = is_prose(re.split(r" (?:for|of) ", label)[0]) and not is_password_looking(value)
+    is_step = is_prose(re.split(r" (?:for|of) ", label.removeprefix("The "))[0]) and not is_password_looking(
+        value
+    )
     if (
         is_value
         and not (is_step or _names_secret_store(label, value))
@@ -299,6 +301,6 @@ RULES: tuple[Rule, ...] = (
          ("host  pass", "word\n----  --------\ndb    ", FakeSecret(14)), "host  password\n----  --------\ndb    see the vault"),
     Rule("csv-column", "RFC 4180", (b"\n",), find_csv_column_secrets,
          ("pass", "word,host\n", FakeSecret(14), ",db"), "password,host\nrequired,db-01"),
-    Rule("label", "emphasis and cells in Markdown", (b"*", b"_", b"|", b"\n\n", b": "), find_labelled_secrets,
+    Rule("label", "emphasis and cells in Markdown", (b"*", b"_", b"|", b"\n\n", b": ", b"</"), find_labelled_secrets,
          ("**Pass", "word:** ", FakeSecret(14)), "**Password:** ask the team"),
 )  # fmt: skip

@@ -24,6 +24,7 @@ DOCUMENTS = [
     "**NAME:** VALUE (rotated yearly)\n",
     "| Item | Value |\n|---|---|\n| NAME | VALUE |\n",
     "| Host | NAME |\n|---|---|\n| db-01 | VALUE |\n",
+    "<p><b>NAME:</b> VALUE </p>\n",
     "NAME\n:   VALUE\n",
     " NAME\n------------------\n VALUE\n(1 row)\n",
     "+----+\n| NAME |\n+----+\n| VALUE |\n+----+\n",
@@ -55,7 +56,7 @@ def redact_with_any_value(layout, kinds):
 
 
 @pytest.mark.parametrize("layout", DOCUMENTS)
-@pytest.mark.parametrize("label", ["Password", "Password for backup", "Passphrase of the key"])
+@pytest.mark.parametrize("label", ["Password", "Password for backup", "The passphrase of the key"])
 def test_any_value_is_hidden_under_a_password_label(layout, label):
     assert label in redact_with_any_value(layout.replace("NAME", label), DRAW_VALUE)
 
