@@ -61,11 +61,19 @@ class ChangeNotifications:
     def deliver_events(self, conversation: str | None = None) -> None:
         """Deliver the events of one conversation, or of all. Those of one change keep their order.
 
-        If one fails, the other changes go on, and its error is raised at the end.
+        If one fails, the other changes go on, and its error is raised at the end. Of the events that report the
+        same state, only the newest is sent, so that an outage leaves few calls to make.
         """
+        entries = self._outbox.list_undelivered_events(conversation=conversation)
+        newest_by_state = {
+            (entry.conversation, entry.event.change, entry.event.state): entry.id
+            for entry in entries
+            if isinstance(entry.event, ProposalEvent)
+        }
+        newest_ids = set(newest_by_state.values())
         error_by_change: dict[str, InterlockError] = {}
-        for entry in self._outbox.list_undelivered_events(conversation=conversation):
-            if isinstance(entry.event, ProposalEvent):
+        for entry in entries:
+            if isinstance(entry.event, ProposalEvent) and entry.id in newest_ids:
                 if entry.event.change in error_by_change:
                     continue
                 try:

@@ -106,6 +106,8 @@ class Delivery:
     body: Mapping[str, JsonValue]
     attempts: int
     age: timedelta = timedelta()
+    follows_crash: bool = False
+    """The worker of the last attempt died."""
 
 
 def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -> str:
@@ -187,7 +189,7 @@ def _build_entries_query() -> Select[*tuple[Any, ...]]:
 
 def _convert_row_to_delivery(row: Row[Any], now: datetime) -> Delivery:
     age = now - datetime.fromisoformat(row.received_at)
-    return Delivery(row.id, row.key, row.lane, row.kind, row.body, row.attempts, age)
+    return Delivery(row.id, row.key, row.lane, row.kind, row.body, row.attempts, age, row.owner is not None)
 
 
 class Inbox:

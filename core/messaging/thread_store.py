@@ -151,6 +151,12 @@ class ThreadStore:
             row = connection.execute(select(posted).where(posted.c.key == key)).first()
         return _convert_row_to_posted_message(row) if row else None
 
+    def find_post_attempt(self, key: str) -> tuple[Thread, datetime] | None:
+        """Return the thread and the time of the first attempt to send the message with this key."""
+        with self._store.read() as connection:
+            row = connection.execute(select(posted).where(posted.c.key == key)).first()
+        return (Thread(row.channel, row.root), datetime.fromisoformat(row.at)) if row else None
+
     def find_post_threads_by_prefix(self, prefix: str) -> dict[str, Thread]:
         """Return, by key, the thread of each sent or started message whose key begins with `prefix`."""
         query = select(posted).where(posted.c.key.startswith(prefix, autoescape=True))

@@ -23,6 +23,7 @@ from sqlalchemy import Connection, LargeBinary, Table, delete, func, insert, sel
 
 from interlock.core.errors import BadInput, StoreFailed
 from interlock.core.store import Store
+from interlock.core.store.earlier_deliveries import FIRST_TRACKING_REVISION, carry_over_deliveries
 from interlock.core.store.earlier_revision import forget_upgrade_state, record_earlier_revision
 from interlock.core.store.key_value import WRITE_PROBE_NAME
 from interlock.core.store.marker_key import MARKER_KEY_NAME
@@ -99,6 +100,8 @@ def restore_database_backup(store: Store, path: Path) -> BackupSummary:
     with store.write() as connection:
         _fill_empty_database(connection, _iter_backup_rows(path))
         mask_stored_secrets(connection)
+        if summary.revision < FIRST_TRACKING_REVISION:
+            carry_over_deliveries(connection)
         record_earlier_revision(connection, summary.revision)
     return summary
 

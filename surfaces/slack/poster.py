@@ -144,6 +144,14 @@ class SlackPoster:
         """Return the stored message that was posted with this key, or None."""
         return self._threads.find_posted_message(key)
 
+    def recover_posted_message(self, key: str) -> PostedMessage | None:
+        """Like `find_posted_message`, but also find a message whose response was lost. Raises ChatAway."""
+        if not self.find_posted_message(key) and (attempt := self._threads.find_post_attempt(key)):
+            thread, attempted_at = attempt
+            if message_id := self._search_slack_for_message_id(thread, key, attempted_at):
+                self._threads.mark_post_sent(key, message_id)
+        return self.find_posted_message(key)
+
     def replace_message_content(
         self, posted: PostedMessage, content: Content, *, should_wait: bool = True
     ) -> None:

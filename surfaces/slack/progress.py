@@ -82,7 +82,7 @@ class ThreadProgress:
     def delete_status_message(self) -> None:
         """Delete the status message, even if it was posted before a restart. Raises ChatAway."""
         with suppress(BadInput):
-            posted = self._status_message or self._poster.find_posted_message(f"{self._key}:status")
+            posted = self._status_message or self._poster.recover_posted_message(f"{self._key}:status")
             if posted:
                 self._poster.delete_message(posted)
 

@@ -36,7 +36,9 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery
+from interlock.core.messaging.leased_jobs import CRASHES_REASON
 from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.messaging.work_kinds import MAX_ATTEMPTS
 from interlock.core.store.conversations import Turn, generate_conversation_id
 from interlock.core.text.wording import format_duration
 from interlock.surfaces.slack.answerer import ANSWERED_PRIVATELY_MESSAGE, build_answer_message
@@ -112,6 +114,16 @@ class WatchRunner:
         ) as error:  # the owner is no longer allowed, or Slack refuses the post
             self._notify_owner_and_stop_watch(
                 watch, f"Watch {watch.id} has ended: {error.message}.", "refused"
+            )
+
+    def report_failure(self, delivery: Delivery, error: InterlockError) -> None:
+        """End a watch whose run keeps killing its replica. After any other failure, the next run tries again."""
+        _log.warning("%s failed: %s", delivery.key, self._runtime.redactor.clean_text(error.message))
+        stored_watch = self._watches.get(JsonView(delivery.body).get_text("watch"))
+        if stored_watch and delivery.follows_crash and delivery.attempts >= MAX_ATTEMPTS:
+            watch = stored_watch.watch
+            self._notify_owner_and_stop_watch(
+                watch, f"Watch {watch.id} has ended: {CRASHES_REASON}.", "refused"
             )
 
     def _run_condition_or_questions(self, stored_watch: StoredWatch, owner: Principal, key: str) -> None:

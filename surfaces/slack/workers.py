@@ -6,6 +6,7 @@ Button presses, stops and watches have their own slots, so they wait for no ques
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import timedelta
 from functools import partial
 from typing import Protocol
@@ -52,6 +53,9 @@ class WatchScheduler(Protocol):
 
     def run_watch(self, delivery: Delivery) -> None:
         """Run the watch that the delivery names."""
+
+    def report_failure(self, delivery: Delivery, error: InterlockError) -> None:
+        """Deal with a run that is given up."""
 
 
 class ThreadWorkers:
@@ -100,9 +104,8 @@ class ThreadWorkers:
             kinds.append(build_kind(name, handle, slots, is_question=False, starts_while_draining=True))
         if watches:
             slots = WorkSlots(_WATCHES_AT_ONCE)
-            kinds.append(
-                build_kind(WATCH_RUN_KIND, watches.run_watch, slots, is_question=False, is_background=True)
-            )
+            kind = build_kind(WATCH_RUN_KIND, watches.run_watch, slots, is_question=False, is_background=True)
+            kinds.append(replace(kind, report_failure=watches.report_failure))
             self.queue.jobs.register_routine(watches.enqueue_due_watches, _POLL_INTERVAL)
         self.queue.jobs.register_routine(refresh_holds, _POLL_INTERVAL)
         for kind in kinds:

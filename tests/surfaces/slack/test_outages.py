@@ -5,7 +5,10 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import update
 
+from interlock.agent.question.watches import Subscriber, Watch
+from interlock.agent.watches.store import WATCH_RUN_KIND, WatchStore
 from interlock.core.errors import ChatAway
+from interlock.core.messaging.inbox import NewDelivery
 from interlock.core.messaging.leased_jobs import MAX_CRASHES
 from interlock.core.messaging.work_kinds import MAX_ATTEMPTS
 from interlock.core.store.tables import inbox, job, posted
@@ -141,3 +144,30 @@ def test_every_member_of_a_large_channel_counts_and_a_failed_look_up_is_no_verdi
     end_outage(service)
     assert has_member("CBIG", "person:ana")
     assert not has_member("CBIG", "person:bo")
+
+
+def test_a_status_message_whose_response_was_lost_goes_when_its_question_is_stopped(service):
+    service.slack.broken["chat.postMessage"] = lambda: refuse_calls(service)
+    root = service.say("ana", "why is web slow")
+    service.run_rounds(1)
+    service.say("ana", "stop", thread=root)
+    service.run_rounds(3)
+    end_outage(service)
+    assert service.list_posts() == ["Stopped by Ana. Ask again to go on."]
+    assert service.slack.answers == []
+
+
+@pytest.mark.parametrize("owner", ["a dead replica", None])
+def test_a_watch_that_kills_its_replicas_ends_and_its_owner_is_told(service, owner):
+    subscriber = Subscriber(user="UANA", channel="COPS")
+    watches = WatchStore(service.runtime.store, service)
+    tomorrow = service.now() + timedelta(days=1)
+    watch = Watch(
+        id="w-1", owner="person:ana", subscriber=subscriber, created=service.now(), once_at=tomorrow
+    )
+    watches.add(watch)
+    service.queue.inbox.store_new_deliveries([NewDelivery("run", WATCH_RUN_KIND, {"watch": watch.id})])
+    update_rows(service, inbox, attempts=MAX_ATTEMPTS, owner=owner)
+    assert service.settle()
+    assert (watches.get(watch.id) is None) == bool(owner)
+    assert [watch.id in post for post in service.list_posts("DUANA")] == [True] * bool(owner)

@@ -3,26 +3,19 @@
 import sqlalchemy as sa
 from alembic import op
 
+from interlock.core.store.earlier_deliveries import carry_over_deliveries
+
 revision = "r0030"
 down_revision = "r0029"
-_CURSOR = "outbox:slack"
 
 
 def upgrade() -> None:
-    """Events up to Slack's cursor count as delivered, and a follow-up's posts take the key of their turn."""
+    """Add the columns, and keep what was posted from being posted again."""
     op.add_column("outbox", sa.Column("delivered_at", sa.String(40)))
     op.add_column("outbox", sa.Column("position", sa.Integer))
     op.add_column("job", sa.Column("crashes", sa.Integer))
-    op.execute(
-        f"UPDATE outbox SET delivered_at = at WHERE id <= (SELECT seq FROM cursor WHERE name = '{_CURSOR}')"  # noqa: S608
-    )
+    carry_over_deliveries(op.get_bind())
     op.create_index("outbox_undelivered", "outbox", ["delivered_at", "conversation"])
-    op.execute(
-        "INSERT INTO posted (key, channel, root, message, at) "
-        "SELECT turn.key, posted.channel, posted.root, posted.message, posted.at "
-        "FROM turn JOIN posted ON posted.key = 'follow-up:' || turn.id "
-        "WHERE turn.key LIKE 'follow:%' AND turn.key NOT IN (SELECT key FROM posted)"
-    )
 
 
 def downgrade() -> None:
