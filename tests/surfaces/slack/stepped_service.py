@@ -2,6 +2,7 @@
 
 import re
 from contextlib import contextmanager
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 from sqlalchemy import text
@@ -43,7 +44,8 @@ class SteppedService:
     def restart(self):
         self.runs = []
         self.queue = WorkQueue(self.runtime.store, self, start_work=self.runs.append)
-        open_slack_service(self.runtime, queue=self.queue).start()
+        service = open_slack_service(self.runtime, queue=self.queue)
+        replace(service, reader_refresh=None).start()  # Its thread would call Slack between the rounds.
         audience = ChannelAudience(self.runtime)
         create_incident_worker(
             self.runtime,

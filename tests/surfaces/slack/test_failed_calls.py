@@ -30,7 +30,6 @@ class Conversation:
         self.fault = fault
         self.position = position
         self.calls_by_step = []
-        service.slack.choose_fault = self.choose_fault
 
     def choose_fault(self, method, _arguments):
         calls = self.calls_by_step[-1]
@@ -41,6 +40,7 @@ class Conversation:
     def take_step(self, act):
         self.calls_by_step.append([])
         self.is_down = self.fault == "refused"
+        self.service.slack.choose_fault = self.choose_fault
         outcome = act()
         self.service.run_rounds(OUTAGE_ROUNDS if self.is_down else 0)
         self.is_down = False
