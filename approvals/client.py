@@ -244,7 +244,7 @@ class ChangeClient(ChangeViewer):
 
     def _build_requester_view(self, principal: Principal, change: Change) -> Change:
         change = self.add_waiting_details(change, shows_names=is_private_view(principal))
-        change = self.reveal_reason(change, [principal])
+        change = self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])
         return select_change_view(self._get_policy().policy, principal, change)
 
     def _redact_reason(self, reason: str) -> str:

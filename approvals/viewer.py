@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -39,6 +40,7 @@ from interlock.core.policy.source_access import SourceAccess
 from interlock.core.redaction import Redactor
 from interlock.core.text.wording import format_count
 
+_CHANGE_ID_PATTERN = re.compile(r"\bchg-[0-9a-f]+\b")
 _ENDED_VOTERS = "somebody who has joined the requesters or may no longer approve"
 
 
@@ -70,7 +72,7 @@ class ChangeViewer(ChangeReader):
             partial(_can_read_card_source, effective_policy, principal),
             shows_addresses=is_private_view(principal),
         )
-        change = self.reveal_reason(change, [principal])
+        change = self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])
         return self.add_waiting_details(change, shows_names=is_private_view(principal))
 
     def require_reader(self, principal: Principal, change_id: str) -> None:
@@ -113,7 +115,10 @@ class ChangeViewer(ChangeReader):
                         partial(_can_read_card_source, effective_policy, principal),
                         shows_addresses=is_private_view(principal),
                     )
-        return [self.reveal_reason(change, [principal]) for change in changes.values()]
+        return [
+            self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])
+            for change in changes.values()
+        ]
 
     def list_unreviewed_changes(self, principal: Principal) -> Sequence[Change]:
         """Return the visible changes that were approved under the night rule and await a review, oldest first."""
@@ -131,7 +136,42 @@ class ChangeViewer(ChangeReader):
         Raises NotFound or PolicyDenied as `get` does.
         """
         change = self.get(principal, change_id)
-        return [{**vars(event)} for event in self._change_store.read_history(change.id)]
+        return [
+            {**vars(event), "note": self._mask_foreign_ids([principal], event.note)}
+            for event in self._change_store.read_history(change.id)
+        ]
+
+    def hide_foreign_ids(self, change: Change, readers: Sequence[Principal]) -> Change:
+        """Return the change without the ids of the other changes that one of the readers may not open."""
+        mask = partial(self._mask_foreign_ids, readers)
+        card = change.card
+        if card:
+            card = replace(
+                card, warnings=tuple(map(mask, card.warnings)), radius=tuple(map(mask, card.radius))
+            )
+        follow_up = change.follow_up
+        if follow_up:
+            masked_fields = {
+                "milestones": tuple(
+                    step.model_copy(update={"text": mask(step.text)}) for step in follow_up.milestones
+                ),
+                "waiting": mask(follow_up.waiting),
+                "replaced_by": mask(follow_up.replaced_by),
+                "together_with": tuple(id for id in follow_up.together_with if mask(id) == id),
+            }
+            follow_up = follow_up.model_copy(update=masked_fields)
+        return replace(change, card=card, note=mask(change.note), follow_up=follow_up)
+
+    def _mask_foreign_ids(self, readers: Sequence[Principal], text: str) -> str:
+        def mask_id(match: re.Match[str]) -> str:
+            try:
+                for reader in readers:
+                    self.require_reader(reader, match[0])
+            except InterlockError:
+                return "another change"
+            return match[0]
+
+        return _CHANGE_ID_PATTERN.sub(mask_id, text)
 
     def can_all_read_sources(self, readers: Sequence[Principal], change: Change) -> bool:
         """Return whether all may read the repository or source that the change shows, if it shows one."""
@@ -142,7 +182,7 @@ class ChangeViewer(ChangeReader):
         """Return the change with the reasons, and a declared request's target, as far as all may read them."""
         change = self.reveal_reason(change, readers)
         if change.action != "run-task":
-            return change
+            return self.hide_foreign_ids(change, readers)
         effective_policy = self._get_policy()
         shared_view = self._build_redacted_change(
             *self._change_store.get(change.id),
@@ -150,7 +190,7 @@ class ChangeViewer(ChangeReader):
         )
         if not self.can_all_read_sources(readers, change):
             change = change.hide_decision_reasons()
-        return replace(change, card=shared_view.card)
+        return self.hide_foreign_ids(replace(change, card=shared_view.card), readers)
 
     add_request_target = select_shared_view
     """The name that version 0.5.0 released."""

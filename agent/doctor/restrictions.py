@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, get_args
 from zoneinfo import ZoneInfo
 
 from interlock.agent.health import Health
-from interlock.agent.incidents.client import TOOL as INCIDENTS_TOOL
+from interlock.agent.incidents.view import TOOL as INCIDENTS_TOOL
 from interlock.approvals.edit_settings import NO_EDITS
 from interlock.approvals.policy.change_readers import TOOL as CHANGES_TOOL
 from interlock.approvals.registry import load_all_actions

@@ -21,7 +21,7 @@ from interlock.agent.incidents.fix import (
     is_change_part_of_incident,
     list_incident_changes,
 )
-from interlock.agent.incidents.incident import Incident, IncidentAlert
+from interlock.agent.incidents.incident import Incident, IncidentAlert, list_fix_change_ids
 from interlock.agent.incidents.intake import format_incident_title
 from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
 from interlock.agent.incidents.settings import AlertsSettings
@@ -112,16 +112,27 @@ def record_change_outcome_on_incident(
     is_proven = stage == "held" and bool(new_fix) and stored_fix.get("source") != "person"
     if stage == "not_helped":
         note = f"did not help: {describe_fix_change(change)}"
-        incidents.add_timeline_event(connection, incident.id, "note", note, ", ".join(change.requesters))
+        incidents.add_timeline_event(
+            connection, incident.id, "note", note, ", ".join(change.requesters), [change.id]
+        )
     if change.follow_up and change.follow_up.ran_after_recovery:
         is_correction = stored_fix.get("source") in ("change", "cluster")
         note = f"not the fix, because it ran after the recovery: {describe_fix_change(change)}"
-        incidents.add_timeline_event(connection, incident.id, "note", note, ", ".join(change.requesters))
+        incidents.add_timeline_event(
+            connection, incident.id, "note", note, ", ".join(change.requesters), [change.id]
+        )
     if new_fix != stored_fix and (is_correction or is_proven):
         incidents.update_fields(connection, incident.id, fix=new_fix or None)
         if new_fix:
             principal = str(new_fix["principal"])
-            incidents.add_timeline_event(connection, incident.id, "fixed", describe_fix(new_fix), principal)
+            incidents.add_timeline_event(
+                connection,
+                incident.id,
+                "fixed",
+                describe_fix(new_fix),
+                principal,
+                list_fix_change_ids(new_fix),
+            )
     schedule_incident_update(connection, incidents, incident.id)
 
 

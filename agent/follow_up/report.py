@@ -16,6 +16,7 @@ from interlock.agent.answers.answer import ClaimOut, build_shown_evidence, parse
 from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
 from interlock.agent.charts.summary import summarize_chart
 from interlock.agent.follow_up.measurement import describe_value, format_probe_value, get_probe_unit
+from interlock.agent.incidents.fix_readers import list_change_calls
 from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.settings import BUILT_IN_MODEL
@@ -80,7 +81,8 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     brief = comparison if report.progress.is_symptom_gone else full_text
     text = f"{full_text} [{_EVIDENCE_ID}]"
     origins = OriginTracker(runtime, report.symptom.cluster)
-    finding_calls = []
+    replaced_by = report.progress.replaced_by  # The verdict names that change.
+    inherited_calls = list_change_calls(runtime, [replaced_by] if replaced_by else [])
     finding, finding_turn = load_incident_record(runtime, requester, change.conversation).find_change_finding(
         change
     )
@@ -88,7 +90,7 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     if finding_turn and remaining_work and report.progress.is_symptom_gone:
         brief += f" {remaining_work}"
         text += f" {remaining_work}"
-        finding_calls = read_call_records(finding_turn.answer)
+        inherited_calls += read_call_records(finding_turn.answer)
         origins.add_turn_origins([finding_turn])
     answer = parse_stored_answer({"mode": BUILT_IN_MODEL, "brief": brief, "answer": text})
     details = {
@@ -99,7 +101,7 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     }
     answer_json = answer.model_copy(update=details).model_dump(mode="json")
     stored_answer = add_call_records(
-        answer_json, [report.evidence], finding_calls, ObjectNames(), runtime.sources
+        answer_json, [report.evidence], inherited_calls, ObjectNames(), runtime.sources
     )
     origins.add_evidence_origins(report.evidence)
     turn = Turn(change.conversation, f"Did {change.id} help?", stored_answer, origins.to_json(), key=key)

@@ -1,30 +1,28 @@
-"""Loads the triage answer that an incident's brief (short summary) came from, and decides who may see it."""
+"""Loads the triage answer that an incident's brief (short summary) came from."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
-from functools import partial, reduce
+from functools import reduce
 from typing import Protocol
 
 from pydantic import JsonValue
 
 from interlock.agent.incidents.incident import Incident, IncidentEvent
-from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.interfaces import CallsTools, HasApprovals, HasConversations, HasStore
 from interlock.agent.settings import BUILT_IN_MODEL
-from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
-from interlock.agent.visibility.places import can_see_sources, list_answer_places
+from interlock.agent.visibility.audience import VisibilityServices
+from interlock.agent.visibility.places import list_answer_places
 from interlock.core.authorization import TRIAGE_SURFACE
-from interlock.core.clock import SystemClock, parse_time
+from interlock.core.clock import parse_time
 from interlock.core.errors import Forbidden
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.store.conversations import Turn
-from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 
 MAX_TURNS = 200
 ANSWER_NOT_STORED_MESSAGE = "The answer of the triage is no longer stored, so nobody can say who may see it."
@@ -125,7 +123,11 @@ def _list_turns_since_last_triage(
 
 
 def _is_finding(turn: Turn, triaged_by: str) -> bool:
-    return turn.principal == triaged_by or bool(JsonView(turn.answer).get_bool(FINDING_FIELD, "is_revision"))
+    return turn.principal == triaged_by or is_revision(turn)
+
+
+def is_revision(turn: Turn) -> bool:
+    return bool(JsonView(turn.answer).get_bool(FINDING_FIELD, "is_revision"))
 
 
 def _list_turns(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
@@ -140,32 +142,9 @@ def _list_turns(runtime: IncidentServices, incident: Incident, triaged_by: str) 
         return []
 
 
-def restrict_incident_to_reader(
-    runtime: IncidentServices, reader: Principal, incident: Incident, triaged_by: str
-) -> Incident | None:
-    """Return the incident as `reader` may see it.
-
-    Return None if the reader may not see all the evidence behind its triage answer. If that answer is no
-    longer stored, its evidence is unknown. The brief (the answer's short summary) is then hidden from
-    everyone, but the alerts stay visible. Somebody outside a private channel keeps the last finding that its
-    words did not shape.
-    """
-    if not incident.conversation:
-        return incident
-    findings = [turn for turn in _list_turns(runtime, incident, triaged_by) if _is_finding(turn, triaged_by)]
-    if not findings:
-        return _hide_triage_answer(incident)
-    if not can_see_sources(runtime, reader, findings[-1].answer):
-        return None
-    hidden_turns = find_hidden_findings(findings, partial(can_all_see_call_results, runtime, [reader]))
-    incident = replace(incident, hidden_turns=hidden_turns)
-    if not (hidden_turns and incident.brief):
-        return incident
-    events = (
-        incident.events or IncidentStore(runtime.store, SystemClock()).get_with_timeline(incident.id).events
-    )
-    standing_findings = list_standing_findings(runtime, replace(incident, events=events), triaged_by)
-    return replace(incident, brief=join_briefs(standing_findings) or PRIVATE_FINDING_TEXT)
+def list_findings(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
+    """Return the stored triages and revisions of all recurrences, oldest first, for any reader."""
+    return [turn for turn in _list_turns(runtime, incident, triaged_by) if _is_finding(turn, triaged_by)]
 
 
 def find_hidden_findings(
@@ -176,7 +155,8 @@ def find_hidden_findings(
     return frozenset(number for number, places in places_by_number.items() if places and not can_see(places))
 
 
-def _hide_triage_answer(incident: Incident) -> Incident:
+def hide_expired_triage(incident: Incident) -> Incident:
+    """Hide the brief from everybody, because its evidence is unknown once its answer is no longer stored."""
     fix = incident.fix if incident.fix and incident.fix["source"] != "cluster" else None
     events = tuple(
         replace(event, text=ANSWER_NOT_STORED_MESSAGE) if _is_event_from_triage_answer(event) else event

@@ -1,8 +1,6 @@
 """The interface through which surfaces deliver alerts and read the resulting incidents.
 
-Threat: an incident shows a user data that the user may not read in the cluster. Mechanism: every read checks
-the policy for each namespace in the alerts or the answer, and for all evidence behind the answer. Guarantee:
-one denied check hides the whole incident.
+Every read returns the view of `view`, which holds only what the reader may see.
 """
 
 from __future__ import annotations
@@ -18,13 +16,13 @@ from sqlalchemy import Connection
 
 from interlock.agent.alerts.alert import Alert, AlertStatus
 from interlock.agent.alerts.pagerduty import fetch_incident_labels
-from interlock.agent.incidents.answers import restrict_incident_to_reader
 from interlock.agent.incidents.fix import Fix, describe_fix
 from interlock.agent.incidents.grouping import compute_alert_fingerprint
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.intake import AlertDelivery, AlertIntake, IntakeSummary
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.incidents.view import IncidentViewer, build_incident_request
 from interlock.agent.routing.target_cluster import find_alert_cluster
 from interlock.core.audit.chain import Record
 from interlock.core.clock import SystemClock
@@ -32,7 +30,7 @@ from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import Job, JobQueue
-from interlock.core.policy import AuthzRequest, authorize, enforce
+from interlock.core.policy import authorize
 from interlock.core.store.group_commit import GroupCommitter
 
 if TYPE_CHECKING:
@@ -41,7 +39,6 @@ if TYPE_CHECKING:
 
 _PAGE_SIZE = 200
 _LOG = logging.getLogger(__name__)
-TOOL = "incidents"
 MAX_FIX_CHARACTERS = 500
 
 
@@ -131,57 +128,57 @@ class IncidentClient:
     def get(self, principal: Principal, id: str) -> Incident:
         """Return one incident with its alerts and timeline. The id of a merged incident leads to its successor.
 
-        Raises NotFound if there is no such incident. Raises PolicyDenied if the principal may not read its
-        namespaces or its evidence.
+        Raises NotFound if there is no such incident. Raises PolicyDenied if the principal may see none of it.
         """
         incident = self.incidents.get(self.incidents.resolve_merged_id(id))
-        for request in _build_read_authz_requests(incident):
-            enforce(self._runtime.policy, principal, request)
-        visible_incident = restrict_incident_to_reader(
-            self._runtime, principal, incident, self.settings.principal
-        )
-        if visible_incident is None:
-            raise PolicyDenied(f"you may not see everything that {id} rests on", rule="evidence")
-        return visible_incident
+        view = IncidentViewer.from_reader(self._runtime, principal).restrict_incident(incident)
+        if view:
+            return view
+        requests = (build_incident_request(incident.cluster, name) for name in incident.namespaces or ("",))
+        decisions = (authorize(self._runtime.policy, principal, request) for request in requests)
+        rule = next((decision.rule for decision in decisions if not decision.allowed), "evidence")
+        hint = "an incident is shown to those who may read the namespace of one of its alerts"
+        raise PolicyDenied(f"you may not see {id}", rule=rule, hint=hint)
 
     def list(
         self, principal: Principal, *, states: Collection[AlertStatus] = (), limit: int = 50
     ) -> list[Incident]:
         """Return the incidents that the principal may see. Incidents with the newest alerts come first."""
-        visible_by_id: dict[str, Incident] = {}
+        viewer = IncidentViewer.from_reader(self._runtime, principal)
+        # The reader's alerts may have ended while others still fire.
+        stored_states = () if "resolved" in states else states
+        view_by_id: dict[str, Incident] = {}
         offset = 0
-        while len(visible_by_id) < limit:
-            page = self.incidents.list(states=states, limit=_PAGE_SIZE, offset=offset)
+        while len(view_by_id) < limit:
+            page = self.incidents.list(states=stored_states, limit=_PAGE_SIZE, offset=offset)
             for incident in page:
-                if len(visible_by_id) < limit and (
-                    visible_incident := self.restrict_incident_to_principal(principal, incident)
-                ):
-                    visible_by_id[incident.id] = visible_incident
+                view = viewer.restrict_incident(incident) if len(view_by_id) < limit else None
+                if view and (not states or view.state in states):
+                    view_by_id[incident.id] = view
             if len(page) < _PAGE_SIZE:
                 break
             offset += _PAGE_SIZE
-        return [*visible_by_id.values()]
+        return sorted(view_by_id.values(), key=lambda view: view.joined_at, reverse=True)
 
-    def restrict_incident_to_principal(self, principal: Principal, incident: Incident) -> Incident | None:
-        """Return the incident as the principal may see it, or None if the principal may not see it."""
-        if not all(
-            authorize(self._runtime.policy, principal, request).allowed
-            for request in _build_read_authz_requests(incident)
-        ):
-            return None
-        return restrict_incident_to_reader(self._runtime, principal, incident, self.settings.principal)
+    def get_whole(self, principal: Principal, id: str) -> Incident:
+        """Return an incident as `get` does, but raise PolicyDenied if the principal may read only a part."""
+        view = self.get(principal, id)
+        if not view.is_whole:
+            hint = "ask somebody who may read all its namespaces and the evidence of its finding"
+            raise PolicyDenied(f"you may not see everything that {id} rests on", rule="evidence", hint=hint)
+        return view
 
     def record_fix(self, principal: Principal, id: str, text: str) -> None:
         """Store a person's description of the fix for an incident.
 
         The fix is shown when a similar incident occurs.
 
-        Raises BadInput if the text is empty or too long. Raises NotFound or PolicyDenied as `get` does.
+        Raises BadInput if the text is empty or too long. Raises NotFound or PolicyDenied as `get_whole` does.
         """
         fix_text = self._runtime.redactor.clean_text(" ".join(text.split()))
         if not fix_text or len(fix_text) > MAX_FIX_CHARACTERS:
             raise BadInput(f"say what fixed it in 1 to {MAX_FIX_CHARACTERS} characters")
-        id = self.get(principal, id).id
+        id = self.get_whole(principal, id).id
         fix = Fix(fix_text, "person", principal.id).to_json()
 
         def store_fix(connection: Connection) -> None:
@@ -234,10 +231,3 @@ def _apply_redacted_fields(alert: Alert, redacted: JsonView) -> Alert:
         annotations=annotations,
         payload=redacted.get_child("payload").raw,
     )
-
-
-def _build_read_authz_requests(incident: Incident) -> list[AuthzRequest]:
-    return [
-        AuthzRequest(TOOL, incident.cluster or "*", namespace=namespace)
-        for namespace in incident.namespaces or ("",)
-    ]

@@ -49,10 +49,12 @@ class Fix:
     text: str
     source: Literal["person", "change", "cluster"]
     principal: str = ""
+    change_ids: tuple[str, ...] = ()
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the fix in the form in which it is stored and shown."""
-        return {"text": self.text, "source": self.source, "principal": self.principal}
+        fix: dict[str, JsonValue] = {"text": self.text, "source": self.source, "principal": self.principal}
+        return {**fix, "changes": [*self.change_ids]} if self.change_ids else fix
 
 
 def describe_fix(fix: Mapping[str, JsonValue]) -> str:
@@ -112,18 +114,18 @@ def build_executed_fix(
     other_changes = []
     for change in _select_possible_fixes(runtime, incident, changes):
         needs_no_subject = not subject_names or (
-            _has_good_verdict(change) and not answer.get_string_list("about")
+            has_good_verdict(change) and not answer.get_string_list("about")
         )
         if change.conversation == incident.thread_conversation:
             thread_changes.append(change)
         elif needs_no_subject or not subject_names.isdisjoint(_collect_change_names(runtime, change)):
             other_changes.append(change)
     fix_changes = [*thread_changes, *other_changes]
-    is_confirmed = any(map(_has_good_verdict, fix_changes))
+    is_confirmed = any(map(has_good_verdict, fix_changes))
     if is_confirmed:  # A change that was meant to end nothing gets no share of the credit.
         follow_ups = FollowUpStore(runtime.store, runtime.clock)
         fix_changes = [change for change in fix_changes if follow_ups.get(change.id)[1] != SymptomToEnd()]
-    return _build_fix_from_changes(fix_changes, "change" if is_confirmed else "cluster")
+    return build_fix_from_changes(fix_changes, "change" if is_confirmed else "cluster")
 
 
 def infer_incident_fix(
@@ -139,18 +141,19 @@ def infer_incident_fix(
         return executed_fix
     if cluster_fix := _find_cluster_fix(runtime, incident, principal, answer, changes):
         return cluster_fix
-    return _build_fix_from_changes(_select_possible_fixes(runtime, incident, changes), "cluster")
+    return build_fix_from_changes(_select_possible_fixes(runtime, incident, changes), "cluster")
 
 
-def _has_good_verdict(change: Change) -> bool:
+def has_good_verdict(change: Change) -> bool:
     return change.follow_up is not None and change.follow_up.stage in ("gone", "held")
 
 
-def _build_fix_from_changes(changes: Sequence[Change], source: Literal["change", "cluster"]) -> Fix | None:
+def build_fix_from_changes(changes: Sequence[Change], source: Literal["change", "cluster"]) -> Fix | None:
     if not changes:
         return None
     requesters = dict.fromkeys(requester for change in changes for requester in change.requesters)
-    return Fix("; ".join(map(describe_fix_change, changes)), source, ", ".join(requesters))
+    text = "; ".join(map(describe_fix_change, changes))
+    return Fix(text, source, ", ".join(requesters), tuple(change.id for change in changes))
 
 
 def _select_possible_fixes(

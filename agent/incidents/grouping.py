@@ -46,6 +46,7 @@ class OpenIncident:
     joined_at: datetime
     resolved_at: datetime | None
     storm_labels: frozenset[StormLabel] = frozenset()
+    channel: str = ""
 
 
 def build_alert_group_key(alert: Alert, settings: AlertsSettings) -> str:

@@ -11,6 +11,7 @@ from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert, AlertStatus, format_alert_title
 from interlock.agent.incidents.settings import Care
+from interlock.core.formats.json_view import JsonView
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 
 STORED_PAYLOAD_KEY = "__payload__"
@@ -28,6 +29,11 @@ EventKind = Literal[
     "opened", "joined", "triaged", "revised", "not_triaged", "recalled", "resolved", "again", "fixed", "note",
     "new_names", "earlier_fix", "unconfirmed_end",
 ]  # fmt: skip
+
+
+def list_fix_change_ids(fix: Mapping[str, JsonValue] | None) -> tuple[str, ...]:
+    """A fix has no ids if a person typed it, the cluster showed it, or version 0.7 or earlier stored it."""
+    return tuple(JsonView(fix or {}).get_string_list("changes"))
 
 
 @dataclass(frozen=True)
@@ -104,6 +110,8 @@ class IncidentEvent:
     kind: EventKind
     text: str
     principal: str = ""
+    change_ids: tuple[str, ...] = ()
+    """The changes that the text names. Only their readers may see it."""
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the event in its documented JSON shape."""
@@ -115,8 +123,8 @@ class Incident:
     """A group of alerts about one problem, with everything that is known about that problem.
 
     `brief` summarizes the triage answer, and the full answer is stored in `conversation`. If there is no
-    brief, `problem` gives the reason. `namespaces` lists the namespaces in the alerts and the answer. A user
-    who may not read one of them cannot see the incident.
+    brief, `problem` gives the reason. `namespaces` lists the namespaces in the alerts and the answer.
+    `view` says what a reader sees of it.
     """
 
     id: str
@@ -142,7 +150,9 @@ class Incident:
     alerts: tuple[IncidentAlert, ...] = field(default=())
     events: tuple[IncidentEvent, ...] = field(default=())
     hidden_turns: frozenset[int] = frozenset()
-    """In one reader's view, the numbers of the findings that rest on words of a channel that they are not in."""
+    """In one reader's view, the numbers of the findings that they may not see."""
+    is_whole: bool = True
+    """False in the view of a reader who may not read all its alerts, or the sources of all its findings."""
 
     @property
     def alert_count(self) -> int:

@@ -32,7 +32,7 @@ from interlock.agent.incidents.grouping import (
     extract_storm_labels,
     find_incident_for_alert,
 )
-from interlock.agent.incidents.incident import STORED_GROUP_KEY, STORED_PAYLOAD_KEY
+from interlock.agent.incidents.incident import STORED_GROUP_KEY, STORED_PAYLOAD_KEY, list_fix_change_ids
 from interlock.agent.incidents.jobs import (
     INCIDENT_JOB_KIND,
     POST_JOB_KIND,
@@ -55,8 +55,9 @@ from interlock.core.clock import format_stored_time
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.bulk import insert_rows, iter_chunks
 from interlock.core.store.tables import incident, incident_alert
-from interlock.core.text.wording import join_first_names
+from interlock.core.text.wording import format_count, join_first_names
 
+END_NOTE = "every alert is resolved"
 _EARLY_RESOLUTION_RETENTION = timedelta(days=1)
 
 
@@ -156,7 +157,7 @@ class _IncidentUpdate:
 
     begun: list[Alert] = field(default_factory=list)
     rules: list[TriageRule] = field(default_factory=list)
-    end_note: str = "every alert is resolved"
+    end_note: str = END_NOTE
 
     def find_worst_severity(self, old_severity: str) -> str:
         new_severities = [alert.labels.get(SEVERITY_LABEL, "")[:64] for alert in self.begun]
@@ -211,6 +212,7 @@ class _Batch:
                 parse_stored_time(row.joined_at),
                 parse_stored_time(row.resolved_at) if row.resolved_at else None,
                 frozenset(storm_labels[row.id]),
+                row.channel,
             )
             for row in rows
         }
@@ -353,8 +355,16 @@ class _Batch:
         # No resolution arrived: some senders never send one.
         if known_alert and known_alert.status == "firing":
             self._mark_alert_resolved(known_alert, starts_at)
+        channel = rule.channel or self._settings.channel
+        candidates = [
+            candidate
+            for candidate in self._open_incidents.values()
+            if candidate.channel == channel
+            or candidate.channel not in self._settings.audiences
+            or (NAMESPACE_LABEL in self._settings.group_by and group_key in candidate.group_keys)
+        ]  # A storm must not carry another namespace's alert into a group's channel.
         incident_id = find_incident_for_alert(
-            group_key, cluster, self._open_incidents.values(), self._now, extract_storm_labels(alert)
+            group_key, cluster, candidates, self._now, extract_storm_labels(alert)
         )
         open_incident = (
             self._open_incidents[incident_id] if incident_id else self._open_new_incident(alert, cluster)
@@ -363,6 +373,7 @@ class _Batch:
             open_incident,
             group_keys=open_incident.group_keys | {group_key},
             storm_labels=open_incident.storm_labels | extract_storm_labels(alert),
+            channel=open_incident.channel or channel,
             joined_at=self._now,
             resolved_at=open_incident.resolved_at if ends_at else None,
         )
@@ -441,7 +452,12 @@ class _Batch:
         """Leave the cause and the fix to the timeline, because this recurrence may have others."""
         if row.fix and "note" not in row.fix:  # a note's words must go when the note goes
             self._incidents.add_timeline_event(
-                self._connection, row.id, "earlier_fix", describe_fix(row.fix), row.fix.get("principal", "")
+                self._connection,
+                row.id,
+                "earlier_fix",
+                describe_fix(row.fix),
+                row.fix.get("principal", ""),
+                list_fix_change_ids(row.fix),
             )
         self._incidents.update_fields(
             self._connection, row.id, state="firing", resolved_at=None, fix=None, brief="", problem=""
@@ -465,7 +481,7 @@ class _Batch:
         )
         joined_alerts = incident_update.begun[1:] if is_new else incident_update.begun
         if joined_alerts:
-            event_text = f"{len(joined_alerts)} more alert{'s' if len(joined_alerts) > 1 else ''}: {format_alert_names(alert.title for alert in joined_alerts)}"
+            event_text = format_joined_alerts([alert.title for alert in joined_alerts])
             self._incidents.add_timeline_event(self._connection, row.id, "joined", event_text)
 
 
@@ -483,6 +499,10 @@ def insert_incident(
     )  # fmt: skip
     incidents.add_timeline_event(connection, incident_id, "opened", f"{format_incident_title(alert)} fires")
     return incident_id
+
+
+def format_joined_alerts(names: Sequence[str]) -> str:
+    return f"{format_count(len(names), 'more alert')}: {format_alert_names(names)}"
 
 
 def format_alert_names(names: Iterable[str]) -> str:

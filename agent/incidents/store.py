@@ -5,14 +5,15 @@ It reads one incident or a list, and updates single fields. The `intake` module 
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+import json
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, Row, case, func, insert, select, tuple_, update
+from sqlalchemy import Connection, Row, Select, case, func, insert, select, tuple_, update
 
 from interlock.agent.alerts.alert import AlertStatus
 from interlock.agent.incidents.grouping import JOIN_WINDOW
@@ -41,6 +42,7 @@ MAX_PRINCIPAL_LENGTH = 256
 """Maximum number of characters in the principal column. PostgreSQL rejects a longer value."""
 MERGED_STATE = "merged"
 """The state of a row that only leads to the incident which got its alerts."""
+_KINDS_WITH_CHANGES = ("fixed", "earlier_fix", "note", "recalled")
 _IS_NOT_MERGED = incident.c.state != MERGED_STATE
 _INTAKE_LOCK_KEY = 0x696E7467  # key of the PostgreSQL advisory lock that serializes writers
 _ALERTS_PER_ROW = case(
@@ -103,14 +105,14 @@ class IncidentStore:
         with self.store.read() as connection:
             return replace(summary, events=_load_incident_events(connection, id))
 
-    def load_last_events(self, ids: Collection[str], *kinds: EventKind) -> dict[str, IncidentEvent]:
-        """Return each incident's newest event of these kinds."""
-        columns = incident_event.c
-        query = select(incident_event).where(columns.incident.in_(ids), columns.kind.in_(kinds))
+    def select_alerts(
+        self, id: str, is_wanted: Callable[[IncidentAlert], bool]
+    ) -> tuple[tuple[IncidentAlert, ...], bool]:
+        """Return the wanted alerts as `get` does, and whether there are others. A storm of others displaces none."""
         with self.store.read() as connection:
-            return {
-                row.incident: _parse_event_row(row) for row in connection.execute(query.order_by(columns.id))
-            }
+            alerts = list(map(_parse_alert_row, connection.execute(_build_alerts_query(id))))
+        wanted_alerts = list(filter(is_wanted, alerts))
+        return _sort_alerts(wanted_alerts[:MAX_LOADED_ALERTS]), len(wanted_alerts) < len(alerts)
 
     def find_recurrence_start(self, conversation: str) -> datetime | None:
         """Return when the conversation's incident last fired again, if it did."""
@@ -236,12 +238,21 @@ class IncidentStore:
         connection.execute(update(incident).where(incident.c.id == incident_id).values(**values))
 
     def add_timeline_event(
-        self, connection: Connection, incident_id: str, kind: EventKind, text: str, principal: str = ""
+        self,
+        connection: Connection,
+        incident_id: str,
+        kind: EventKind,
+        text: str,
+        principal: str = "",
+        change_ids: Sequence[str] = (),
     ) -> None:
         """Add an event to the incident's timeline in the caller's transaction.
 
-        A long list of names in `principal` is truncated to fit its column.
+        A long list of names in `principal` is truncated to fit its column. A text that names changes needs
+        their ids, and is stored as JSON together with them.
         """
+        if change_ids:
+            text = json.dumps({"text": text, "changes": [*change_ids]})
         at, truncated_principal = format_stored_time(self.clock.now()), principal[:MAX_PRINCIPAL_LENGTH]
         connection.execute(
             insert(incident_event).values(
@@ -263,15 +274,19 @@ def parse_stored_time(text: str) -> datetime:
     return datetime.fromisoformat(text)
 
 
+def _build_alerts_query(incident_id: str) -> Select[*tuple[Any, ...]]:
+    columns = incident_alert.c
+    return select(incident_alert).where(columns.incident == incident_id).order_by(columns.joined_at)
+
+
 def _load_incident_alerts(connection: Connection, incident_id: str) -> tuple[IncidentAlert, ...]:
+    rows = connection.execute(_build_alerts_query(incident_id).limit(MAX_LOADED_ALERTS))
+    return _sort_alerts(list(map(_parse_alert_row, rows)))
+
+
+def _sort_alerts(alerts: Sequence[IncidentAlert]) -> tuple[IncidentAlert, ...]:
     from interlock.agent.incidents.rules import rank_severity
 
-    query = (
-        select(incident_alert)
-        .where(incident_alert.c.incident == incident_id)
-        .order_by(incident_alert.c.joined_at)
-    )
-    alerts = [_parse_alert_row(row) for row in connection.execute(query.limit(MAX_LOADED_ALERTS))]
     return tuple(sorted(alerts, key=lambda alert: (alert.status != "firing", rank_severity(alert.severity))))
 
 
@@ -283,7 +298,12 @@ def _load_incident_events(connection: Connection, incident_id: str) -> tuple[Inc
 
 
 def _parse_event_row(row: Row[Any]) -> IncidentEvent:
-    return IncidentEvent(parse_stored_time(row.at), row.kind, row.text, row.principal)
+    event = IncidentEvent(parse_stored_time(row.at), row.kind, row.text, row.principal)
+    if row.kind not in _KINDS_WITH_CHANGES:  # The other texts can start with outside words, and so be JSON.
+        return event
+    fields = view_json(parse_json_or_none(row.text))
+    change_ids = tuple(fields.get_string_list("changes"))
+    return replace(event, text=fields.get_text("text"), change_ids=change_ids) if change_ids else event
 
 
 def _parse_alert_row(row: Row[Any]) -> IncidentAlert:

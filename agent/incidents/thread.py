@@ -38,6 +38,7 @@ class IncidentThread:
     and 0 otherwise. `find_triage_turn` returns that number in any case. While the incident fires, a language
     model's whole answer is shown above the text of `render_footer`, because its summary lacks the fix.
     `list_made_offers` returns the indexes of the triage's offers that need no button any more.
+    `restrict_fixes` removes the fixes that somebody in the channel may not see.
     `find_added_turn` returns the triage that an event's reply shows, if it stands beside the first one.
     """
 
@@ -54,6 +55,7 @@ class IncidentThread:
     list_made_offers: Callable[[Incident], tuple[int, ...]] = lambda _: ()
     explain_hidden_answer: Callable[[Incident], str] = lambda _: ""
     find_added_turn: Callable[[Incident, IncidentEvent], int] = lambda _incident, _event: 0
+    restrict_fixes: Callable[[Incident], Incident] = lambda incident: incident
 
     def update_chat_thread(self, incident_id: str) -> None:
         """Bring the chat thread of an incident up to date.
@@ -94,16 +96,14 @@ class IncidentThread:
             self.poster.update_message(posted, message)
 
     def _post_or_update_messages(self, incident: Incident) -> None:
-        visible_incident = incident
-        if not self.can_channel_see_answer(incident):
+        is_answer_visible = self.can_channel_see_answer(incident)
+        if is_answer_visible:
+            visible_incident = self.restrict_fixes(incident)
+        else:
             visible_incident = _hide_triage_answer(incident, self.explain_hidden_answer(incident))
-        offer_turn = (
-            self.find_offer_turn(incident)
-            if visible_incident is incident and incident.state == "firing"
-            else 0
-        )
+        offer_turn = self.find_offer_turn(incident) if is_answer_visible and incident.state == "firing" else 0
         made_offers = self.list_made_offers(incident) if offer_turn else ()
-        findings_turn = self.find_triage_turn(incident) if visible_incident is incident else 0
+        findings_turn = self.find_triage_turn(incident) if is_answer_visible else 0
         message = ThreadMessage(
             self.render_first_message(visible_incident),
             conversation=incident.thread_conversation,

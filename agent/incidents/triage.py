@@ -30,15 +30,15 @@ from interlock.agent.incidents.answers import (
     load_triage_answer,
 )
 from interlock.agent.incidents.causes import collect_roots
-from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import describe_fix, infer_incident_fix
-from interlock.agent.incidents.incident import Incident, IncidentAlert
+from interlock.agent.incidents.incident import Incident, IncidentAlert, list_fix_change_ids
 from interlock.agent.incidents.intake import format_alert_names
 from interlock.agent.incidents.next_step import NO_CLUSTER_STEP, suggest_next_step
 from interlock.agent.incidents.recall import describe_past_incident, find_similar_past_incident
 from interlock.agent.incidents.rules import NAMESPACE_LABEL, find_matching_triage_rule, rank_severity
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.incidents.view import IncidentViewer
 from interlock.agent.question.model import Question
 from interlock.agent.routing.target_cluster import find_alert_cluster
 from interlock.agent.settings import BUILT_IN_MODEL
@@ -159,7 +159,12 @@ class IncidentTriage:
             if holds_lease(connection):
                 self.incidents.update_fields(connection, incident.id, fix=fix.to_json())
                 self.incidents.add_timeline_event(
-                    connection, incident.id, "fixed", describe_fix(fix.to_json()), fix.principal
+                    connection,
+                    incident.id,
+                    "fixed",
+                    describe_fix(fix.to_json()),
+                    fix.principal,
+                    fix.change_ids,
                 )
 
     def _explain_skipped_triage(self, incident: Incident, now: datetime) -> str:
@@ -223,9 +228,11 @@ class IncidentTriage:
         candidates = self.incidents.list(states=["resolved"], limit=MAX_RECALL_CANDIDATES)
         principal = self.settings.build_triage_principal(incident.channel)
         while similar_incident := find_similar_past_incident(incident, candidates):
-            client = IncidentClient(self.runtime)
-            if not principal.audience or client.restrict_incident_to_principal(principal, similar_incident):
+            if not principal.audience:
                 return similar_incident
+            view = IncidentViewer.from_reader(self.runtime, principal).restrict_incident(similar_incident)
+            if view and view.is_whole:
+                return view
             candidates.remove(similar_incident)
         return None
 
@@ -318,7 +325,11 @@ class IncidentTriage:
                 self.incidents.add_timeline_event(connection, incident.id, "new_names", event_text)
             if similar_incident:
                 self.incidents.add_timeline_event(
-                    connection, incident.id, "recalled", describe_past_incident(similar_incident)
+                    connection,
+                    incident.id,
+                    "recalled",
+                    describe_past_incident(similar_incident),
+                    change_ids=list_fix_change_ids(similar_incident.fix),
                 )
 
     def _store_triage_failure(self, incident: Incident, holds_lease: LeaseCheck, reason: str) -> None:

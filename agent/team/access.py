@@ -39,7 +39,7 @@ def can_read_guidance_source(runtime: IncidentServices, reader: Principal, label
 
 
 def can_read_incident(runtime: IncidentServices, reader: Principal, incident_id: str) -> bool:
-    """Return whether the reader may open the incident. An incident that no longer exists is denied."""
+    """Return whether the reader may read the whole incident. An incident that no longer exists is denied."""
     from interlock.agent.incidents.client import IncidentClient
 
     checked_ids = _INCIDENTS_BEING_CHECKED.get()
@@ -47,7 +47,7 @@ def can_read_incident(runtime: IncidentServices, reader: Principal, incident_id:
         return True
     try:
         with set_for_block(_INCIDENTS_BEING_CHECKED, (*checked_ids, incident_id)):
-            IncidentClient(runtime).get(reader, incident_id)
+            IncidentClient(runtime).get_whole(reader, incident_id)
     except InterlockError:
         return False
     return True

@@ -28,13 +28,14 @@ from interlock.agent.incidents.answers import (
     join_briefs,
     select_standing_findings,
 )
-from interlock.agent.incidents.client import TOOL
 from interlock.agent.incidents.fix import describe_fix, describe_fix_change
-from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.fix_readers import list_change_calls
+from interlock.agent.incidents.incident import Incident, list_fix_change_ids
 from interlock.agent.incidents.memory_index import list_chat_conversations
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.incidents.view import HIDDEN_REVISION_TEXT, IncidentViewer, list_incident_calls
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.question.speakers import is_service_id, list_answer_authors
 from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL, build_reader_condition
@@ -52,7 +53,6 @@ from interlock.core.clock import SystemClock, parse_time
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import load_display_names
-from interlock.core.policy import AuthzRequest
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
 from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
@@ -122,6 +122,12 @@ class IncidentMemory:
         self._triaged_by = runtime.settings.get_section(AlertsSettings).principal
         self._is_usable_by_sources: dict[tuple[str, Origins], bool] = {}
         self._notes = NoteReader(runtime, reader)
+        self._viewer = IncidentViewer(
+            runtime,
+            reader,
+            lambda calls: self._is_usable(compact_call_records(calls), Origins()),
+            self._can_use_namespace,
+        )
 
     def list_occurrences(self, since: datetime | None = None, limit: int = 200) -> list[Occurrence]:
         """Return the newest occurrences, including those that have not ended."""
@@ -152,32 +158,68 @@ class IncidentMemory:
         elif occurrence := self._build_chat_fault(conversation):
             yield occurrence
 
-    def _iter_recurrences(self, incident: Incident) -> Iterator[Occurrence]:
-        conversation = incident.thread_conversation
+    def _iter_recurrences(self, stored_incident: Incident) -> Iterator[Occurrence]:
+        conversation = stored_incident.thread_conversation
         turns = self._runtime.conversations.list_turns_of_any_owner(conversation, max_turns=MAX_TURNS)
-        changes = list_conversation_changes(self._runtime, self._reader, conversation)
         findings = [turn for turn in turns if turn.principal == self._triaged_by or _is_revision(turn)]
+        incident = self._viewer.restrict_incident(stored_incident, findings)
+        if incident is None:
+            return
+        changes = list_conversation_changes(self._runtime, self._reader, conversation)
+        incident_calls = list_incident_calls(incident.cluster, incident.namespaces)
         starts = [event.at for event in incident.events if event.kind == "again"]
         for start, end in reversed(list(pairwise([_EARLIEST, *starts, _LATEST]))):
-            own_turns = [turn for turn in turns if start <= parse_time(turn.at) < end]
-            triages = [turn for turn in findings if start <= parse_time(turn.at) < end]
             occurrence = _build_recurrence(incident, start, end)
-            if not self._admit(occurrence, _list_incident_calls(incident), _build_origins(incident.cluster)):
+            if not self._admit(occurrence, incident_calls, _build_origins(incident.cluster)):
                 return
-            needs_readers = occurrence.fix and incident.conversation and not triages
-            if needs_readers and not (findings and self._admit_turn(occurrence, findings[-1])):
-                occurrence.fix = ""  # as on the incident's page, the last triage decides who sees it
+            self._add_fix(occurrence, incident, findings, start, end)
+            triages = [turn for turn in findings if start <= parse_time(turn.at) < end]
             events = [event for event in incident.events if start <= event.at < end]
-            hidden_turns = find_hidden_findings(triages, lambda calls: self._is_usable(calls, Origins()))
-            if hidden_turns:
+            if find_hidden_findings(triages, self._viewer.can_see):
                 occurrence.corrections.append(PRIVATE_FINDING_TEXT)
-            standing_findings = select_standing_findings(triages, events, self._triaged_by, hidden_turns)
-            if not triages or (standing_findings and self._add_cause(occurrence, standing_findings)):
-                self._add_changes(
-                    occurrence, [change for change in changes if start <= change.requested_at < end]
-                )
-                self._add_notes(occurrence, own_turns)
-                yield occurrence
+            elif any(_is_revision(turn) and turn.number in incident.hidden_turns for turn in triages):
+                occurrence.corrections.append(HIDDEN_REVISION_TEXT)
+            standing_findings = select_standing_findings(
+                triages, events, self._triaged_by, incident.hidden_turns
+            )
+            if standing_findings:
+                self._add_cause(occurrence, standing_findings)
+            self._add_changes(
+                occurrence, [change for change in changes if start <= change.requested_at < end]
+            )
+            self._add_notes(occurrence, [turn for turn in turns if start <= parse_time(turn.at) < end])
+            yield occurrence
+
+    def _add_fix(
+        self,
+        occurrence: Occurrence,
+        incident: Incident,
+        findings: Sequence[Turn],
+        start: datetime,
+        end: datetime,
+    ) -> None:
+        """A fix inherits the readers of its changes, or else those of the last finding."""
+        earlier_fixes = [
+            event for event in incident.events if event.kind == "earlier_fix" and start < event.at <= end
+        ]
+        if earlier_fixes:
+            text = earlier_fixes[-1].text
+            change_ids = earlier_fixes[-1].change_ids
+        elif end == _LATEST and incident.fix and "note" not in incident.fix:
+            text = describe_fix(incident.fix)
+            change_ids = list_fix_change_ids(incident.fix)
+        else:
+            return
+        if change_ids:
+            calls = list_change_calls(self._runtime, change_ids)
+            is_admitted = self._admit(occurrence, calls, _build_origins(incident.cluster))
+        else:
+            shown_findings = [turn for turn in findings if turn.number not in incident.hidden_turns]
+            is_admitted = not incident.conversation or any(
+                self._admit_turn(occurrence, turn) for turn in shown_findings[-1:]
+            )
+        if is_admitted:
+            occurrence.fix = text
 
     def _build_chat_fault(self, conversation: str) -> Occurrence | None:
         columns = tables.turn.c
@@ -274,6 +316,9 @@ class IncidentMemory:
         occurrence.origins |= origins
         return True
 
+    def _can_use_namespace(self, cluster: str, namespace: str) -> bool:
+        return self._is_usable(list_incident_calls(cluster, [namespace]), _build_origins(cluster))
+
     def _is_usable(self, calls: Sequence[CallRecord], origins: Origins) -> bool:
         sources = repr(calls), origins
         if sources not in self._is_usable_by_sources:
@@ -301,20 +346,7 @@ def _build_recurrence(incident: Incident, start: datetime, end: datetime) -> Occ
     )
     if "resolved" in event_by_kind:
         occurrence.ended_at = event_by_kind["resolved"].at
-    if "earlier_fix" in event_by_kind:
-        occurrence.fix = event_by_kind["earlier_fix"].text
-    elif end == _LATEST and incident.fix and "note" not in incident.fix:
-        occurrence.fix = describe_fix(incident.fix)
     return occurrence
-
-
-def _list_incident_calls(incident: Incident) -> list[CallRecord]:
-    """State the right to open an incident without its id, so that a later answer outlives it."""
-    calls = []
-    for namespace in incident.namespaces or ("",):
-        permit = AuthzRequest(TOOL, incident.cluster or "*", namespace=namespace)
-        calls.append(replace(build_namespace_call(incident.cluster, namespace), permits=(permit,)))
-    return calls
 
 
 def _build_origins(cluster: str) -> Origins:

@@ -5,7 +5,7 @@ It lists a cluster's resolved incidents and their fixes, limited to the incident
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -20,12 +20,15 @@ from interlock.agent.incidents.answers import (
 )
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import describe_fix
-from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.fix_readers import list_change_calls
+from interlock.agent.incidents.incident import Incident, list_fix_change_ids
+from interlock.agent.incidents.view import IncidentViewer, list_incident_calls
 from interlock.agent.question.speakers import LEFT_OUT_TEXT
 from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.memory import IncidentMemory, MemoryServices
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
+from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.places import list_answer_places
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
@@ -100,19 +103,14 @@ class PastIncidents(Tool[PastIncidentsArgs]):
                 )
             )
 
-        resolved_incidents = self._list_resolved_incidents()
-        visible_incidents = (
-            self._client.restrict_incident_to_principal(self._principal, incident)
-            for incident in resolved_incidents
-            if not query_words or count_shared_words(incident)
-        )
+        stored_incidents = self._client.incidents.list(cluster=self._cluster, limit=MAX_INCIDENTS_SEARCHED)
         matching_incidents = sorted(
             (
                 incident
-                for incident in visible_incidents
-                if incident and (not query_words or count_shared_words(incident))
+                for incident in self._iter_resolved_views(stored_incidents)
+                if not query_words or count_shared_words(incident)
             ),
-            key=count_shared_words,
+            key=lambda incident: (count_shared_words(incident), incident.joined_at),
             reverse=True,
         )
         top_incidents, triage_principal = (
@@ -120,9 +118,7 @@ class PastIncidents(Tool[PastIncidentsArgs]):
             self._client.settings.principal,
         )
         for incident in top_incidents:
-            if turn := load_triage_turn(self._runtime, incident, triage_principal):
-                self._origins.add_turn_origins([turn])
-                report_nested_calls(list_answer_places(turn.answer))
+            self._inherit_readers(incident, triage_principal)
         lines = [
             _format_incident_line(self._remove_spoken_findings(incident), self._recall_fix(incident))
             for incident in top_incidents
@@ -135,7 +131,7 @@ class PastIncidents(Tool[PastIncidentsArgs]):
             limits.append(
                 f"{len(matching_incidents) - len(top_incidents)} more past incidents match; more words narrow them"
             )
-        if len(resolved_incidents) == MAX_INCIDENTS_SEARCHED:
+        if len(stored_incidents) == MAX_INCIDENTS_SEARCHED:
             limits.append(f"only the newest {MAX_INCIDENTS_SEARCHED} incidents were searched")
         return Result(
             kind="table",
@@ -147,10 +143,26 @@ class PastIncidents(Tool[PastIncidentsArgs]):
                 ]
             },
             locators=tuple(
-                QueryLocator(system=INCIDENTS_SYSTEM, query=incident.id) for incident in top_incidents
+                QueryLocator(system=INCIDENTS_SYSTEM, query=incident.id)
+                for incident in top_incidents
+                if incident.is_whole
             ),
             limits=tuple(limits),
         )
+
+    def _inherit_readers(self, incident: Incident, triaged_by: str) -> None:
+        """The locator of a whole incident stands for its alerts and findings. A part has no locator."""
+        change_ids = [
+            *list_fix_change_ids(incident.fix),
+            *(id for event in incident.events for id in event.change_ids),
+        ]
+        calls = list_change_calls(self._runtime, change_ids)
+        if not incident.is_whole:
+            calls += list_incident_calls(incident.cluster, incident.namespaces)
+        if turn := load_triage_turn(self._runtime, incident, triaged_by):
+            self._origins.add_turn_origins([turn])
+            calls += list_answer_places(turn.answer) if incident.is_whole else read_call_records(turn.answer)
+        report_nested_calls(replace(call, ref="") for call in calls)
 
     def _recall_fix(self, incident: Incident) -> str:
         """Look for a missing fix in memory, because the timeline never copies a note."""
@@ -176,26 +188,21 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         kept_findings = [turn for turn in findings if not self._find_uncounted_authors([turn])]
         return replace(incident, brief=append_brief(join_briefs(kept_findings), LEFT_OUT_TEXT))
 
-    def _list_resolved_incidents(self) -> list[Incident]:
+    def _iter_resolved_views(self, stored_incidents: Sequence[Incident]) -> Iterator[Incident]:
         """A recurrence without a finding or a fix gets the last one, which only the timeline has."""
-        store = self._client.incidents
-        incidents = store.list(states=["resolved"], cluster=self._cluster, limit=MAX_INCIDENTS_SEARCHED)
-        findings = store.load_last_events(
-            [incident.id for incident in incidents if not incident.brief], "triaged", "revised"
-        )
-        fixes = store.load_last_events(
-            [incident.id for incident in incidents if not incident.fix], "earlier_fix"
-        )
-        return [
-            replace(
-                incident,
-                brief=f"(earlier recurrence) {findings[incident.id].text}"
-                if incident.id in findings
-                else incident.brief,
-                events=(fixes[incident.id],) if incident.id in fixes else (),
+        viewer = IncidentViewer.from_reader(self._runtime, self._principal)
+        for incident in stored_incidents:
+            has_gaps = not (incident.brief and incident.fix)
+            view = viewer.restrict_incident(
+                self._client.incidents.get_with_timeline(incident.id) if has_gaps else incident
             )
-            for incident in incidents
-        ]
+            if view is None or view.state != "resolved":
+                continue
+            findings = [event for event in view.events if event.kind in ("triaged", "revised")]
+            if findings and not view.brief:
+                view = replace(view, brief=f"(earlier recurrence) {findings[-1].text}")
+            fixes = [event for event in view.events if event.kind == "earlier_fix" and not view.fix]
+            yield replace(view, events=tuple(fixes[-1:]))
 
 
 def _format_incident_line(incident: Incident, recalled_fix: str = "") -> str:

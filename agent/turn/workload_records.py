@@ -220,7 +220,7 @@ class _SubjectIncidents(_SubjectRecords):
         )
 
     def _load_incident(self, row: RecordRow) -> Incident:
-        return IncidentClient(self._runtime).incidents.get(str(row.cells["id"]))
+        return IncidentClient(self._runtime).get(self._reader, str(row.cells["id"]))
 
     def _is_asked_for(self, row: RecordRow) -> bool:
         return self._subject.incident is not None and row.cells["id"] == self._subject.incident.id

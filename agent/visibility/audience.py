@@ -24,6 +24,7 @@ from interlock.core.evidence.gaps import Gap, report_gap
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
+from interlock.core.store.conversations import Turn
 
 Answer = Mapping[str, JsonValue]
 UNCHECKED_RIGHTS = Gap("records", "unreachable", "records whose readers an unreachable source must confirm")
@@ -36,6 +37,20 @@ class VisibilityServices(HasSettings, HasPolicy, HasClusters, HasSources, Protoc
 def can_see_answer(runtime: VisibilityServices, reader: Principal, answer: Answer) -> bool:
     """Return whether `reader` is allowed to read everything that a stored answer is based on."""
     return can_all_see_answer(runtime, [reader], answer)
+
+
+def can_open_turn(runtime: VisibilityServices, reader: Principal, turn: Turn) -> bool:
+    """Decide on every way into another person's turn, with its files, tables, charts, evidence and offers.
+
+    An answer can rest on nothing that the policy judges, such as an attached file. It then needs the right to ask.
+    """
+    if not can_see_answer(runtime, reader, turn.answer):
+        return False
+    if _build_authorization_requests(runtime, read_call_records(turn.answer)):
+        return True
+    return authorize(
+        runtime.policy, reader, AuthzRequest("conversation", turn.conversation, kind="Record")
+    ).allowed
 
 
 def can_asker_still_see_answer(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -14,11 +14,16 @@ from interlock.agent.incidents.answers import list_standing_findings, load_triag
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.correlation import AlertCorrelator
 from interlock.agent.incidents.fix import has_run_before_recurrence, list_incident_changes
+from interlock.agent.incidents.fix_readers import FixFilter
 from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage
+from interlock.agent.incidents.view import list_incident_calls
 from interlock.agent.incidents.worker import IncidentWorker
+from interlock.agent.visibility.call_records import add_call_records
 from interlock.core.clock import parse_time
+from interlock.core.clusters.read_tracking import ObjectNames
+from interlock.core.evidence.provenance import CallRecord
 from interlock.surfaces.incidents import (
     format_incident_footer,
     format_incident_merge_notice,
@@ -52,7 +57,7 @@ def create_incident_worker(
 
     def is_triage_visible_to_channel(incident: Incident) -> bool:
         if not incident.conversation:
-            return True  # no triage yet, so only the alert is shown
+            return True  # There is no finding yet. A fix has readers of its own.
         answer = load_triage_answer(runtime, incident, client.settings.principal)
         return bool(answer) and can_channel_see(incident.channel, answer)
 
@@ -112,6 +117,7 @@ def create_incident_worker(
             list_made_offers=list_made_offers,
             explain_hidden_answer=explain_hidden_answer,
             find_added_turn=find_added_turn,
+            restrict_fixes=partial(_restrict_fixes_to_channel, runtime, can_channel_see),
         )
         if poster
         else None
@@ -121,3 +127,17 @@ def create_incident_worker(
     return IncidentWorker(
         client.incidents, triage, announcer, correlator=correlator, end_silent_group=client.end_silent_group
     )
+
+
+def _restrict_fixes_to_channel(
+    runtime: Runtime, can_channel_see: AudienceCheck, incident: Incident
+) -> Incident:
+    def can_see(calls: Sequence[CallRecord]) -> bool:
+        return can_channel_see(
+            incident.channel, add_call_records({}, (), calls, ObjectNames(), runtime.sources)
+        )
+
+    if not (incident.fix or any(event.kind == "recalled" for event in incident.events)):
+        return incident  # No post shows another fix, and the first post must not wait for a check.
+    is_whole = can_see(list_incident_calls(incident.cluster, incident.namespaces))
+    return FixFilter(runtime, can_see, is_whole).restrict_incident(incident)

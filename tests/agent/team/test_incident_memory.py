@@ -169,7 +169,8 @@ def test_memory_from_a_hidden_namespace_reaches_neither_a_person_nor_a_triage(pr
     run_incident(app, "The zebra key expired {0}.")
     app.calls = ()
     assert "zebra" in str(recall_cart(app))
-    assert recall_cart(app, developer) == []
+    own_lines = str(recall_cart(app, developer))
+    assert "CartDown in shop" in own_lines and "zebra" not in own_lines
     incident = run_incident(app, "A cause.", "CartSlow", ends=False)
     assert "zebra" not in app.told
     assert IncidentClient(app.runtime).get(developer, incident.id).brief

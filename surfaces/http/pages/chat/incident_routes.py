@@ -1,7 +1,7 @@
 """Serves the pages under `/incidents`, which show incidents from alerts and their triage.
 
-The triage of an incident belongs to the service. A user who may read all namespaces of the incident can read
-the triage text here. To open evidence, the user needs their own conversation with their own permissions. The
+The triage of an incident belongs to the service. A user who may read its sources can read the triage text here.
+To open evidence, the user needs their own conversation with their own permissions. The
 page has a button that starts one.
 """
 
@@ -26,7 +26,7 @@ from interlock.agent.offers.runbook_update import (
     format_runbook_update_question,
 )
 from interlock.agent.question.model import Question
-from interlock.agent.visibility.audience import can_see_answer
+from interlock.agent.visibility.audience import can_open_turn
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import generate_conversation_id
@@ -54,7 +54,9 @@ MAX_INCIDENTS, MAX_SEARCHED_INCIDENTS = 100, 500
 _TONE_BY_SEVERITY = {"critical": "bad", "error": "bad", "high": "bad", "page": "bad", "warning": "warn"}
 _MAX_MARKED_ALERTS = 4
 _MAX_SUMMARY_LENGTH = 200
-_NO_ALERTS_MESSAGE = "No alert has come in. Alertmanager, Grafana and PagerDuty bring them by webhook:"
+_NO_ALERTS_MESSAGE = (
+    "No alert has come in for you. Alertmanager, Grafana and PagerDuty bring them by webhook:"
+)
 _ALERT_DEMO_COMMAND = "interlock serve --demo --open"
 _CREATE_TOKEN_COMMAND = "interlock token create svc:alertmanager --scope alerts --days 365 > interlock.token"  # noqa: S105 - not a credential
 
@@ -216,7 +218,7 @@ class IncidentPages:
         runtime = self._context.runtime
         triaged_by = self._incidents.settings.principal
         turn = load_triage_turn(runtime, incident, triaged_by)
-        if turn is None or not can_see_answer(runtime, reader, turn.answer):
+        if turn is None or not can_open_turn(runtime, reader, turn):
             return None
         owner = Principal(turn.principal, kind="service" if turn.principal == triaged_by else "person")
         return self._context.build_turn_view(turn, owner)

@@ -1,7 +1,7 @@
 """Shares a conversation by link: the owner's controls, and the turns that another reader may see.
 
 Threat: an answer made with one user's permissions reaches a user with fewer. Mechanism: the owner shares the
-turns so far. A turn is shown only to a signed-in reader who may read its evidence. No turn after the first
+turns so far. A turn is shown only to a signed-in reader who may ask and may read its evidence. No turn after the first
 forbidden one is shown, because a later answer may repeat an earlier one.
 """
 
@@ -14,11 +14,10 @@ from urllib.parse import quote
 from pydantic import JsonValue
 
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_see_answer
+from interlock.agent.visibility.audience import can_open_turn
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.store.conversations import Turn
 from interlock.core.store.shares import get_last_shared_turn
 from interlock.core.text.wording import format_count
@@ -38,7 +37,7 @@ def load_visible_shared_turns(
     all_shared_turns = runtime.conversations.list_earliest_turns(
         conversation, last_turn_number=get_last_shared_turn(runtime.store, conversation), max_turns=max_turns
     )
-    turns = list(takewhile(lambda turn: _can_reader_see_turn(runtime, reader, turn), all_shared_turns))
+    turns = list(takewhile(lambda turn: can_open_turn(runtime, reader, turn), all_shared_turns))
     if all_shared_turns:
         audit_fields = {"principal": reader.id, "conversation": conversation, "turns": len(turns)}
         runtime.audit.note("conversation.read", cast("dict[str, JsonValue]", audit_fields))
@@ -61,19 +60,7 @@ def find_turn_of_file_link(
     key_prefix = f"{format_csv_path(turn, evidence_ref)}:link:"
     threads = ThreadStore(runtime.store, runtime.clock).find_post_threads_by_prefix(key_prefix)
     is_private = all(thread.channel.startswith("D") for thread in threads.values())  # Slack's direct messages
-    return turn if not is_private and _can_reader_see_turn(runtime, reader, turn) else None
-
-
-def _can_reader_see_turn(runtime: Runtime, reader: Principal, turn: Turn) -> bool:
-    if not can_see_answer(runtime, reader, turn.answer):
-        return False
-    if turn.answer.get("evidence"):
-        return True
-    # The turn has no evidence to check. Without this check, a user with no read permission at all could see
-    # it.
-    return authorize(
-        runtime.policy, reader, AuthzRequest("conversation", turn.conversation, kind="Record")
-    ).allowed
+    return turn if not is_private and can_open_turn(runtime, reader, turn) else None
 
 
 def render_share_form(conversation: str, newest_turn: int, last_shared_turn: int) -> Html:
