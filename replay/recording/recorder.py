@@ -18,7 +18,7 @@ from pydantic import JsonValue
 
 from interlock.core.clock import Clock, format_time
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.pod_secrets import hide_pod_secrets, hide_secrets_in_status
+from interlock.core.clusters.pod_secrets import SharedPodSecrets, hide_pod_secrets, hide_secrets_in_status
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.transport import Expired, Transport, encode_path_segment
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, UnknownName, Unreachable
@@ -324,8 +324,13 @@ class _ClusterRecorder:
         self._add_to_object_count(kind, len(objects))
         # Write a file for every listed namespace, even an empty one, so that a lost file can be detected.
         by_namespace: dict[str, list[JsonValue]] = {namespace: []} if namespace else {}
+        redactor = self.redactor.copy_for_call()
+        if any(obj.kind == "Event" and obj.get_text("type") == "Warning" for obj in objects):
+            SharedPodSecrets(redactor, {self.reader.name: self.reader}, self.reader.name).learn_secrets(
+                namespace
+            )
         for obj in objects:
-            by_namespace.setdefault(obj.namespace, []).append(self._redact_object(obj))
+            by_namespace.setdefault(obj.namespace, []).append(self._redact_object(obj, redactor))
         envelope: Document = {"kind": page.get_text("kind"), "apiVersion": page.get_text("apiVersion")}
         envelope["metadata"] = {"resourceVersion": page.get_text("metadata", "resourceVersion")}
         files = []
@@ -335,11 +340,11 @@ class _ClusterRecorder:
             self.folder.write_json(files[-1], {**envelope, "items": items})
         self.journal.mark_listing_done(kind.file_name, namespace, files)
 
-    def _redact_object(self, obj: KubeObject) -> JsonValue:
+    def _redact_object(self, obj: KubeObject, redactor: Redactor) -> JsonValue:
         if obj.kind != "Secret":
-            obj = hide_secrets_in_status(obj, self.redactor)
-            return self.redactor.clean_value(dict(obj.raw))[0]
-        redacted, _ = self.redactor.clean_value(mask_secret_values_matching_metadata(dict(obj.raw)))
+            obj = hide_secrets_in_status(obj, redactor)
+            return redactor.clean_value(dict(obj.raw))[0]
+        redacted, _ = redactor.clean_value(mask_secret_values_matching_metadata(dict(obj.raw)))
         # Replace the values last, so that they stay valid base64 that a client can decode.
         return redact_secret_values(redacted) if isinstance(redacted, dict) else redacted
 

@@ -49,6 +49,11 @@ def folder(tmp_path_factory):
     tree = Tree(folder / "recording")
     tree.objects("", "namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}})
     tree.objects("shop", "pods", pod)
+    event = {"apiVersion": "v1", "kind": "Event", "metadata": {**pod["metadata"], "name": "api.1"}}
+    event |= {"type": "Warning", "reason": "Unhealthy", "message": message, "lastTimestamp": time}
+    tree.objects(
+        "shop", "events", event | {"involvedObject": {"kind": "Pod", "name": "api", "namespace": "shop"}}
+    )
     log = "".join(f"{time} ERROR postgres on orders-db rejected app/{secret}\n" for secret in SECRETS)
     rows = [
         f"INFO login password={LOGGED_SECRET}",
@@ -79,6 +84,7 @@ def runtime(folder):
         ("pod_logs", {"namespace": "shop", "pod": "api"}),
         ("log_search", {"namespace": "shop"}),
         ("kubernetes_get", {"namespace": "shop", "kind": "pod", "name": "api"}),
+        ("kubernetes_events", {"namespace": "shop"}),
         ("diagnose", {"namespace": "shop"}),
         pytest.param(
             "sql_query", {"query": "SELECT message FROM logs WHERE pod = 'api'"}, marks=pytest.mark.system
@@ -117,5 +123,6 @@ def test_a_recording_has_the_log_without_the_secrets(folder, tmp_path):
         )
     (log_file,) = tmp_path.rglob("app.log")
     assert log_file.read_text().count("app/<secret:") == len(SECRETS)
-    (pods_file,) = tmp_path.rglob("pods.json")
-    assert not [secret for secret in SECRETS if secret in pods_file.read_text()]
+    for name in ("pods.json", "events.json"):
+        (file,) = tmp_path.rglob(name)
+        assert not [secret for secret in SECRETS if secret in file.read_text()]
