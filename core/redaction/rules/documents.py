@@ -213,11 +213,14 @@ def _iter_table_secrets(table: bytes, delimiter: bytes, offset: int) -> Iterator
             yield [(row_start + cell.start(1), cell[1]) for cell in cells]
             row_start += len(row) + 1
 
-    return _iter_cell_secrets(iter_rows(offset), _read_secret_name)
+    return _iter_cell_secrets(iter_rows(offset), _read_secret_name, is_padded=delimiter == b"|")
 
 
 def _iter_cell_secrets(
-    rows: Iterable[Iterable[tuple[int, bytes]]], read_name: Callable[[bytes], str | None]
+    rows: Iterable[Iterable[tuple[int, bytes]]],
+    read_name: Callable[[bytes], str | None],
+    *,
+    is_padded: bool = False,
 ) -> Iterator[SecretMatch]:
     """A sheet has no fixed header, so any cell may name the rest of its row and of its column.
 
@@ -226,14 +229,17 @@ def _iter_cell_secrets(
     """
     header_names: dict[int, str] = {}
     possible_names: dict[int, str] = {}
+    header_width = 0
     for row_number, row in enumerate(rows):
         cells = list(row)
-        is_pair = row_number > 0 and sum(bool(cell.strip()) for _, cell in cells) == 2
+        is_sentence = not is_padded and any(cell.startswith(b" ") for _, cell in cells)  # a comma and a space
+        width = 0 if is_sentence else len(cells)
+        is_pair = row_number > 0 and width > 0 and sum(bool(cell.strip()) for _, cell in cells) == 2
         row_name = ""
         for column, (offset, cell) in enumerate(cells):
             header_name = header_names.get(column, "")
             for name in filter(None, dict.fromkeys((header_name, possible_names.get(column), row_name))):
-                if name == header_name or (is_pair and name == row_name):
+                if (name == header_name and 0 < width == header_width) or (is_pair and name == row_name):
                     yield from _iter_whole_password(name, cell, offset)
                 if name == header_name or _looks_like_bare_secret(name, cell):
                     yield from _iter_secret_words(name, cell, offset)
@@ -245,6 +251,7 @@ def _iter_cell_secrets(
                 possible_names.setdefault(column, cell_name)
         if row_number == 0:
             header_names = dict(possible_names)
+            header_width = width
 
 
 def _looks_like_bare_secret(name: str, text: bytes) -> bool:

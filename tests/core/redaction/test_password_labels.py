@@ -25,6 +25,7 @@ DOCUMENTS = [
     "| Item | Value |\n|---|---|\n| NAME | VALUE |\n",
     "| Host | NAME |\n|---|---|\n| db-01 | VALUE |\n",
     "<p><b>NAME:</b> VALUE </p>\n",
+    "host,NAME\ndb-01,VALUE\n",
     "NAME\n:   VALUE\n",
     " NAME\n------------------\n VALUE\n(1 row)\n",
     "+----+\n| NAME |\n+----+\n| VALUE |\n+----+\n",
@@ -116,6 +117,8 @@ def test_advice_under_a_password_label_stays(layout, advice):
     [
         "Password: see the vault\n",
         "| Password | Host |\n|---|---|\n| none | db-01 |\n",
+        "ERROR bad password, retrying\nINFO served order, fine\nWARN wrong password, retrying\nINFO idle\n",
+        "password,host\nINFO served order\n",
         "Failed password for root from 10.0.0.7 port 22: ssh2\n",
         'resource "aws_secretsmanager_secret_policy" "db" {\n  policy = "orders"\n}\n',
         'resource "aws_db_instance" "db" {\n  password_wo = var.login\n  engine = "postgres"\n}\n',
