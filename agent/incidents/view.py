@@ -34,6 +34,7 @@ from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
 from interlock.agent.visibility.places import omit_place_calls
 from interlock.core.clock import SystemClock, parse_time
+from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
@@ -41,6 +42,7 @@ from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.groups import is_among_readers, resolve_groups
 from interlock.core.store.conversations import Turn
 from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
+from interlock.tools.sources.metrics.known_owners import has_known_owner
 
 TOOL = "incidents"
 HIDDEN_FINDING_TEXT = "The finding is not shown, because it rests on something that you may not read."
@@ -123,8 +125,10 @@ class IncidentViewer:
             return namespace in view.namespaces
         if not self._is_in_namespace_group:
             return False
+        if namespace := read_namespace_label(labels):  # These labels group no alerts.
+            return self.can_read_namespace(view.cluster, namespace)
         audience = self._settings.audiences.get(view.channel)
-        return bool(alert.label("node") or (audience and audience.group in self._groups))
+        return has_known_owner(labels) or bool(audience and audience.group in self._groups)
 
     def _restrict_findings(self, view: Incident, findings: Sequence[Turn]) -> Incident:
         """Keep the findings before the first that the reader may not see. Each later one may repeat it."""

@@ -34,7 +34,7 @@ from interlock.agent.offers.authors import list_offer_authors, list_wishing_ids
 from interlock.agent.offers.corrections import is_correction, is_offer_replaced, link_corrected_drafts
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.question.speakers import is_service_id
-from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results, can_see_answer
+from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results, can_open_turn
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
 from interlock.approvals.sequences.request_steps import list_request_steps
@@ -161,9 +161,7 @@ def load_offer(
             hint="ask again, and press what is offered then",
         )
     offer = offers[offer_index]
-    if turn.principal not in (principal.id, *alias_ids) and not can_see_answer(
-        runtime, principal, turn.answer
-    ):
+    if turn.principal not in (principal.id, *alias_ids) and not can_open_turn(runtime, principal, turn):
         if not (audience and can_all_see_call_results(runtime, audience, _list_offer_calls(turn))):
             raise PolicyDenied("this rests on things that you may not see", rule="evidence")
         # The follow-up reads with the presser's rights, under which a hidden symptom could seem gone.

@@ -43,13 +43,16 @@ _ALERT_TOKEN = secrets.token_hex(24)
 _IS_INCIDENT_JOB = tables.job.c.name.contains(":inc_")
 
 
-def build_settings(slack, kube, provider):
+def build_settings(slack, kube, provider, folder):
+    session_key = folder / "session.key"
+    session_key.write_text(secrets.token_hex(32))
+    session_key.chmod(0o600)
     app = slack.installed
     access = {"ask": ["sre"], "approve": ["sre"], "operate": ["sre"], "namespaces": {"dev": ["shop"]}}
     return {
         "clusters": {"named": {"prod": {"url": kube.url}}, "default": "prod"},
         "identity": {
-            "oidc": {"issuer": provider.issuer, "audience": "interlock"},
+            "oidc": {"issuer": provider.issuer, "audience": "interlock", "client_id": "interlock"},
             "tokens": {"alerts": {"token": _ALERT_TOKEN, "scopes": ["alerts"]}},
         },
         "policy": {"access": access, "changes": dict(STARTING_SWITCHES)},
@@ -62,7 +65,12 @@ def build_settings(slack, kube, provider):
             "stable_seconds": 0,
             "clusters": {"prod": {"write": {"url": kube.url}, "rights": "policy"}},
         },
-        "serve": {"port": 0, "public_url": PUBLIC_URL, "questions_per_minute": 1000},
+        "serve": {
+            "port": 0,
+            "public_url": PUBLIC_URL,
+            "session_key": str(session_key),
+            "questions_per_minute": 1000,
+        },
         "alerts": {
             "channel": "COPS",
             "rules": [{"name": ["Dev*"], "channel": "CDEV"}],
@@ -171,8 +179,8 @@ def build_alert(name, namespace, summary="", **labels):
 
 
 @contextmanager
-def serve_company(folder, **sections):
-    """Yield the running service. `sections` are further settings."""
+def serve_company(folder):
+    """Yield the running service."""
     with ExitStack() as stack:
         slack = furnished(stack.enter_context(running_slack()))
         company = ServedCompany(slack, stack.enter_context(RollingKube()), stack.enter_context(Provider()))
@@ -183,7 +191,7 @@ def serve_company(folder, **sections):
         company.kube.deploy("shop", "cart", replicas=2)
         company.runtime = runtime = stack.enter_context(
             open_runtime(
-                Settings(build_settings(slack, company.kube, company.provider) | sections),
+                Settings(build_settings(slack, company.kube, company.provider, folder)),
                 principal=Principal("local:operator"),
                 state_dir=migrated(folder / "state"),
                 cache_dir=folder / "cache",

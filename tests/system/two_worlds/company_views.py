@@ -52,10 +52,12 @@ SUBJECT_BY_ROUTE = {
 }
 UNCOMPARED_VIEWS = ("chat GET /metrics", "approvals GET /metrics")
 """They count the work of the whole process, and are only searched for secrets."""
+_SIGN_IN_ROUTES = ("GET /login", "GET /login/callback", "POST /logout", "POST /sign-out")
 EXEMPT_ROUTES = {
     "GET /api/v1/openapi.json": "a constant",
     "GET /attachments.js": "a constant",
     "GET /.well-known/oauth-protected-resource/mcp": "it repeats only settings",
+    **dict.fromkeys(_SIGN_IN_ROUTES, "it starts or ends a session, and shows no record"),
     "GET /healthz": "it reads no record",
     "GET /readyz": "it reads no record",
     "POST /api/v1/halt": "it reads no record, and would stop the other cases",
@@ -106,9 +108,7 @@ EXEMPT_TOOLS = {
     **dict.fromkeys(
         _WITHOUT_NAMESPACES.split(), "its source is closed to a group that `readers` does not name"
     ),
-    **dict.fromkeys(
-        _TELEMETRY.split(), "it needs a real store, and has two worlds beside its source's tests"
-    ),
+    **dict.fromkeys(_TELEMETRY.split(), "test_namespace_group.py compares it on real stores"),
     "fleet_diff": "it needs two clusters, and reads each as kubernetes_get does",
 }
 AGENT_TOOL_CASES = {

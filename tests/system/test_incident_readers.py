@@ -129,7 +129,14 @@ def test_a_storm_carries_no_alert_into_the_channel_of_another_group(company):
 
 @pytest.mark.parametrize(
     ("name", "labels", "is_shown"),
-    [("LedgerDown", {}, False), ("NodeDown", {"node": "n1"}, True), ("DevLedgerDown", {}, True)],
+    [
+        ("LedgerDown", {}, False),
+        ("NodeDown", {"node": "n1"}, True),
+        ("DevLedgerDown", {}, True),
+        ("PodDown", {"node": "n1", "pod": "safe"}, False),
+        ("Slow", {"k8s_namespace_name": "shop"}, True),
+        ("DevSlow", {"k8s_namespace_name": "vault"}, False),
+    ],
 )
 def test_a_team_gets_an_alert_without_a_namespace_only_for_a_node_or_its_own_channel(
     company, name, labels, is_shown
