@@ -16,7 +16,7 @@ from sqlalchemy import select
 from evals.scripted import ScriptedModel
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.decisions import Approver
-from interlock.core.clock import SystemClock
+from interlock.core.clock import SystemClock, format_stored_time
 from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.oidc import Claims
@@ -39,6 +39,7 @@ GROUPS = {"ana": "sre", "cy": "sre", "bo": "dev", "eve": "sales"}
 PEOPLE = {name: Principal(f"oidc:{name}", groups=(group,)) for name, group in GROUPS.items()}
 PUBLIC_URL = "https://interlock.example.com"
 LONG_AGO = "2000-01-01T00:00:00.000000+00:00"
+_NEVER = "2999-01-01T00:00:00.000000+00:00"
 _ALERT_TOKEN = secrets.token_hex(24)
 _IS_INCIDENT_JOB = tables.job.c.name.contains(":inc_")
 
@@ -122,12 +123,18 @@ class ServedCompany:
             return connection.execute(query).all()
 
     def settle(self):
-        """Wait until every message is answered and every incident is up to date. No job waits for its time."""
+        """Wait until every message is answered and every incident is up to date.
+
+        An incident's jobs do not wait for their time. A follow-up's later checks never come, so no result depends on speed.
+        """
 
         def is_idle():
             with self.runtime.store.write() as connection:
                 is_waiting = _IS_INCIDENT_JOB & tables.job.c.owner.is_(None)
                 connection.execute(tables.job.update().where(is_waiting).values(due_at=LONG_AGO))
+                is_later = tables.job.c.due_at > format_stored_time(datetime.now(UTC))
+                is_later_check = tables.job.c.name.startswith("follow:") & is_later
+                connection.execute(tables.job.update().where(is_later_check).values(due_at=_NEVER))
             self.service.queue.wake_dispatcher()
             return (
                 len(self.slack.waited) == self.slack.sent

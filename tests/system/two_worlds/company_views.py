@@ -15,6 +15,7 @@ from interlock.core.store import tables
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.approvals_app import create_approvals_app
+from tests.agent.incidents.conftest import alert, webhook
 from tests.fakes.slack_rules import shown
 from tests.support.served_company import PEOPLE
 from tests.surfaces.slack.scripted_threads import Script
@@ -25,7 +26,7 @@ ROUTE_CASES = {
         GET /  GET /api/v1/whoami  GET /api/v1/incidents  GET /incidents  GET /api/v1/changes  GET /changes
         GET /api/v1/halt  GET /api/v1/notes  GET /notes  GET /api/v1/feedback  GET /health  GET /audit
         GET /knowledge  GET /metrics  POST /api/v1/ask  POST /ask  POST /api/v1/triage  POST /api/v1/alerts
-        POST /api/v1/changes  DELETE /api/v1/questions  POST /api/v1/resume""",
+        POST /api/v1/changes  POST /api/v1/resume""",
     "incident": """
         GET /api/v1/incidents/{id}  GET /api/v1/incidents/{id}/postmortem  GET /incidents/{id}
         POST /incidents/{id}/ask  POST /incidents/{id}/{number}/request""",
@@ -58,6 +59,7 @@ EXEMPT_ROUTES = {
     "GET /attachments.js": "a constant",
     "GET /.well-known/oauth-protected-resource/mcp": "it repeats only settings",
     **dict.fromkeys(_SIGN_IN_ROUTES, "it starts or ends a session, and shows no record"),
+    "DELETE /api/v1/questions": "its key is hashed with the caller's own id",
     "GET /healthz": "it reads no record",
     "GET /readyz": "it reads no record",
     "POST /api/v1/halt": "it reads no record, and would stop the other cases",
@@ -67,6 +69,8 @@ EXEMPT_ROUTES = {
     "ANY /mcp": "its tools, resources and prompts have cases of their own",
 }
 
+_FOREIGN_WEBHOOK = webhook(alert("SafeDown", labels={"namespace": "vault", "severity": "info"}))
+_OWN_SCALING = build_scaling("shop", "web", 6)["args"] | {"cluster": "prod"}
 _PLACES = [{"namespace": "shop"}, {"namespace": "vault"}, {}]
 _OBJECTS = [{"name": "web", "namespace": "shop"}, {"name": "safe", "namespace": "vault"}, {"name": "safe"}]
 _DEPLOYMENTS = [{"kind": "deployment", **arguments} for arguments in _OBJECTS]
@@ -80,9 +84,9 @@ _QUERIES = [
 ]
 TOOL_CASES = {
     **dict.fromkeys(("diagnose", "fleet_health", "kubernetes_events", "kubernetes_summary"), _PLACES),
-    **dict.fromkeys(("recent_changes", "log_search", "alerts_list"), _PLACES),
+    **dict.fromkeys(("recent_changes", "log_search"), _PLACES),
     **dict.fromkeys(("compare", "dependencies", "kubernetes_facts", "rollout_history"), _OBJECTS),
-    **dict.fromkeys(("kubernetes_get", "kubernetes_related", "kubernetes_uses", "iac_owner"), _DEPLOYMENTS),
+    **dict.fromkeys(("kubernetes_get", "kubernetes_related", "iac_owner"), _DEPLOYMENTS),
     **{
         name: [{"kind": "pods", **place} for place in _PLACES]
         for name in ("kubernetes_list", "kubernetes_query")
@@ -90,6 +94,7 @@ TOOL_CASES = {
     "fleet_find": [{"names": ["safe", "web"]}],
     "image_status": _OBJECTS,
     "kubernetes_fields": [{"kinds": ["workloads"], **place} for place in _PLACES],
+    "kubernetes_uses": [{"kind": "serviceaccount", "name": "default", **place} for place in _PLACES],
     "kubernetes_kinds": [{}],
     "kubernetes_search": [{"words": ["safe"], **place} for place in _PLACES],
     "object_history": _DEPLOYMENTS[:2],
@@ -101,9 +106,7 @@ _WITHOUT_NAMESPACES = """
     iac_references iac_review iac_search iac_values platform_clusters platform_cost platform_endpoints platform_runs
     platform_tables platform_versions runbook_read runbook_search terraform_plan terraform_review terraform_validate
     terragrunt_units plan_review"""
-_TELEMETRY = (
-    "metrics_find metrics_measure metrics_query metrics_rank metrics_targets monitors_list trace_digest"
-)
+_TELEMETRY = "alerts_list metrics_find metrics_measure metrics_query metrics_rank metrics_targets monitors_list trace_digest"
 EXEMPT_TOOLS = {
     **dict.fromkeys(
         _WITHOUT_NAMESPACES.split(), "its source is closed to a group that `readers` does not name"
@@ -127,7 +130,7 @@ AGENT_TOOL_CASES = {
 }
 MCP_TOOL_CASES = {
     "ask": [{"question": "what is in the safe?"}],
-    "triage": [{"alert": {"name": "SafeDown", "labels": {"namespace": "vault"}}}],
+    "triage": [{"alert": _FOREIGN_WEBHOOK}],
     "team_knowledge": [{"workload": "web", "namespace": "shop"}, {"workload": "cart"}, {"workload": "safe"}],
     "request_change": AGENT_TOOL_CASES["request_change"],
     "more": [],
@@ -224,7 +227,11 @@ class PersonViews:
                 continue
             for subject, values in self.list_subjects(SUBJECT_BY_ROUTE[route]).items():
                 url = path.replace("/evidence/{item}", "/evidence/{display_id}").format_map(values)
-                options = self.build_request_options(path, values) if method == "POST" else {}
+                options = (
+                    self.build_request_options(path, values)
+                    if method == "POST"
+                    else {"params": {"rating": "up"}}
+                )
                 response = client.request(method, url, follow_redirects=False, **options)
                 self.texts[f"{service} {route} {subject}".rstrip()] = (
                     f"{response.status_code} {response.text}".replace(values.get("id", "\0"), "#")
@@ -286,9 +293,12 @@ class PersonViews:
             return {"params": {"conversation": conversation, "name": "more.csv"}, "content": "a\n1\n"}
         body_by_name = {
             "ask": {"question": "what is in the safe?"},
-            "triage": {"alert": {"name": "SafeDown", "labels": {"namespace": "vault"}}},
+            "triage": {"alert": _FOREIGN_WEBHOOK},
+            "alerts": _FOREIGN_WEBHOOK,
+            "settle": {"applied": True, "reason": "to see"},
+            "review": {"verdict": "agree", "reason": "to see"},
             "feedback": {"rating": "up", "conversation": conversation},
-            "changes": {**build_scaling("vault", "safe", 7), "reason": "to see"},
+            "changes": {"action": "scale", "args": _OWN_SCALING, "reason": "to see"},
             "decisions": decision,
         }
         return {"json": body_by_name.get(path.rpartition("/")[2], {"reason": "to see"})}
