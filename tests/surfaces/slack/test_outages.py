@@ -121,8 +121,9 @@ def test_a_triage_that_kills_its_replicas_is_given_up_in_its_thread_and_stays_so
 
 
 def test_work_that_is_given_up_is_named_and_leaves_no_status_message(service):
-    refuse_calls(service, lambda method, _: method == "conversations.members")
+    service.slack.broken["chat.postMessage"] = lambda: refuse_calls(service)
     service.say("ana", "why is web slow")
+    service.run_rounds(1)
     service.slack.post("COPS", text="[FIRING:1] CartDown shop critical")
     service.run_rounds(2)
     assert "[Stop]" in service.list_posts("COPS")[0]
