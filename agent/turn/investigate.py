@@ -103,9 +103,8 @@ def ask_language_models(
             yield event
             yield from turn.change_requester.iter_new_proposal_events() if turn.change_requester else ()
     turn.mode = fallbacks.name
-    if fallbacks.quotes_provider:  # A refusal can repeat what the model read, like a reply without claims.
-        refusal = CheckedReply("", claims=[], brief="", diagnosis_id="")
-        turn.uncited_calls += list_uncited_calls(refusal, turn.list_focused_evidence(), turn.previous_turns)
+    if fallbacks.quotes_provider:  # A refusal can repeat what the model read.
+        turn.uncited_calls += list_uncited_calls(turn.list_focused_evidence(), turn.previous_turns)
     if model_output.failed:
         return None
     adopt_read_cluster(turn)

@@ -67,7 +67,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     """
     verdict = None if turn.route.fleet_call else _select_diagnosis_verdict(turn, reply)
     if turn.mode != BUILT_IN_MODEL:
-        turn.uncited_calls += list_uncited_calls(reply, turn.list_focused_evidence(), turn.previous_turns)
+        turn.uncited_calls += list_uncited_calls(turn.list_focused_evidence(), turn.previous_turns)
     turn.uncited_calls += list_proposal_sources(turn)
     turn_limits = [
         *turn.limit_messages,

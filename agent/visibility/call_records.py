@@ -4,7 +4,7 @@ The records are stored with the turn and determine who else may see the answer.
 
 Threat: an answer contains more than it cites. Mechanism: besides the cited evidence, the records cover the
 namespace of each object that the answer names, and the failed calls, whose errors it may quote. They cover the
-earlier answers that a language model was given and, unless every statement is verified, that model's own calls.
+earlier answers that a language model was given, and that model's own calls.
 Its investigations, and the reads of single namespaces for an alert, count as the model's own calls.
 
 Limit: the diagnosis and the cluster-wide reads for an alert count only if the answer cites them or
@@ -33,7 +33,6 @@ from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
 from interlock.core.strict_model import defer_type_adapter
 
 if TYPE_CHECKING:
-    from interlock.agent.answers.answer import CheckedReply
     from interlock.agent.source_contract.interface import SourceInterface
     from interlock.core.clusters.read_tracking import ObjectNames
     from interlock.core.evidence.model import Evidence
@@ -98,18 +97,11 @@ def list_calls_behind_error(error_text: str, object_names: ObjectNames) -> list[
 
 
 def list_uncited_calls(
-    reply: CheckedReply, model_evidence: Iterable[Evidence], previous_turns: Sequence[Turn]
+    model_evidence: Iterable[Evidence], previous_turns: Sequence[Turn]
 ) -> list[CallRecord]:
-    """Return the calls whose results a language model's reply may repeat without citing them.
-
-    The calls behind `model_evidence` are left out if the reply has claims, all of them are verified, and it states
-    no limits. Those of the earlier answers always count, because the check does not see all their evidence.
-    """
-    earlier_calls = [call for turn in previous_turns for call in read_call_records(turn.answer)]
-    if not reply.limits and reply.claims and all(claim.verified for claim in reply.claims):
-        return earlier_calls
+    """Return all that a language model has read. Its advice and headings can repeat any of it, unchecked."""
     model_calls = (call for evidence in model_evidence for call in evidence.list_call_records())
-    return [*model_calls, *earlier_calls]
+    return [*model_calls, *(call for turn in previous_turns for call in read_call_records(turn.answer))]
 
 
 def add_call_records(

@@ -13,8 +13,9 @@ from sqlalchemy import event, select
 
 from interlock.core.store import tables
 from interlock.tools.registry import load_all_tools
-from tests.support.company import list_bot_messages, open_company
+from tests.support.company import READ_VAULT, list_bot_messages, open_company
 from tests.support.served_company import serve_company
+from tests.surfaces.slack.scripted_threads import READ_WEB, read_last_answer
 from tests.system.two_worlds import company_views as cases
 from tests.system.two_worlds.company_story import SECRET_LETTERS, CompanyStory
 from tests.system.two_worlds.company_views import PersonViews, list_routes, mask_chance
@@ -182,3 +183,13 @@ def test_a_namespace_that_an_error_reveals_restricts_the_answer(tmp_path):
         team.say("ana", "@interlock where does safe run?", calls=calls, answer="It is in vault.")
         assert "vault" in team.model.prompts[-1]
         assert "vault" not in str(list_bot_messages(team, "COPS"))
+
+
+@pytest.mark.parametrize("reads_vault", [True, False])
+def test_a_verified_answer_has_the_readers_of_its_uncited_reads(tmp_path, reads_vault):
+    with open_company(tmp_path) as team:
+        calls = [*([READ_VAULT] if reads_vault else []), READ_WEB]
+        answer = "web has 2 replicas, as treasury wants [LAST]."
+        team.say("ana", "@interlock how is web?", calls=calls, answer=answer)
+        assert [claim["verified"] for claim in read_last_answer(team)["claims"]] == [True]
+        assert ("treasury" in str(list_bot_messages(team, "COPS"))) != reads_vault
