@@ -337,4 +337,33 @@
 
 - version: unreleased
   revision: r0030
-  notes: []
+  notes:
+    - settings: [logs.sources, metrics.sources]
+      security: true
+      change: Nobody searches a log or metric store unredacted without a grant. Without one, LogQL parsers, Cloud Logging queries and filtered counts are refused, and a log search scans only the newest lines.
+      action: 'Add `redaction: {word_search: people}` to find ids beyond the scan. Grant the right with `redaction: {unredacted_search: {"logs:NAME": [GROUP]}}`, or to all with `unredacted_search: everybody`. If you had no such setting, rotate secrets that were logged.'
+    - security: true
+      change: Passwords under some labels, Terraform's write-only arguments and stored secrets, and a pod's literal secrets in log stores, events and spans were not redacted.
+      action: Rotate those that your runbooks, code, logs or attached files hold. The security fixes list the forms.
+    - settings: [policy.access.namespaces]
+      security: true
+      change: These groups no longer see series, alerts, spans, silences and incidents that have no namespace. Those of nodes stay visible, and so do the incidents of the group's own channel.
+      action: Give such data the label `namespace`, for example from `k8s.namespace.name`. Or name the group in the source's `readers_without_namespace`.
+    - settings: [approvals.alertmanager]
+      security: true
+      change: Where `approvals.clusters.NAME.namespaces` limits writes, as in a pilot, a silence needs an exact matcher for one of those namespaces.
+      action: Request open silences again with such a matcher, and check those that Interlock has made.
+    - settings: [policy.bundle]
+      change: An approver must be allowed to read a change in order to decide on it, also in a terminal.
+      action: Permit your approvers to `read` with the tool `proposals` in the namespaces for which they decide.
+    - settings: [slack]
+      change: The buttons under answers from before the upgrade no longer work, because they carry no digest.
+      action: Ask again for an offer that you still need. Waiting changes and their cards are not affected.
+  details:
+    - "`store.retention_days` of 0 or less is refused. Write 1 to keep as little as possible, or 3650 to keep data for long."
+    - "`store backup`, `store expire`, `store redact`, and `audit verify`, `export`, `forget` and `hold` fail where no database exists. Run them beside your settings, or run `interlock store migrate` first."
+    - In a channel whose members have different rights, an answer goes privately if its model read anything that a member may not read. A channel with a [declared audience](docs/guides/alerts.md#declare-a-channels-audience) shows its group's view.
+    - People who sign in with one shared token are all signed out when one of them signs out.
+    - The search index and the caches of code are rebuilt at their first use. Stored answers, evidence and recordings are not redacted again.
+    - A patch that was saved before the upgrade can still fit two places. Ask for the draft again before you apply it.
+    - While replicas of 0.7.0 still run, a card or a reply can be posted twice, an incident's new fix is shown to all its readers, and a sign-out does not count there. Finish the rollout promptly.
