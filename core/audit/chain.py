@@ -37,7 +37,7 @@ class Row(Protocol):
 
 @dataclass(frozen=True)
 class Reason:
-    """Why a person decided. Without a salt, it is older than the digests of reasons, and the chain does not cover it."""
+    """Why a person decided. The chain covers only a text with a salt."""
 
     text: str
     salt: str = ""

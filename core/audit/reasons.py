@@ -23,6 +23,7 @@ from interlock.core.store.tables import audit, decision
 REASON_DIGEST_FIELD = "reason_sha256"
 _DECISION_KINDS = ("change.approve", "change.vote", "change.deny")
 _SALT_LENGTH = 32
+_CHANGED_REASON = Reason("[the stored reason was changed after the decision]")
 
 
 def build_reason_fields(reason: str, signature: str) -> dict[str, JsonValue]:
@@ -45,11 +46,8 @@ def add_reason(store: Store, record: Record, names: Mapping[str, str]) -> Record
     reason = _parse_reason(cast("Row", row), row.signature)
     if REASON_DIGEST_FIELD not in record.body:
         return replace(record, reason=Reason(reason.text) if reason.text else None)
-    return (
-        replace(record, reason=reason)
-        if record.body[REASON_DIGEST_FIELD] == _compute_digest(reason)
-        else record
-    )
+    is_unchanged = record.body[REASON_DIGEST_FIELD] == _compute_digest(reason)
+    return replace(record, reason=reason if is_unchanged else _CHANGED_REASON)
 
 
 def find_record_with_changed_reason(store: Store) -> Record | None:

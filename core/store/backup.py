@@ -13,6 +13,7 @@ import gzip
 import hashlib
 import json
 import os
+import secrets
 import zlib
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
@@ -25,7 +26,7 @@ from interlock.core.errors import BadInput, StoreFailed
 from interlock.core.store import Store
 from interlock.core.store.earlier_deliveries import FIRST_TRACKING_REVISION, carry_over_deliveries
 from interlock.core.store.earlier_revision import forget_upgrade_state, record_earlier_revision
-from interlock.core.store.key_value import WRITE_PROBE_NAME
+from interlock.core.store.key_value import RESTORE_MARK_NAME, WRITE_PROBE_NAME
 from interlock.core.store.marker_key import MARKER_KEY_NAME
 from interlock.core.store.stored_secrets import mask_stored_secrets
 from interlock.core.store.tables import HEAD_REVISION, attached_file, metadata, noted, typed_value
@@ -103,6 +104,9 @@ def restore_database_backup(store: Store, path: Path) -> BackupSummary:
         if summary.revision < FIRST_TRACKING_REVISION:
             carry_over_deliveries(connection)
         record_earlier_revision(connection, summary.revision)
+        # This ends all sessions, because the backup lacks the later sign-outs.
+        connection.execute(delete(noted).filter_by(name=RESTORE_MARK_NAME))
+        connection.execute(insert(noted).values(name=RESTORE_MARK_NAME, value=secrets.token_hex(8)))
     return summary
 
 
@@ -118,7 +122,9 @@ def copy_database(source: Store, target: Store) -> int:
 
 def _fill_empty_database(connection: Connection, rows: Iterable[tuple[Table, Mapping[str, Any]]]) -> int:
     # Any command creates a key, and the doctor tries a write. The copied markers need the key that made them.
-    connection.execute(delete(noted).where(noted.c.name.in_([MARKER_KEY_NAME, WRITE_PROBE_NAME])))
+    connection.execute(
+        delete(noted).where(noted.c.name.in_([MARKER_KEY_NAME, WRITE_PROBE_NAME, RESTORE_MARK_NAME]))
+    )
     forget_upgrade_state(connection)
     for table in metadata.sorted_tables:
         if connection.execute(select(func.count()).select_from(table)).scalar():

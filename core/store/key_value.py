@@ -17,6 +17,8 @@ from interlock.core.store import Store
 from interlock.core.store.tables import noted
 
 WRITE_PROBE_NAME = "ready"
+RESTORE_MARK_NAME = "restored"
+"""Each restore stores a new random value under this name."""
 _UPSERT_STATEMENT = text(
     "INSERT INTO noted (name, value) VALUES (:name, :value) ON CONFLICT (name) DO UPDATE SET value = excluded.value"
 ).bindparams(bindparam("value", type_=JSON()))

@@ -177,7 +177,7 @@ class Sessions:
         if payload.get("aud") != _AUDIENCE or not payload.get("sub"):
             raise Unauthenticated("your session is over", hint="sign in again")
         if payload.get("sign_out", "") != self._sign_outs.read_mark(f"oidc:{payload['sub']}"):
-            raise Unauthenticated("you have signed out", hint="sign in again")
+            raise Unauthenticated("your session was ended", hint="sign in again")
         return payload
 
 

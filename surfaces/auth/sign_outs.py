@@ -3,7 +3,7 @@
 Threat: a copy of a cookie still works after its owner has signed out.
 Mechanism: each sign-out stores a new random mark for the person, and a cookie holds the mark that was stored at its
 sign-in. No clocks are compared.
-Guarantee: a cookie from before a sign-out is refused. While the database is down, the mark that this process last
+Guarantee: a cookie from before a sign-out or a restore is refused. While the database is down, the mark that this process last
 read counts; nothing can be decided then.
 """
 
@@ -13,9 +13,12 @@ import secrets
 from collections.abc import Callable
 from hashlib import sha256
 
+from sqlalchemy import select
+
 from interlock.core.errors import StoreFailed
 from interlock.core.store import Store
-from interlock.core.store.key_value import read_stored_value, write_stored_value
+from interlock.core.store.key_value import RESTORE_MARK_NAME, write_stored_value
+from interlock.core.store.tables import noted
 
 
 class SignOuts:
@@ -27,10 +30,14 @@ class SignOuts:
         self._last_mark_by_name: dict[str, str] = {}
 
     def read_mark(self, principal_id: str) -> str:
-        """Return '' for a person who has never signed out."""
+        """Return '' for a person who has never signed out, in a database that was never restored."""
         name = self._format_name(principal_id)
+        query = (
+            select(noted.c.value).where(noted.c.name.in_([RESTORE_MARK_NAME, name])).order_by(noted.c.name)
+        )
         try:
-            mark = str(read_stored_value(self._store, name) or "")
+            with self._store.read() as connection:
+                mark = "".join(map(str, connection.scalars(query)))
         except StoreFailed:
             if name not in self._last_mark_by_name:
                 raise
@@ -40,9 +47,8 @@ class SignOuts:
 
     def end_sessions(self, principal_id: str) -> None:
         name = self._format_name(principal_id)
-        mark = secrets.token_hex(8)
-        write_stored_value(self._store, name, mark)
-        self._last_mark_by_name[name] = mark
+        write_stored_value(self._store, name, secrets.token_hex(8))
+        self._last_mark_by_name.pop(name, None)
 
     def _format_name(self, principal_id: str) -> str:
         return f"signout:{sha256(self._get_canonical_id(principal_id).encode()).hexdigest()[:48]}"

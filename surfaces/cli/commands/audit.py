@@ -216,6 +216,7 @@ def export(
     A decision's reason stands beside its record, whose reason_sha256 is the SHA-256 of the salt and the text.
     """
     from interlock.core.audit.formats import format_audit_record
+    from interlock.core.audit.reasons import REASON_DIGEST_FIELD
     from interlock.surfaces.cli.audit_session import open_audit_session
 
     with open_audit_session(config, demo=demo, must_exist=not demo) as session:
@@ -228,7 +229,7 @@ def export(
                 record = session.add_reason(audit_record)
                 if names:
                     record = session.resolve_pseudonyms(record)
-                elif record.reason and not record.reason.salt:  # This export has only what can be verified.
+                elif REASON_DIGEST_FIELD not in record.body:  # The chain does not cover an older reason.
                     record = audit_record
                 stream.write(format_audit_record(record, form) + "\n")
                 count += 1

@@ -26,6 +26,7 @@ from interlock.core.store import MIGRATIONS_DIR, Store, open_store
 from interlock.core.store.backup import restore_database_backup, write_database_backup
 from interlock.core.store.conversations import Conversations, Turn
 from interlock.core.store.evidence import EvidenceStore
+from interlock.core.store.key_value import RESTORE_MARK_NAME, read_stored_value
 from interlock.core.store.retention import Retention
 from interlock.core.store.tables import metadata
 
@@ -61,11 +62,14 @@ def filled(store: Store, at: datetime = AT) -> None:
 
 
 def counts(store: Store) -> dict[str, int]:
+    """Leave out the mark that a restore adds."""
     with store.read() as connection:
-        return {
+        row_counts = {
             table.name: connection.execute(text(f'SELECT count(*) FROM "{table.name}"')).scalar() or 0
             for table in metadata.sorted_tables
         }
+    row_counts["noted"] -= read_stored_value(store, RESTORE_MARK_NAME) is not None
+    return row_counts
 
 
 def test_migrations_go_up_down_and_up_again(store_url: str) -> None:

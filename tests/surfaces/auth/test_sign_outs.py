@@ -1,5 +1,6 @@
 """A sign-out ends the person's sessions on the server, in both services."""
 
+from contextlib import closing
 from datetime import timedelta
 from urllib.parse import parse_qsl, urlsplit
 
@@ -10,6 +11,7 @@ from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.errors import StoreFailed, Unauthenticated
 from interlock.core.identity.oidc import Claims
 from interlock.core.store import open_default_sqlite_store
+from interlock.core.store.backup import restore_database_backup, write_database_backup
 from interlock.surfaces.auth.sessions import SESSION_COOKIE, Sessions
 from interlock.surfaces.auth.sign_outs import SignOuts
 from tests.support.database.migrated import migrated
@@ -68,7 +70,7 @@ def test_an_expired_cookie_signs_out_once_and_only_its_owner(store):
     with pytest.raises(Unauthenticated, match="over"):
         sessions.decode_session_cookie(expired_cookie)
     assert sessions.end_sessions(expired_cookie, ()) == "oidc:ana"
-    with pytest.raises(Unauthenticated, match="signed out"):
+    with pytest.raises(Unauthenticated, match="ended"):
         sessions.decode_session_cookie(anas_cookie)
     new_cookie = create_cookie(sessions, "ana")
     assert [sessions.end_sessions(cookie, ()) for cookie in (expired_cookie, "", "a.b.c")] == [""] * 3
@@ -88,3 +90,16 @@ def test_without_the_database_only_a_known_session_goes_on(store):
         build_sessions(store).decode_session_cookie(cookie)
     with pytest.raises(StoreFailed):
         sessions.end_sessions(cookie, ())
+
+
+def test_a_restore_revives_no_session(store, tmp_path):
+    sessions = build_sessions(store)
+    cookie = create_cookie(sessions, "ana")
+    write_database_backup(store, tmp_path / "backup")
+    sessions.end_sessions(cookie, ())
+    with closing(open_default_sqlite_store(migrated(tmp_path / "new"))) as restored_store:
+        restore_database_backup(restored_store, tmp_path / "backup")
+        sessions = build_sessions(restored_store)
+        with pytest.raises(Unauthenticated):
+            sessions.decode_session_cookie(cookie)
+        assert sessions.decode_session_cookie(create_cookie(sessions, "ana")).subject == "ana"

@@ -78,6 +78,7 @@ def test_verification_fails_if_a_reason_is_edited(split, verdict, reason, is_del
         connection.execute(delete(decision) if is_deleted else edit)
     page = read_audit_page(split)
     assert "was changed or deleted" in page and "is intact" not in page and "forged" not in page
+    assert is_deleted or "the stored reason was changed" in page
 
 
 def test_an_older_reason_is_shown_as_not_covered(split):
