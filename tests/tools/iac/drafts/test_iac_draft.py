@@ -42,7 +42,11 @@ def test_a_patch_keeps_the_untouched_bytes_of_a_windows_file(open_drafts, reposi
 def test_a_patch_beside_secrets_applies_to_a_file_with_other_secrets(open_drafts, repository):
     generator = random.Random(2)
     lines = ["- a\n", "- b\n", "\n", f"- password: {SECRET}\n"]
-    files = {f"{number}.txt": "".join(generator.choices(lines, k=8)) + "- a" for number in range(24)}
+    layouts = [enumerate(generator.choices(lines, k=8)) for _ in range(24)]
+    files = {
+        f"{number}.txt": "".join(line.replace("- a", f"- a{index}") for index, line in layout) + "- a"
+        for number, layout in enumerate(layouts)
+    }
     edits = [
         build_edit(path, "- a", generator.choice(["- c", "- a\n- c", "- c\n- a"]), every=True)
         for path in files

@@ -11,6 +11,8 @@ from interlock.tools.iac.drafts.editing.files import ChangedFile
 from interlock.tools.iac.drafts.editing.patch import format_file_patch
 
 pytestmark = pytest.mark.system
+NAMES = ["dev", "staging", "prod"]
+SECRET = '"Zk8fJ2mQ9xL4"'
 LAYOUTS = {
     "values.yaml": ("{name}:\n", "  {key}: {value}\n", ""),
     "list.yaml": ("- name: {name}\n", "  {key}: {value}\n", ""),
@@ -50,31 +52,43 @@ def apply_patch(file, text, patch):
     return file.read_text()
 
 
-@pytest.mark.parametrize("has_secret", [False, True])
+def build_twin_blocks(generator, secret_place):
+    keys = [f"limit_{number}" for number in range(generator.choice([7, 10, 16, 60]))]
+    rows = [(key, 2) for key in keys]
+    if secret_place == "inside":
+        for key in generator.sample(["password", "api_key"], generator.randint(1, 2)):
+            rows.insert(generator.randrange(len(rows) + 1), (key, SECRET))
+    blocks = {name: dict(rows) for name in NAMES}
+    return keys, blocks | ({"database": {"password": SECRET}} if secret_place == "outside" else {})
+
+
+@pytest.mark.parametrize("secret_place", ["nowhere", "outside", "inside"])
 @pytest.mark.parametrize("path", LAYOUTS)
-def test_an_edit_never_lands_in_a_twin_block(tmp_path, path, has_secret):
+def test_an_edit_never_lands_in_a_twin_block(tmp_path, path, secret_place):
     generator = random.Random(path)
-    for _ in range(12):
-        keys = [f"limit_{number}" for number in range(generator.randint(7, 16))]
-        names = ["dev", "staging", "prod"]
-        blocks = {name: dict.fromkeys(keys, 2) for name in names}
-        if has_secret:
-            blocks["database"] = {"password": '"Zk8fJ2mQ9xL4"'}
-        name = generator.choice(names)
-        index = generator.randrange(3, len(keys) - 3)
-        nearby_keys = generator.sample([*keys[index - 3 : index], *keys[index + 1 : index + 4]], 2)
-        for key in nearby_keys[: generator.randint(0, 2)]:  # this block is one release ahead
-            blocks = change_setting(blocks, name, key, 3)
+    for _ in range(16):
+        keys, blocks = build_twin_blocks(generator, secret_place)
+        name = generator.choice(NAMES)
+        key = generator.choice(keys)
+        index = keys.index(key)
+        nearby_keys = [other for other in keys[max(index - 3, 0) : index + 4] if other != key]
+        for other in generator.sample([*nearby_keys, "canary"], 2):  # this block is one release ahead
+            blocks = change_setting(blocks, name, other, 3)
         old_text = format_file(path, blocks)
-        new_text = format_file(path, change_setting(blocks, name, keys[index], 0))
+        new_text = format_file(path, change_setting(blocks, name, key, 0))
         patch = build_patch(path, old_text, new_text)
-        assert "Zk8fJ2mQ9xL4" not in patch
+        if patch is None:
+            assert secret_place == "inside"
+            continue
+        assert SECRET not in patch
         assert apply_patch(tmp_path / path, old_text, patch) == new_text
 
-        later_blocks = blocks | dict.fromkeys(names, blocks[name])  # a colleague promotes the release
+        later_blocks = blocks | dict.fromkeys(
+            [*NAMES, "qa"], blocks[name]
+        )  # a colleague promotes the release
         later_blocks = change_setting(later_blocks, name, generator.choice(nearby_keys), 4)
         later_text = format_file(path, later_blocks)
-        right_text = format_file(path, change_setting(later_blocks, name, keys[index], 0))
+        right_text = format_file(path, change_setting(later_blocks, name, key, 0))
         assert apply_patch(tmp_path / path, later_text, patch) in (later_text, right_text), patch
 
 
