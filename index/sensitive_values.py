@@ -2,19 +2,20 @@
 
 Threat: a value under an ordinary name passes the redactor, because its mark stands in another file.
 Mechanism: the code gives the names of the sensitive variables, and of the variables and locals that are handed
-to them, to a password or to a write-only argument. Their literals are hidden in every folder, because a variable
-file can lie anywhere.
-A reference inside a string is not followed. A store can also hold a region or a name, so of a variable that is
-only stored as a secret, just a value that looks like a password is hidden.
+to them. Their literals are hidden in every folder, because a variable file can lie anywhere. A variable or local that
+is a resource's password or stored secret is hidden only where it can set that module.
+A reference inside a string is not followed.
 """
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from posixpath import dirname
+from dataclasses import dataclass, field
+from itertools import product
+from posixpath import dirname, join, normpath
 from typing import TYPE_CHECKING
 
 from interlock.core.formats.file_tree import Files
@@ -23,43 +24,62 @@ from interlock.core.hcl.blocks import Block, apply_hcl_edits, parse_hcl_file
 from interlock.core.hcl.expressions import convert_to_json, evaluate_literal
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, JSON_CODE_SUFFIXES, VARIABLE_FILE_SUFFIXES
 from interlock.core.hcl.parser import iter_descendants, read_node_text
-from interlock.core.redaction.guards import is_password_looking
-from interlock.core.redaction.names import (
-    WRITE_ONLY_SUFFIX,
-    SecretLikelihood,
-    is_password_label,
-    rate_secret_likelihood,
-)
-from interlock.core.redaction.terraform_code import is_secret_argument
+from interlock.core.redaction.names import SecretLikelihood, is_password_label, rate_secret_likelihood
+from interlock.core.redaction.terraform_code import SECRET_FLAG_PATTERN, is_secret_argument, is_secret_block
 
 if TYPE_CHECKING:
     from tree_sitter import Node
 
 TERRAFORM_SUFFIXES = (*CODE_FILE_SUFFIXES, *VARIABLE_FILE_SUFFIXES, ".hcl")
 _MARKS = ("sensitive", "ephemeral")
-_ARGUMENT_HINTS = (b"_wo ", b"password", b"_secret")
-_STORED_PREFIX = "stored "
+_ARGUMENT_HINTS = (b"_wo", b"password", b"secret", b"encrypted", b"SecureString")
+EVERY_MODULE = "*"
+_UNKNOWN_MODULE = "?"
 _LITERAL_TYPES = ("string_lit", "quoted_template", "heredoc_template", "numeric_lit")
 _REFERENCE_PATTERN = re.compile(r"(?:var|local)\.[\w-]+")
+_ENTRY_PATTERN = re.compile(r'(?<![\w-])([\w-]++)"? *+[=:] *+((?:var|local)\.[\w-]++) *+[,}\n]')
 _JSON_KEY_PATTERN = re.compile(r'"([\w-]+)"\s*:\s*')
 _REDACTED_LITERAL_PATTERN = re.compile(r'"<secret:[a-z0-9-]+#\d+>"')
 
 
-class SensitiveNames:
-    """Collects names such as `var.master` and `local.phrase`.
+@dataclass
+class Marks:
+    """Names such as `var.master` and `local.phrase`, each after the folder of its module or `EVERY_MODULE`."""
 
-    A variable or local counts if it is handed on whole. With `follows_parts`, any in the expression does.
+    names: set[tuple[str, str]] = field(default_factory=set)
+    declared_names: set[tuple[str, str]] = field(default_factory=set)
+    """The variables of the read modules, sensitive or not."""
+
+    def has_name(self, module: str, name: str, folder: str) -> bool:
+        """A variable file sets the variable that its own folder declares, or else that of any module."""
+        if module == _UNKNOWN_MODULE:
+            if (folder, name) not in self.declared_names:
+                return any(name == other_name for _, other_name in self.names)
+            module = folder
+        return (module, name) in self.names or (EVERY_MODULE, name) in self.names
+
+    def list_facts(self) -> list[tuple[str, str]]:
+        """Return all that decides which values are hidden."""
+        names = {name for _, name in self.names}
+        return [
+            *sorted(self.names),
+            ("", ""),
+            *sorted(entry for entry in self.declared_names if entry[1] in names),
+        ]
+
+
+class SensitiveNames(Marks):
+    """Collects the marks of files.
+
+    A variable or local counts if it is handed on whole. With `follows_parts`, any in a sensitive expression does.
     """
 
-    def __init__(self, names: Iterable[str] = (), *, follows_parts: bool = False) -> None:
-        self.names = set(names)
-        self.declarations: set[tuple[str, str]] = set()
-        """The folder and the name of each mark in the added files."""
-        self.argument_names: set[str] = set()
-        """The names that a resource takes as a password or a write-only argument."""
+    def __init__(self, marks: Marks | None = None, *, follows_parts: bool = False) -> None:
+        marks = marks or Marks()
+        super().__init__(set(marks.names), set(marks.declared_names))
         self._follows_parts = follows_parts
         self._unread_files: set[tuple[str, bytes]] = set()
-        self._parsed_files: list[Block] = []
+        self._parsed_files: list[tuple[str, Block]] = []
 
     def add_files(self, files: Files) -> None:
         paths = (path for path in files if path.endswith(TERRAFORM_SUFFIXES))
@@ -68,67 +88,53 @@ class SensitiveNames:
         while known_count < len(self.names):
             known_count = len(self.names)
             self._read_relevant_files()
-            for file in self._parsed_files:
-                self.names.update(list(_iter_handed_stored_names(file, self.names)))
-                for expression in list(_iter_sensitive_expressions(file, self.names)):
-                    if self._follows_parts or _REFERENCE_PATTERN.fullmatch(read_node_text(expression)):
-                        self.names.update(_iter_references(expression))
+            for path, file in self._parsed_files:
+                for expression, is_marked in list(_iter_sensitive_expressions(path, file, self)):
+                    modules = (dirname(path), EVERY_MODULE) if is_marked else (dirname(path),)
+                    is_whole = _REFERENCE_PATTERN.fullmatch(read_node_text(expression))
+                    if is_whole or (is_marked and self._follows_parts):
+                        self.names.update(product(modules, _iter_references(expression)))
 
     def _read_relevant_files(self) -> None:
         relevant_files = {
             entry
             for entry in self._unread_files
-            if _may_hold_values(entry[1], self.names) or any(hint in entry[1] for hint in _ARGUMENT_HINTS)
+            if _may_hold_values(entry[1], self) or any(hint in entry[1] for hint in _ARGUMENT_HINTS)
         }
         self._unread_files -= relevant_files
         for path, content in relevant_files:
-            marked_names = []
+            folder = dirname(path)
             if path.endswith(JSON_CODE_SUFFIXES):
-                marked_names = _list_json_marked_names(content)
+                self.names.update(product((folder, EVERY_MODULE), _list_json_marked_names(content)))
             elif file := parse_hcl_file(content, path):
-                self._parsed_files.append(file)
-                marked_names = list(_iter_marked_names(file))
-                self._add_argument_names(file)
-            self.names.update(marked_names)
-            self.declarations.update((dirname(path), name) for name in marked_names)
-
-    def _add_argument_names(self, file: Block) -> None:
-        for block in file.find_nested_blocks("resource"):
-            for argument, entry in block.attributes.items():
-                name = read_node_text(entry.expression)
-                if (
-                    not _REFERENCE_PATTERN.fullmatch(name)
-                    or rate_secret_likelihood(name) is SecretLikelihood.SURE
-                ):
-                    continue  # the redactor knows such a name by itself
-                if argument.endswith(WRITE_ONLY_SUFFIX) or is_password_label(argument):
-                    self.argument_names.add(name)
-                elif is_secret_argument(block.name.partition(".")[0], argument):
-                    self.names.add(_STORED_PREFIX + name)
-        self.names |= self.argument_names
+                self._parsed_files.append((path, file))
+                self.names.update(product((folder, EVERY_MODULE), _iter_marked_names(file)))
+                for block in (*file.find_nested_blocks("resource"), *file.find_nested_blocks("module")):
+                    self.names.update((folder, name) for name in _iter_argument_names(block))
+                variables = file.find_nested_blocks("variable")
+                self.declared_names.update((folder, f"var.{block.name}") for block in variables)
 
     def collect_values(self) -> set[str]:
         """Return the strings that the added files give to these names."""
-        expressions = (
-            node for file in self._parsed_files for node in _iter_sensitive_expressions(file, self.names)
+        nodes = (
+            node for path, file in self._parsed_files for node in _iter_sensitive_literals(path, file, self)
         )
-        literals = (read_node_text(node) for expression in expressions for node in _iter_literals(expression))
-        return {literal[1:-1] for literal in literals if literal.startswith('"')}
+        return {literal[1:-1] for literal in map(read_node_text, nodes) if literal.startswith('"')}
 
 
 def hide_sensitive_values(
-    path: str, content: bytes, names: set[str], build_marker: Callable[[str], str]
+    path: str, content: bytes, marks: Marks, build_marker: Callable[[str], str]
 ) -> bytes | None:
     """Keep the line numbers. Return None for a file that may hold such a value and cannot be parsed."""
-    if not path.endswith(TERRAFORM_SUFFIXES) or not _may_hold_values(content, names):
+    if not path.endswith(TERRAFORM_SUFFIXES) or not _may_hold_values(content, marks):
         return content
     if path.endswith(".json"):
+        names = {name for _, name in marks.names if marks.has_name(_UNKNOWN_MODULE, name, dirname(path))}
         return _hide_json_values(content, names, build_marker)
     file = parse_hcl_file(content, path)
     if file is None:
         return None
-    expressions = _iter_sensitive_expressions(file, names)
-    literals = {node for expression in expressions for node in _iter_literals(expression)}
+    literals = set(_iter_sensitive_literals(path, file, marks))
     texts = {node: read_node_text(node) for node in sorted(literals, key=lambda node: node.start_byte)}
     edits = [
         (node, json.dumps(build_marker(text.strip('"'))))
@@ -138,8 +144,8 @@ def hide_sensitive_values(
     return apply_hcl_edits(content, path, edits)
 
 
-def _may_hold_values(content: bytes, names: set[str]) -> bool:
-    words = (*_MARKS, *(name.partition(".")[2] for name in names))
+def _may_hold_values(content: bytes, marks: Marks) -> bool:
+    words = {*_MARKS, *(name.partition(".")[2] for _, name in marks.names)}
     return any(word.encode() in content for word in words)
 
 
@@ -148,15 +154,28 @@ def _iter_marked_names(file: Block) -> Iterator[str]:
         flags = (block.attributes[mark].expression for mark in _MARKS if mark in block.attributes)
         if any(convert_to_json(evaluate_literal(flag), lambda _: True) for flag in flags):
             yield f"var.{block.name}"
-    for name, expression in _iter_assignments(file):
+    for _, name, expression in _iter_assignments("", file):
         if read_node_text(expression).startswith("sensitive(") and name.startswith("local."):
             yield name
 
 
-def _iter_handed_stored_names(file: Block, names: set[str]) -> Iterator[str]:
-    for name, expression in _iter_assignments(file):
-        if _STORED_PREFIX + name in names and _REFERENCE_PATTERN.fullmatch(read_node_text(expression)):
-            yield _STORED_PREFIX + read_node_text(expression)
+def _iter_argument_names(block: Block) -> Iterator[str]:
+    """Yield the variables and locals that a block takes whole as a password or as the content of a secret."""
+    settings = (f"{key} = {read_node_text(entry.expression)}" for key, entry in block.attributes.items())
+    is_flagged = is_secret_block(block.kind) or any(map(SECRET_FLAG_PATTERN.fullmatch, settings))
+    resource_type = block.name.partition(".")[0] if block.kind == "resource" else ""
+    for argument, entry in block.attributes.items():
+        text = read_node_text(entry.expression)
+        names = [name for key, name in _ENTRY_PATTERN.findall(text) if is_password_label(key)]
+        is_content = is_secret_argument(resource_type, argument) or (is_flagged and argument == "value")
+        if is_content or is_password_label(argument):
+            if text == "each.value" and (collection := block.attributes.get("for_each")):
+                yield from filter(_REFERENCE_PATTERN.fullmatch, [read_node_text(collection.expression)])
+            names += filter(_REFERENCE_PATTERN.fullmatch, [text.removesuffix("[each.key]")])
+        # The redactor knows the others by their names.
+        yield from (name for name in names if rate_secret_likelihood(name) is not SecretLikelihood.SURE)
+    for nested_block in block.blocks:
+        yield from _iter_argument_names(nested_block)
 
 
 def _list_json_marked_names(content: bytes) -> list[str]:
@@ -166,33 +185,47 @@ def _list_json_marked_names(content: bytes) -> list[str]:
     return []
 
 
-def _iter_sensitive_expressions(file: Block, names: set[str]) -> Iterator[Node]:
-    for name, expression in _iter_assignments(file):
-        if name in names:
-            yield expression
-        elif _STORED_PREFIX + name in names:
-            yield from (
-                node
-                for node in _iter_literals(expression)
-                if is_password_looking(read_node_text(node).strip('"'))
-            )
-    yield from (call for function, call in file.function_calls if function == "sensitive")
+def _iter_sensitive_literals(path: str, file: Block, marks: Marks) -> Iterator[Node]:
+    """The keys of a map that is only stored name its secrets, so they stay."""
+    for expression, is_marked in _iter_sensitive_expressions(path, file, marks):
+        entries = (node for node in iter_descendants(expression) if node.type == "object_elem")
+        key_starts = set() if is_marked else {entry.start_byte for entry in entries}
+        yield from (node for node in _iter_literals(expression) if node.start_byte not in key_starts)
 
 
-def _iter_assignments(file: Block) -> Iterator[tuple[str, Node]]:
-    """Yield what a variable file, a module call, a default, a local or Terragrunt's `inputs` gives to a name."""
-    for block in (file, *file.find_nested_blocks("module")):
-        yield from ((f"var.{name}", entry.expression) for name, entry in block.attributes.items())
+def _iter_sensitive_expressions(path: str, file: Block, marks: Marks) -> Iterator[tuple[Node, bool]]:
+    """Yield each expression, and whether it is marked as `sensitive`."""
+    for module, name, expression in _iter_assignments(path, file):
+        if marks.has_name(module, name, dirname(path)):
+            yield expression, (EVERY_MODULE, name) in marks.names
+    yield from ((call, True) for function, call in file.function_calls if function == "sensitive")
+
+
+def _iter_assignments(path: str, file: Block) -> Iterator[tuple[str, str, Node]]:
+    """Yield what a variable file, a module call, a default, a local or Terragrunt's `inputs` gives to a module's name."""
+    folder = dirname(path)
+    yield from ((_UNKNOWN_MODULE, f"var.{name}", entry.expression) for name, entry in file.attributes.items())
+    for block in file.find_nested_blocks("module"):
+        module = _find_called_folder(folder, block)
+        yield from ((module, f"var.{name}", entry.expression) for name, entry in block.attributes.items())
     for block in file.find_nested_blocks("locals"):
-        yield from ((f"local.{name}", entry.expression) for name, entry in block.attributes.items())
+        yield from ((folder, f"local.{name}", entry.expression) for name, entry in block.attributes.items())
     for block in file.find_nested_blocks("variable"):
         if default := block.attributes.get("default"):
-            yield f"var.{block.name}", default.expression
+            yield folder, f"var.{block.name}", default.expression
     if inputs := file.attributes.get("inputs"):
         for node in iter_descendants(inputs.expression):
             if node.type == "object_elem":
                 name = read_node_text(node.named_children[0]).strip('"')
-                yield f"var.{name}", node.named_children[-1]
+                yield _UNKNOWN_MODULE, f"var.{name}", node.named_children[-1]
+
+
+def _find_called_folder(folder: str, call: Block) -> str:
+    """An address such as `git::https://host/repository//modules/db` can lead back to this repository."""
+    entry = call.attributes.get("source")
+    source = read_node_text(entry.expression).strip('"').partition("?")[0] if entry else ""
+    path = normpath(join(folder, source) if source.startswith(".") else source.rpartition("//")[2])
+    return "" if path == "." else path
 
 
 def _iter_literals(expression: Node) -> Iterator[Node]:
@@ -220,7 +253,7 @@ def _iter_code_nodes(expression: Node, leaf_types: tuple[str, ...]) -> Iterator[
 
 
 def _hide_json_values(content: bytes, names: set[str], build_marker: Callable[[str], str]) -> bytes | None:
-    keys = {name.partition(".")[2] for name in names if not name.startswith(_STORED_PREFIX)}
+    keys = {name.partition(".")[2] for name in names}
     text = content.decode(errors="replace")
     parts = []
     position = 0

@@ -4,7 +4,7 @@ Threat: a value under an ordinary name passes the redactor, because its mark sta
 Mechanism: every reader of a source passes a `SourceRedactor` to `extract_redacted_lines`. The value becomes a
 marker, so searches, evaluations and drafts treat it like any other secret.
 
-The name is hidden in every Terraform file of the source, also in another module. A draft cannot write its value.
+A `sensitive` name is hidden in every Terraform file of the source, also in another module. A draft cannot write its value.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from interlock.core.redaction.guards import is_password_looking
 from interlock.index.chunks import RedactText
 from interlock.index.folder import SourceFile, read_file_bytes, walk_source_files
 from interlock.index.formats import MAX_FILE_BYTES
-from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames, hide_sensitive_values
+from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, Marks, SensitiveNames, hide_sensitive_values
 
 SENSITIVE_MARKER = "<secret:sensitive>"
 _LINE_START_PATTERN = re.compile(r'\s*+(?:[\w-]++ ++= ++|\w++(?: "[\w-]++")*+ \{)?')
@@ -59,15 +59,15 @@ class SourceRedactor:
             return text
         for value in self.past_values:
             text = text.replace(value, SENSITIVE_MARKER)
-        content = hide_sensitive_values(path, text.encode(), self.marks.names, lambda _: SENSITIVE_MARKER)
+        content = hide_sensitive_values(path, text.encode(), self.marks, lambda _: SENSITIVE_MARKER)
         if content is None:
             return "\n".join(map(_hide_rest_of_line, text.split("\n")))
         return content.decode()
 
     def hash_file(self, path: str, content: bytes) -> str:
         """Return a digest of all that decides the redacted text, except the redactor's rules."""
-        names = sorted(self.marks.names) if path.endswith(TERRAFORM_SUFFIXES) else []
-        return hashlib.sha256(" ".join(names).encode() + content).hexdigest()
+        facts = self.marks.list_facts() if path.endswith(TERRAFORM_SUFFIXES) else []
+        return hashlib.sha256(repr(facts).encode() + content).hexdigest()
 
 
 def join_terraform_stamps(files: Iterable[SourceFile]) -> list[SourceFile]:
@@ -90,8 +90,8 @@ def _hide_rest_of_line(line: str) -> str:
 
 
 @lru_cache(maxsize=32)
-def _read_sensitive_names(root: Path, files: tuple[SourceFile, ...]) -> frozenset[str]:
+def _read_sensitive_names(root: Path, files: tuple[SourceFile, ...]) -> Marks:
     contents = {file.path: read_file_bytes(root, file, MAX_FILE_BYTES) for file in files}
     marks = SensitiveNames()
     marks.add_files({path: content for path, content in contents.items() if isinstance(content, bytes)})
-    return frozenset(marks.names)
+    return Marks(marks.names, marks.declared_names)

@@ -1,5 +1,6 @@
 """Finds the literals that Terraform code declares as secrets: write-only arguments, the content of a resource whose
-type is named after a secret, the value of a SecureString parameter, and the values of `set_sensitive`.
+type is named after a secret, the value of a SecureString parameter or of a block that is named or flagged as secret,
+and the values of `set_sensitive`.
 
 It reads each token once, and needs no valid code.
 """
@@ -8,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import dataclass, field
 
 from interlock.core.redaction.listings import skip_line_number
 from interlock.core.redaction.names import WRITE_ONLY_SUFFIX, SecretLikelihood, rate_secret_likelihood
@@ -25,12 +27,26 @@ _REFERENCE_START_PATTERN = re.compile(r"(?:file(?:base64)?\(|\w\[)\Z")
 _CONTENT_PATTERN = re.compile(
     r"(?:\w*_)?(?:value|data|content|payload|string|(?:plain)?text)(?:_json|_base64)?"
 )
+SECRET_FLAG_PATTERN = re.compile(r'(?:secret|sensitive|encrypted) *+= *+true\b|type *+= *+"SecureString"')
+_EACH_VALUE_PATTERN = re.compile(r"(?<![\w-])(\w++) *+= *+each\.value(?![\w.\[])")
 _Span = tuple[int, int]
+
+
+@dataclass
+class _OpenBlock:
+    kind: str
+    is_secret: bool
+    spans: list[_Span] = field(default_factory=list)
 
 
 def is_secret_argument(resource_type: str, name: str) -> bool:
     """Return whether an argument is write-only, or is the content of a resource that stores a secret."""
     return name.endswith(WRITE_ONLY_SUFFIX) or (_stores_secret(resource_type) and _is_content(name))
+
+
+def is_secret_block(name: str) -> bool:
+    """Return whether the `value` of a nested block is a secret, as in `secret { value = … }`."""
+    return rate_secret_likelihood(name) is SecretLikelihood.SURE
 
 
 def _stores_secret(resource_type: str) -> bool:
@@ -44,6 +60,7 @@ def _is_content(name: str) -> bool:
 
 def find_terraform_secret_literals(text: str) -> Iterator[tuple[int, int, str]]:
     """Yield (start, end, marker kind) for each literal. References, keys and file names are left out."""
+    yield from ((start, end, "secret-data") for start, end in _iter_flagged_values(text) if start < end)
     position = 0
     while block := _BLOCK_PATTERN.search(text, position):
         position = block.end()
@@ -51,13 +68,47 @@ def find_terraform_secret_literals(text: str) -> Iterator[tuple[int, int, str]]:
         if block["type"] and not (is_parameter or _stores_secret(block["type"])):
             continue
         spans, position = _read_secret_arguments(text, position, is_in_argument=bool(block["write_only"]))
+        if any(map(_is_content, _EACH_VALUE_PATTERN.findall(text, block.end(), position))):
+            spans, _ = _read_secret_arguments(text, block.end(), with_for_each=True)
         if not is_parameter or re.search(r'"SecureString"|_wo\b', text[block.end() : position]):
             yield from ((start, end, "secret-data") for start, end in spans if start < end)
 
 
-def _read_secret_arguments(text: str, position: int, *, is_in_argument: bool) -> tuple[list[_Span], int]:
+def _iter_flagged_values(text: str) -> Iterator[_Span]:
+    """Yield the literals in the `value` of each block that is named or flagged as secret.
+
+    A sensitive output only passes values on, so its code stays.
+    """
+    open_blocks: list[_OpenBlock] = []
+    position = 0
+    kind = ""
+    while token := _TOKEN_PATTERN.search(text, position):
+        position = token.end()
+        if token[0] == "{":
+            open_blocks.append(_OpenBlock(kind, is_secret_block(kind)))
+        elif token["heredoc"]:
+            _, position = _read_heredoc(text, position, token["heredoc"])
+        elif open_blocks:
+            block = open_blocks[-1]
+            block.is_secret |= bool(SECRET_FLAG_PATTERN.match(text, token.start()))
+            if token["equals"] and token["name"] == "value" and block.kind != "output":
+                value_spans, position = _read_secret_arguments(text, position, is_in_argument=True)
+                block.spans += value_spans
+                position -= text[position - 1] == "}"
+            elif token[0] == "}":
+                open_blocks.pop()
+                yield from block.spans if block.is_secret else ()
+        if token["string"] is None:  # a label does not end the block's first line
+            kind = "" if token["equals"] else token["name"] or ""
+    yield from (span for block in open_blocks if block.is_secret for span in block.spans)
+
+
+def _read_secret_arguments(
+    text: str, position: int, *, is_in_argument: bool = False, with_for_each: bool = False
+) -> tuple[list[_Span], int]:
     """Return the literals in the secret arguments of the block or the argument that is open, and where it ends."""
     spans = []
+    suffixes = (WRITE_ONLY_SUFFIX, "for_each") if with_for_each else WRITE_ONLY_SUFFIX
     depth = 1
     argument_depth = int(is_in_argument)
     while depth and (token := _TOKEN_PATTERN.search(text, position)):
@@ -70,7 +121,7 @@ def _read_secret_arguments(text: str, position: int, *, is_in_argument: bool) ->
                     break
                 argument_depth = 0
             depth -= token[0] in ("}", "]", ")")
-        elif token["equals"] and (_is_content(token["name"]) or token["name"].endswith(WRITE_ONLY_SUFFIX)):
+        elif token["equals"] and (_is_content(token["name"]) or token["name"].endswith(suffixes)):
             argument_depth = argument_depth or depth
         elif token["heredoc"]:
             lines, position = _read_heredoc(text, position, token["heredoc"])

@@ -25,7 +25,38 @@ SETTING = {VALUES: 'size = 2\nlogin = "NEW"\n'}
 STORE = BACKEND + 'resource "azurerm_key_vault_secret" "orders" {\n  name = "orders"\n  value = %s\n}\n'
 WRITE_ONLY = BACKEND + 'resource "aws_db_instance" "orders" {\n  name = "orders"\n  password_wo = %s\n}\n'
 LOCAL = USER % "local.login" + "locals {\n  login = %s\n}\n"
+EACH = STORE % "each.value\n  for_each = %s"
+APP = BACKEND + 'resource "azurerm_container_app" "orders" {\n  name = "orders"\n  %s\n}\n'
+FLAGGED = BACKEND + 'resource "tfe_variable" "orders" {\n  name = "orders"\n  value = %s\n  %s = true\n}\n'
+CALL = BACKEND + 'module "orders" {\n  source = "../../modules/store"\n  name = "orders"\n  value = %s\n}\n'
+STORE_MODULE = {"modules/store/main.tf": 'variable "name" {}\nvariable "value" {}\n' + STORE % "var.value"}
+STORED_FORMS = {
+    "each local": EACH % "local.logins" + "locals {\n  logins = { smtp = %s }\n}\n",
+    "each literal": EACH % "{ smtp = %s }",
+    "encoded": STORE % "jsonencode({ password = local.login })" + "locals {\n  login = %s\n}\n",
+    "secret block": APP % 'secret {\n    name = "queue"\n    value = %s\n  }',
+    "secret block with a local": APP % "secret {\n value = local.login\n}" + "locals {\n  login = %s\n}\n",
+    "flagged local": FLAGGED % ("local.login", "sensitive") + "locals {\n  login = %s\n}\n",
+    "module call": CALL,
+    **{f"flagged {flag}": FLAGGED % ("%s", flag) for flag in ("secret", "sensitive", "encrypted")},
+}
+
+
+def format_stored_forms(value):
+    forms = (form.removeprefix(BACKEND) % f'"{value}"' for form in STORED_FORMS.values())
+    return {
+        f"envs/prod/store{number}.tf": form.replace("orders", f"orders{number}").replace(
+            "login", f"login{number}"
+        )
+        for number, form in enumerate(forms)
+    }
+
+
 HISTORIES = {
+    "other stores": [
+        {MAIN: USER % "null"} | STORE_MODULE | format_stored_forms("OLD"),
+        format_stored_forms("NEW"),
+    ],
     "marked later": [START, SETTING, {VARIABLES: MARKED}],
     "marked by the commit": [START, SETTING | {VARIABLES: MARKED}],
     "marked in between": [START, SETTING, {VARIABLES: MARKED}, {MAIN: BACKEND, VARIABLES: "\n"}],
@@ -90,6 +121,8 @@ def test_no_result_depends_on_a_marked_value(calls, tmp_path, name):
     worlds = []
     for start in ("Xk3v", "Rt8w"):
         values = [start + "".join(generator.sample(string.ascii_letters, 8)) for _ in range(2)]
+        if name == "stored variable":
+            values = [f"correct-horse-{value[4:].lower()}" for value in values]
         runner = open_history(calls, tmp_path / start / "infra", HISTORIES[name], *values)
         worlds.append([read_result(runner, *call).replace(str(tmp_path / start), "") for call in tool_calls])
     for call, first, second in zip(tool_calls, *worlds, strict=True):
@@ -104,9 +137,61 @@ def test_a_review_does_not_pass_a_change_of_a_value_that_was_marked_later(calls,
     assert "second" not in review
 
 
-def test_a_region_that_is_stored_as_a_secret_stays_readable(calls, tmp_path):
-    runner = open_history(calls, tmp_path / "infra", HISTORIES["stored variable"], "eu-west-1", "eu-west-2")
-    assert "eu-west-2" in read_result(runner, "iac_read", {"paths": [f"infra/{VALUES}"]})
+def test_a_computed_value_of_a_stored_secret_is_not_listed(calls, tmp_path):
+    history = [START | {MAIN: STORE % 'upper("${var.login}")'}, SETTING]
+    values = read_result(open_history(calls, tmp_path / "infra", history, "a", "second"), *PRESENT_CALLS[3])
+    assert "azurerm_key_vault_secret.orders" in values
+    assert "SECOND" not in values
+
+
+RULE = """resource "aws_security_group_rule" "ssh" {
+  type = "ingress"
+  from_port = 22
+  to_port = 22
+  protocol = "tcp"
+  cidr_blocks = [var.login]
+}
+"""
+CHANGES = [("10.0.0.0/8", "0.0.0.0/0"), ("10.0.0.0/8", "10.1.0.0/16")]
+HIDINGS = {
+    "marked later": [START, SETTING, {VARIABLES: MARKED}],
+    "marked and unmarked": [START, SETTING, {VARIABLES: MARKED}, {VARIABLES: PLAIN}],
+    "stored later": [START, SETTING, {"envs/prod/store.tf": STORE.removeprefix(BACKEND) % "var.login"}],
+}
+
+
+def open_rule_history(calls, folder, history, change):
+    return open_history(calls, folder / "infra", [history[0] | {MAIN: BACKEND + RULE}, *history[1:]], *change)
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_hiding_never_changes_a_verdict(calls, tmp_path, change):
+    outcomes = {}
+    for name, history in {"plain": [START, SETTING], **HIDINGS}.items():
+        runner = open_rule_history(calls, tmp_path / name, history, change)
+        review = runner.call_tool(*PAST_CALLS[0]).data
+        rules = [(finding["rule"], finding["level"]) for finding in review["checks"]["findings"]]
+        outcomes[name] = (review["verdict"], rules, bool(review["checks"]["gaps"]))
+        assert (change[1] in json.dumps(review)) == (name == "plain")
+    assert all(outcome == outcomes["plain"] for outcome in outcomes.values()), outcomes
+    assert (outcomes["plain"][0] == "stop") == (change[1] == "0.0.0.0/0")
+
+
+@pytest.mark.parametrize("is_called", [False, True])
+def test_a_secret_of_the_same_name_in_another_module_changes_nothing(calls, tmp_path, is_called):
+    history = [START | {MAIN: BACKEND + RULE}, SETTING]
+    if is_called:
+        call = BACKEND + 'module "ssh" {\n  source = "../../modules/ssh"\n  login = "%s"\n}\n'
+        history = [{MAIN: call % "OLD", "modules/ssh/main.tf": PLAIN + RULE}, {MAIN: call % "NEW"}]
+    tool_calls = [PAST_CALLS[0], PAST_CALLS[2], PAST_CALLS[5], ("iac_values", {"where": "ssh"})]
+    worlds = []
+    for number, form in enumerate([USER, WRITE_ONLY, STORE]):
+        other_module = {"modules/db/main.tf": PLAIN + form.removeprefix(BACKEND) % "var.login"}
+        folder = tmp_path / str(number)
+        runner = open_history(calls, folder / "infra", [history[0] | other_module, history[1]], *CHANGES[0])
+        worlds.append([read_result(runner, *call).replace(str(folder), "") for call in tool_calls])
+    assert worlds[0] == worlds[1] == worlds[2]
+    assert "0.0.0.0/0" in worlds[0][-1]
 
 
 def test_a_mark_that_ended_before_a_commit_hides_nothing_in_it(calls, tmp_path):

@@ -128,7 +128,9 @@ class DraftRepository:
             content = file.read_bytes()
         except OSError as error:
             raise BadInput(f"{path} cannot be read: {error.strerror}") from None
-        shown_content = self._hide_marked_values(path, self.texts[self.to_source_path(path)])
+        shown_content = self._hide_marked_values(
+            join(self.prefix, path), self.texts[self.to_source_path(path)]
+        )
         return FileView(path, self._restore_line_ends(path, content), shown_content)
 
     def hide_past_values(self) -> dict[str, bytes | None]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import replace
+from functools import partial
 from posixpath import basename
 
 from interlock.core.assessment.model import sort_findings
@@ -24,6 +25,7 @@ from interlock.tools.iac.drafts.review.change_names import ChangeName
 from interlock.tools.iac.drafts.review.checks import LIVE_CHECKS
 from interlock.tools.iac.drafts.review.checks.images import add_image_checks
 from interlock.tools.iac.drafts.review.guesses import is_undeployed, limit_guesses
+from interlock.tools.iac.drafts.review.hidden_judgement import adopt_judgement
 from interlock.tools.iac.drafts.review.loaded_changes import load_change
 from interlock.tools.iac.drafts.review.placement import Placement, place_units
 from interlock.tools.iac.drafts.review.ranges import read_author_claim, resolve_change
@@ -65,7 +67,8 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
     change = load_change(library, repository, commits, is_review=True)
     trees = change.trees
     comparison = change.compare_trees()
-    preview = comparison.build_preview(
+    build_preview = partial(
+        TreeComparison.build_preview,
         workspaces=None if args.code_only else context.get_backend(Workspaces),
         permit=build_workspace_permission_check(TerraformPlan.name, context),
         accepts_inert_edits=True,
@@ -74,20 +77,25 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         if args.code_only
         else open_team_plans(library, repository, commits.head, name.pull_request, context),
     )
-    preview = change.hide_sensitive_values(preview)
-    preview = preview.model_copy(update={"gaps": (*trees.gaps, *preview.gaps)})
     review = ChangeReview(
         title=commits.title,
         repository=repository.name,
         base=commits.base,
         head=commits.head,
-        preview=preview,
+        preview=change.hide_sensitive_values(build_preview(comparison)),
         edited_settings=_list_edited_settings(trees, context.get_backend(ReviewBase)),
         change=f"#{name.pull_request} {commits.revisions}" if name.pull_request else commits.revisions,
         author_claim=read_author_claim(repository, commits)[:_MAX_CLAIM_CHARS],
         is_fork=commits.is_fork,
     )
-    review, placement = _complete_review(review, comparison, args, context)
+    review, placement = _add_checks(review, comparison, args, context)
+    if real_comparison := change.compare_real_trees():
+        real_review = review.model_copy(update={"preview": build_preview(real_comparison)})
+        review = adopt_judgement(review, _add_checks(real_review, real_comparison, args, context)[0])
+    preview = review.preview.model_copy(update={"gaps": (*trees.gaps, *review.preview.gaps)})
+    review = _complete_review(
+        review.model_copy(update={"preview": preview}), real_comparison or comparison, placement, args
+    )
     if log := context.get_backend(ChangedCodeLog):
         objects = tuple(placement.iter_certain_objects(context, args.cluster))
         log.reviews.append(ChangedCode(objects))
@@ -113,14 +121,15 @@ def _review_manifests(
     preview = comparison.build_preview(accepts_inert_edits=True)
     preview = preview.model_copy(update={"gaps": (*preview.gaps, *manifests.gaps)})
     review = ChangeReview(title="the rendered manifests", repository=manifests.name, preview=preview)
-    review, _ = _complete_review(review, comparison, args, context)
+    review, placement = _add_checks(review, comparison, args, context)
+    review = _complete_review(review, comparison, placement, args)
     return TypedResult(kind="report", subject="", data=review, summary=review.verdict)
 
 
-def _complete_review(
+def _add_checks(
     review: ChangeReview, comparison: TreeComparison, args: IacReviewArgs, context: Context
 ) -> tuple[ChangeReview, Placement]:
-    """Add the checks and the verdict to a review that has its preview."""
+    """Add the checks to a review that has its preview."""
     if address_names := context.get_backend(AddressNames):
         for file in comparison.changes:
             if address_change := file.find_address_change():
@@ -136,19 +145,23 @@ def _complete_review(
     checks, placement = run_checks([unit for unit in comparison.units if not is_undeployed(unit)])
     checks, open_gaps = limit_guesses(comparison, checks, lambda units: run_checks(units)[0])
     preview = review.preview.model_copy(update={"gaps": (*review.preview.gaps, *open_gaps)})
+    return review.model_copy(update={"checks": checks, "preview": preview}), placement
+
+
+def _complete_review(
+    review: ChangeReview, comparison: TreeComparison, placement: Placement, args: IacReviewArgs
+) -> ChangeReview:
+    preview = review.preview
     affected_units = [unit for unit in comparison.units if unit.is_affected]
     units = tuple(map(_describe_unit, affected_units))
-    review = review.model_copy(
+    return review.model_copy(
         update={
-            "verdict": _decide_verdict(preview, checks, needs_plans=not args.code_only),
-            "checks": checks,
-            "preview": preview,
+            "verdict": _decide_verdict(preview, review.checks, needs_plans=not args.code_only),
             "summary": summarize_change(preview, units),
             "coverage": _count_coverage(affected_units, preview, placement, is_code_only=args.code_only),
             "units": units,
         }
     )
-    return review, placement
 
 
 def _describe_unit(unit: UnitComparison) -> ReviewedUnit:

@@ -16,7 +16,7 @@ from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.preview import TreeComparison
 from interlock.tools.iac.drafts.review.ranges import CommitRange, require_git
 from interlock.tools.iac.drafts.review.sensitive_values import SensitiveValues, hide_later_marked_values
-from interlock.tools.iac.drafts.review.trees import read_changed_trees
+from interlock.tools.iac.drafts.review.trees import ChangedTrees, read_changed_trees
 from interlock.tools.iac.repositories.change_views import View
 from interlock.tools.knowledge.library import KnowledgeBase
 
@@ -31,8 +31,8 @@ class LoadedChange:
     def __init__(self, library: KnowledgeBase, repository: DraftRepository, commits: CommitRange) -> None:
         self.library = library
         self.repository = repository
-        trees = read_changed_trees(repository, require_git(repository), commits)
-        self.trees = hide_later_marked_values(trees, repository, commits)
+        self._real_trees = read_changed_trees(repository, require_git(repository), commits)
+        self.trees = hide_later_marked_values(self._real_trees, repository, commits)
         self.views: dict[str, View] = {}
         self.lock = threading.RLock()
         self.redact_file = cache(partial(redact_file, redact=repository.redact))
@@ -44,18 +44,25 @@ class LoadedChange:
         """Render both sides at the first call."""
         with self.lock:
             if self._comparison is None:
-                self._comparison = TreeComparison.from_trees(
-                    self.trees.before,
-                    self.trees.after,
-                    self.repository.redact,
-                    self.library.open_result_cache(self.repository.named.source),
-                    self.repository.is_hidden,
-                    missing_paths=self.trees.missing_paths,
-                    old_submodules=self.trees.old_submodules,
-                    setup=self.library.open_evaluation_setup(),
-                    is_review=True,
-                )
+                self._comparison = self._build_comparison(self.trees)
             return self._comparison
+
+    def compare_real_trees(self) -> TreeComparison | None:
+        """Return None if `trees` hide nothing. The result is for judging, and must not be shown."""
+        return None if self._real_trees == self.trees else self._build_comparison(self._real_trees)
+
+    def _build_comparison(self, trees: ChangedTrees) -> TreeComparison:
+        return TreeComparison.from_trees(
+            trees.before,
+            trees.after,
+            self.repository.redact,
+            self.library.open_result_cache(self.repository.named.source),
+            self.repository.is_hidden,
+            missing_paths=trees.missing_paths,
+            old_submodules=trees.old_submodules,
+            setup=self.library.open_evaluation_setup(),
+            is_review=True,
+        )
 
     def hide_sensitive_values(self, preview: ChangePreview) -> ChangePreview:
         """Return the preview without what Terraform marks as sensitive."""

@@ -2,7 +2,7 @@
 
 That covers a `sensitive` or `ephemeral` variable, a variable or local that is handed to one, and `sensitive(…)`. A
 variable of the same name is hidden in every folder. A value that was marked only later becomes a marker before it is
-evaluated, so that nothing derived from it shows it.
+evaluated for display, so that nothing derived from it shows it.
 """
 
 from __future__ import annotations
@@ -13,7 +13,13 @@ from functools import cached_property
 from interlock.core.drafts.preview import Difference
 from interlock.core.formats.file_tree import Files
 from interlock.index.git.redacted_versions import RedactedVersions
-from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames, hide_sensitive_values
+from interlock.index.sensitive_values import (
+    EVERY_MODULE,
+    TERRAFORM_SUFFIXES,
+    Marks,
+    SensitiveNames,
+    hide_sensitive_values,
+)
 from interlock.index.source_redactor import SourceRedactor
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.preview.differences import get_block_address
@@ -28,7 +34,7 @@ from interlock.tools.iac.drafts.review.trees import ChangedTrees
 def hide_later_marked_values(
     trees: ChangedTrees, repository: DraftRepository, commits: CommitRange
 ) -> ChangedTrees:
-    """Replace what a mark covers today, or covered since the change, but not in the change's own files."""
+    """Replace what a mark covers today, or covered since the change, unless the change's own files mark it."""
     if not any(path.endswith(TERRAFORM_SUFFIXES) for path in (*trees.before, *trees.after)):
         return trees
     redactor = repository.redact_source
@@ -43,15 +49,17 @@ def hide_later_marked_values(
         return trees
     for files in (trees.before, trees.after):
         redactor.add_past_files(files)
-    declared_names = {name for _, name in own_marks.declarations}
-    names = (redactor.marks.names - own_marks.names) | (own_marks.argument_names - declared_names)
-    names.update(name for _, name in redactor.marks.declarations - own_marks.declarations)
+    names = {
+        entry
+        for entry in redactor.marks.names
+        if entry[0] != EVERY_MODULE and not own_marks.names >= {entry, (EVERY_MODULE, entry[1])}
+    }
     own_values = own_marks.collect_values()
     values = [value for value in redactor.past_values if value not in own_values]
-    return _replace_values(trees, names, values)
+    return _replace_values(trees, Marks(names, redactor.marks.declared_names), values)
 
 
-def _replace_values(trees: ChangedTrees, names: set[str], values: list[str]) -> ChangedTrees:
+def _replace_values(trees: ChangedTrees, marks: Marks, values: list[str]) -> ChangedTrees:
     """Number the markers, so that a changed value remains a change."""
     numbers: dict[str, int] = {}
 
@@ -61,8 +69,8 @@ def _replace_values(trees: ChangedTrees, names: set[str], values: list[str]) -> 
     def hide_values(path: str, content: bytes) -> bytes:
         if not path.endswith(TERRAFORM_SUFFIXES):
             return content
-        if names:
-            content = hide_sensitive_values(path, content, names, build_marker) or content
+        if marks.names:
+            content = hide_sensitive_values(path, content, marks, build_marker) or content
         for value in values:
             if value.encode() in content:
                 content = content.replace(value.encode(), build_marker(value).encode())
@@ -84,13 +92,13 @@ class SensitiveValues:
 
     def hide_values(self, path: str, content: bytes) -> bytes | None:
         """Keep the line numbers. Return None for a file that may hold such a value and cannot be parsed."""
-        return hide_sensitive_values(path, content, self._names, lambda _: HIDDEN_VALUE)
+        return hide_sensitive_values(path, content, self._marks, lambda _: HIDDEN_VALUE)
 
     def has_field(self, subject: str, key: str) -> bool:
         """Return whether an evaluated variable, local or argument of a module call is sensitive."""
         address = get_block_address(subject)
         kind = "var" if address.startswith("module.") else address
-        return kind in ("var", "local") and f"{kind}.{get_top_key(key)}" in self._names
+        return kind in ("var", "local") and (EVERY_MODULE, f"{kind}.{get_top_key(key)}") in self._marks.names
 
     def hide_difference(self, difference: Difference) -> Difference:
         if not self.has_field(difference.subject, difference.key):
@@ -99,8 +107,8 @@ class SensitiveValues:
         return SecretFields(fields=frozenset([field])).hide_values(difference)
 
     @cached_property
-    def _names(self) -> set[str]:
-        sensitive_names = SensitiveNames(self._source_redactor.marks.names, follows_parts=True)
+    def _marks(self) -> Marks:
+        sensitive_names = SensitiveNames(self._source_redactor.marks, follows_parts=True)
         for files in self._sides:
             sensitive_names.add_files(files)
-        return sensitive_names.names
+        return sensitive_names

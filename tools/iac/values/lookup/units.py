@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import count
 from posixpath import join
 
@@ -14,6 +14,7 @@ from pydantic import JsonValue
 from interlock.core.cancellation import map_in_threads
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.progress import report_progress
+from interlock.core.redaction.terraform_code import is_secret_argument
 from interlock.tools.iac.rendering.basis.environments import remove_environment
 from interlock.tools.iac.rendering.basis.layers import get_leaf_name
 from interlock.tools.iac.rendering.basis.model import Evaluation, FailedTarget, Setting, Target
@@ -25,6 +26,7 @@ from interlock.tools.iac.values.lookup.words import Words
 _Rows = dict[tuple[str, str], dict[str, Setting]]
 """The setting in each environment, by subject and key."""
 _NAME_KEY_PATTERN = re.compile(r"name|identifier|bucket|(?!resource_group)\w+_name|name_prefix")
+_ARGUMENT_PATTERN = re.compile(r"(?<![^.])(?P<type>\w++)\.[\w-]++(?:\[[^\]]*+\])? (?P<name>\w++)")
 _WORKERS = 3
 _WHOLLY_UNKNOWN = (COMPUTED, build_placeholder("input"))
 """Such a value can be a map whose entries other environments have under longer keys."""
@@ -142,7 +144,17 @@ def evaluate_units(units: Sequence[Unit], deadline: float) -> None:
     for (unit, environment), evaluation in zip(
         jobs, map_in_threads(evaluate_in_time, jobs, _WORKERS), strict=True
     ):
-        unit.evaluations[environment] = evaluation
+        settings = tuple(map(_hide_stored_secret, evaluation.settings))
+        unit.evaluations[environment] = replace(evaluation, settings=settings)
+
+
+def _hide_stored_secret(setting: Setting) -> Setting:
+    """The redactor hides the literals of a stored secret, but not what the code computes."""
+    argument = _ARGUMENT_PATTERN.search(f"{setting.subject} {setting.key}")
+    is_secret = argument and is_secret_argument(argument["type"], argument["name"])
+    return (
+        replace(setting, value=build_placeholder("sensitive")) if is_secret and setting.is_known else setting
+    )
 
 
 def iter_comparisons(unit: Unit, setting: Words, where: Words) -> Iterator[Comparison]:
