@@ -81,6 +81,12 @@ class NamedSources(ABC, Generic[SourceT]):
     def has_namespace_rules(self) -> bool:
         return self._viewer is not None and applies_namespace_rules(*self._viewer)
 
+    @property
+    def has_namespace_groups(self) -> bool:
+        """Whether `policy.access` limits anybody to namespaces."""
+        policy = self._viewer[0] if self._viewer else None
+        return bool(policy and policy.by_namespace and getattr(policy, "has_full_readers", False))
+
     def find_own_namespaces(self) -> list[str] | None:
         """Return the namespaces to which `policy.access` limits the user and their audience, or None if it does not.
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property, partial
+from functools import cache, cached_property, partial
 from typing import Self
 
 from interlock.agent.alerts.alert import Alert
@@ -42,7 +42,8 @@ from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.groups import is_among_readers, resolve_groups
 from interlock.core.store.conversations import Turn
 from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
-from interlock.tools.sources.metrics.known_owners import has_known_owner
+from interlock.tools.sources.metrics.known_owners import Owner, has_known_owner
+from interlock.tools.sources.metrics.sources import MetricSources
 
 TOOL = "incidents"
 HIDDEN_FINDING_TEXT = "The finding is not shown, because it rests on something that you may not read."
@@ -100,6 +101,10 @@ class IncidentViewer:
             replace(view, events=events)
         )
 
+    def is_node_alert(self, cluster: str, labels: Mapping[str, str]) -> bool:
+        """Judge an alert without a namespace as the tools do."""
+        return has_known_owner(labels, (), partial(self._list_node_owners, cluster))
+
     def _restrict_alerts(self, incident: Incident) -> Incident | None:
         asked_namespaces = incident.namespaces or ("",)
         namespaces = [name for name in asked_namespaces if self.can_read_namespace(incident.cluster, name)]
@@ -128,7 +133,7 @@ class IncidentViewer:
         if namespace := read_namespace_label(labels):  # These labels group no alerts.
             return self.can_read_namespace(view.cluster, namespace)
         audience = self._settings.audiences.get(view.channel)
-        return has_known_owner(labels) or bool(audience and audience.group in self._groups)
+        return bool(audience and audience.group in self._groups) or self.is_node_alert(view.cluster, labels)
 
     def _restrict_findings(self, view: Incident, findings: Sequence[Turn]) -> Incident:
         """Keep the findings before the first that the reader may not see. Each later one may repeat it."""
@@ -191,6 +196,12 @@ class IncidentViewer:
     @cached_property
     def _is_in_namespace_group(self) -> bool:
         return not is_among_readers(self.runtime.policy, self.reader, ())
+
+    @cached_property
+    def _list_node_owners(self) -> Callable[[str], list[Owner]]:
+        backends = (source.find_backend(MetricSources) for source in self.runtime.sources)
+        stores = next(filter(None, backends), None)
+        return cache(stores.fetch_node_owners) if stores else lambda _cluster: []
 
     @cached_property
     def _groups(self) -> frozenset[str]:

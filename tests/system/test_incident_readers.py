@@ -133,6 +133,7 @@ def test_a_storm_carries_no_alert_into_the_channel_of_another_group(company):
         ("LedgerDown", {}, False),
         ("NodeDown", {"node": "n1"}, True),
         ("DevLedgerDown", {}, True),
+        ("DbLag", {"node": "n1", "service": "safe"}, False),
         ("PodDown", {"node": "n1", "pod": "safe"}, False),
         ("Slow", {"k8s_namespace_name": "shop"}, True),
         ("DevSlow", {"k8s_namespace_name": "vault"}, False),

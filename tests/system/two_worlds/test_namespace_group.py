@@ -13,11 +13,14 @@ import pytest
 import yaml
 
 from evals.prove.alerting import alertmanager, asked, free_port, until
+from interlock.agent.incidents.view import IncidentViewer
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.clock import FixedClock
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.tools.registry import load_all_tools
+from interlock.tools.sources.metrics.known_owners import list_namespace_owners
+from interlock.tools.sources.metrics.questions.catalogue import QUESTIONS
 from tests.fakes.grafana import Grafana
 from tests.fakes.http_service import Reply, served
 from tests.fakes.loki_server import Loki
@@ -36,9 +39,31 @@ WORDS = ("zircon", "basalt")
 IN_SHOP = {"namespace": "shop"}
 TRACE_ID = "a" * 32
 SPANS_QUERY = "SELECT service, operation FROM spans ORDER BY ALL"
+OWN_SERIES = [
+    'http_requests_total{k8s_namespace_name="shop",service="cart",code="500"}',
+    'http_requests_total{k8s_namespace_name="shop",service="cart",code="200"}',
+    'jobs{namespace="shop",exported_namespace="shop",job="ingress"}',
+    'istio_requests_total{destination_workload_namespace="shop",destination_workload="pay",reporter="destination"}',
+    'node_exporter_build_info{job="node-exporter",instance="node-a"}',
+    'instance:node_cpu_utilisation:rate5m{job="node-exporter",instance="node-a"}',
+    'node_exporter_build_info{job="servers",instance="node-b"}',
+    'node_load1{job="servers",instance="node-b"}',
+    'kubelet_node_name{job="kubelet",instance="node-a",node="node-a"}',
+    'cadvisor_version_info{job="cadvisor",instance="node-a"}',
+    'container_memory_working_set_bytes{job="cadvisor",instance="node-a",id="/"}',
+    'container_memory_working_set_bytes{job="cadvisor",instance="node-a",namespace="shop",pod="a",image="a"}',
+    'kube_node_status_condition{job="state",instance="state",node="node-a"}',
+    'up{job="kubelet",instance="never-answered",node="node-c"}',
+    'up{job="checkout",namespace="shop"}',
+]
+NODE_ALERTS = [
+    {"alertname": "KubeNodeNotReady", "node": "node-a"},
+    {"alertname": "KubeNodePressure", "node": "node-a", "job": "state", "condition": "DiskPressure"},
+    {"alertname": "NodeFilesystemFull", "job": "node-exporter", "instance": "node-a", "device": "sda"},
+]
 OWN_QUERIES = {
     'sum(rate(http_requests_total{namespace="shop"}[5m]))': "2",
-    "sum(rate(http_requests_total[5m]))": "2",
+    "sum(rate(http_requests_total[5m]))": "23",
     'sum(jobs{job=~"c.*"})': "5",
     'node_load1{instance="node-a"}': "3",
     "sum(kube_node_info)": "1",
@@ -73,6 +98,19 @@ CALLS = {
 }
 
 
+def build_own_series():
+    counters = {
+        name: lambda at, rate=rate: rate * (at - NOW + timedelta(days=8)).total_seconds()
+        for rate, name in enumerate(OWN_SERIES, 10)
+    }
+    return counters | {
+        'http_requests_total{namespace="shop",service="checkout",code="200"}': lambda at: 2 * at.timestamp(),
+        'jobs{k8s_namespace_name="shop",job="checkout"}': lambda _: 5,
+        'node_load1{job="node-exporter",instance="node-a"}': lambda _: 3,
+        'kube_node_info{node="node-a"}': lambda _: 1,
+    }
+
+
 def build_series(word):
     amount = 7 + WORDS.index(word)
     hidden_names = [
@@ -81,22 +119,25 @@ def build_series(word):
         f'jobs{{job="checkout",{word}="1"}}',
         f'jobs{{namespace="shop",exported_namespace="{word}",job="checkout"}}',
         f'{word}_jobs{{job="checkout"}}',
+        f'istio_requests_total{{destination_workload_namespace="{word}",destination_workload="{word}"}}',
+        f'machine_learning_predictions_total{{service="{word}"}}',
+        f'node_http_requests_total{{job="{word}",instance="node-a",node="node-a"}}',
+        f'node_load1{{job="servers",instance="{word}"}}',
+        f'up{{job="servers",instance="{word}"}}',
+        f'up{{job="{word}",node="node-a"}}',
+        f'node_exporter_build_info{{job="{word}",namespace="{word}"}}',
+        f'container_memory_working_set_bytes{{job="cadvisor",instance="node-a",image="{word}"}}',
+        f'kube_persistentvolume_claim_ref{{job="state",instance="state",claim_namespace="{word}"}}',
     ]
     if word == WORDS[0]:
-        hidden_names.append('jobs{job="checkout",card="4111111111111111"}')
-    return {
-        'http_requests_total{namespace="shop",service="checkout",code="200"}': lambda at: 2 * at.timestamp(),
-        'jobs{k8s_namespace_name="shop",job="checkout"}': lambda _: 5,
-        'node_load1{instance="node-a"}': lambda _: 3,
-        'kube_node_info{node="node-a"}': lambda _: 1,
-    } | dict.fromkeys(hidden_names, lambda at: amount * at.timestamp())
+        hidden_names += ['jobs{job="checkout",card="4111111111111111"}', 'jobs{job="state",instance="state"}']
+    return build_own_series() | dict.fromkeys(hidden_names, lambda at: amount * at.timestamp())
 
 
 def fill_alertmanager(url, word):
     times = {"startsAt": "2026-01-01T00:00:00Z", "endsAt": "2066-01-01T00:00:00Z"}
     silences = [({"alertname": "Full", **IN_SHOP}, "the disk grows tonight")]
-    if word == WORDS[0]:
-        silences.append(({"severity": "critical"}, f"{word} moves"))
+    silences += [({"severity": "critical"}, f"{word} moves")] * (1 + WORDS.index(word))
     for labels, comment in silences:
         matchers = [{"name": name, "value": value, "isRegex": False} for name, value in labels.items()]
         asked(
@@ -105,12 +146,15 @@ def fill_alertmanager(url, word):
     label_sets = [
         {"alertname": "Full", **IN_SHOP},
         {"alertname": "Slow", "severity": "critical", **IN_SHOP},
-        {"alertname": "KubeNodeNotReady", "node": "node-a"},
+        *NODE_ALERTS,
         {"alertname": f"{word}Down"},
+        {"alertname": f"{word}Lag", "node": "node-a", "service": word},
+        {"alertname": f"{word}Lag", "node": "node-a", "job": word},
+        {"alertname": f"{word}Lag", "job": "servers", "instance": word},
         {"alertname": "Slow", "namespace": word},
     ]
     asked(f"{url}/api/v2/alerts", [{"labels": labels, **times} for labels in label_sets])
-    until(lambda: len(asked(f"{url}/api/v2/alerts?silenced=false")) == len(label_sets) - len(silences))
+    until(lambda: len(asked(f"{url}/api/v2/alerts?silenced=false")) == len(label_sets) - 2)
 
 
 def build_jaeger(word):
@@ -172,7 +216,8 @@ def urls_by_world(tmp_path_factory):
                 "grafana": stack.enter_context(served(build_grafana())),
             }
             fill_alertmanager(worlds[word]["alertmanager"], word)
-        yield worlds
+        own_store = serving(tmp_path_factory.mktemp("own"), "", build_own_series())
+        yield worlds | {"own": worlds[WORDS[0]] | {"prometheus": stack.enter_context(own_store)}}
 
 
 @pytest.fixture
@@ -214,22 +259,43 @@ def observe_call(runtime, tool, arguments):
     return re.sub(r"#\d+|ev_\w+", "", repr([evidence.text, evidence.data, evidence.limits, evidence.gaps]))
 
 
+NAME_CONDITIONS = [
+    *sorted({f'="{name.partition("{")[0]}"' for name in build_series(WORDS[0])}),
+    '=~"node_load.*|.*jobs"',
+    '=~"(kube|node|machine).*"',
+]
+SPLIT_SELECTORS = ["up", 'http_requests_total{code="500",}']
+"""Their metrics have series of several owners."""
+QUERY_FORMS = [
+    "{}",
+    "sum({}) or vector(0)",
+    "absent({})",
+    "absent_over_time({}[5m])",
+    "count by (job) (last_over_time({}[5m]))",
+    "node_load1 + scalar(sum({}))",
+    "-{} offset 1m ^ 2",
+    "timestamp(({} offset 10s))",
+    "vector(1) * on () group_right {}",
+    "quantile_over_time(0.5, {}[5m:1m] offset 1m)",
+    "max_over_time(sum_over_time({}[2m])[5m:1m])",
+]
+
+
 def generate_query(generator):
     labels = ["namespace", "exported_namespace", "k8s_namespace_name", "job", "card", "node"]
     conditions = ['="shop"', '=""', '!=""', '!="shop"', '=~".*"', '=~"shop|"', '=~"[a-z4].*"', '!~"s.*"']
     matchers = [
         label + generator.choice(conditions) for label in generator.sample(labels, generator.randint(0, 2))
     ]
-    names = ['="jobs"', '="http_requests_total"', f'="{WORDS[0]}_jobs"', '=~"node_load1|.*jobs"']
-    selector = "{" + ",".join([f"__name__{generator.choice(names)}", *matchers]) + "}"
-    forms = [
-        "{}",
-        "sum({})",
-        "absent({})",
-        "count by (job) (last_over_time({}[5m]))",
-        "node_load1 + scalar(sum({}))",
-    ]
-    return {"query": generator.choice(forms).format(selector), "minutes": generator.choice([0, 5])}
+    selector = "{" + ",".join([f"__name__{generator.choice(NAME_CONDITIONS)}", *matchers]) + "}"
+    return {"query": generator.choice(QUERY_FORMS).format(selector), "minutes": generator.choice([0, 5])}
+
+
+def list_sample_queries():
+    generator = random.Random(0)
+    queries = [f"{{__name__{condition}}}" for condition in NAME_CONDITIONS]
+    queries += [form.format(selector) for form in QUERY_FORMS for selector in SPLIT_SELECTORS]
+    return [*({"query": query} for query in queries), *(generate_query(generator) for _ in range(50))]
 
 
 def test_every_tool_of_these_sources_is_compared():
@@ -248,12 +314,64 @@ def test_both_worlds_give_the_same_result(open_world, tool):
 
 def test_no_query_tells_the_worlds_apart(open_world):
     runtimes = [open_world(word) for word in WORDS]
-    generator = random.Random(0)
-    for arguments in (generate_query(generator) for _ in range(60)):
+    for arguments in list_sample_queries():
         first_result, second_result = (
             observe_call(runtime, "metrics_query", arguments) for runtime in runtimes
         )
         assert first_result == second_result, arguments
+
+
+def read_values(runtime, tool, arguments, user):
+    try:
+        all_series = call_tool(runtime, tool, arguments, user).data["series"]
+    except InterlockError as error:
+        return type(error)
+    if arguments.get("query", "").startswith("absent"):  # Its labels repeat the matchers.
+        return [series["points"] for series in all_series]
+    return sorted(all_series, key=repr)
+
+
+def test_the_group_gets_the_values_of_a_full_reader_whose_store_holds_nothing_else(open_world):
+    runtime, own_runtime = open_world(), open_world("own")
+    calls = [("metrics_query", arguments) for arguments in list_sample_queries()]
+    calls += [("metrics_measure", {"question": "error-rate", "name": name}) for name in ("", "cart", "pay")]
+    for tool, arguments in calls:
+        expected_values = read_values(own_runtime, tool, arguments, ANA)
+        assert read_values(runtime, tool, arguments, ENGINEER) == expected_values, arguments
+
+
+@pytest.mark.parametrize("query", ["up[5m]", "predict_linear(up[5m], scalar(sum(up)))"])
+def test_a_query_that_cannot_be_split_by_owner_is_refused_with_the_fix(open_world, query):
+    assert "name one namespace" in observe_call(open_world(), "metrics_query", {"query": query})
+
+
+def test_the_group_may_see_its_own_results_again(open_world):
+    runtime = open_world()
+    for query in ("up", "node_load1", "kube_node_info", "istio_requests_total", "absent(nothing)"):
+        records = call_tool(runtime, "metrics_query", {"query": query}).list_call_records()
+        assert can_all_see_call_results(runtime, [ENGINEER], records), query
+
+
+def test_a_full_readers_list_of_the_groups_alerts_can_be_shared_with_the_group(open_world):
+    runtime = open_world()
+    evidence = call_tool(runtime, "alerts_list", IN_SHOP, ANA)
+    assert evidence.data == call_tool(runtime, "alerts_list", IN_SHOP).data
+    assert [row["state"] for row in evidence.data["rows"]] == ["silenced", "silenced"]
+    assert can_all_see_call_results(runtime, [ENGINEER], evidence.list_call_records())
+
+
+def test_each_namespace_label_of_a_named_question_proves_an_owner():
+    measures = [measure for question in QUESTIONS.values() for measure in question.measures]
+    labels = {scheme.namespace for measure in measures for scheme in measure.label_schemes} - {""}
+    assert labels == {owner[0].name for owner in list_namespace_owners(["shop"])}
+
+
+def test_incidents_follow_the_rule_for_the_alerts_of_nodes(open_world):
+    runtime = open_world()
+    viewer = IncidentViewer.from_reader(runtime, ENGINEER)
+    for row in call_tool(runtime, "alerts_list", {}, ANA).data["rows"]:
+        if not row["namespace"]:
+            assert viewer.is_node_alert("prod", row["labels"]) == (row["labels"] in NODE_ALERTS), row
 
 
 def test_the_group_keeps_its_own_data_and_the_nodes(open_world):
@@ -263,7 +381,7 @@ def test_the_group_keeps_its_own_data_and_the_nodes(open_world):
         assert series["points"][-1][1] == pytest.approx(float(value)), query
     for tool, arguments, texts in (
         ("metrics_find", {}, ["jobs", "node_load1"]),
-        ("alerts_list", {}, ["KubeNodeNotReady", "Slow", "the disk grows tonight"]),
+        ("alerts_list", {}, [*(alert["alertname"] for alert in NODE_ALERTS), "Slow", "the disk grows"]),
         ("sql_query", {"query": SPANS_QUERY}, ["call checkout"]),
         ("log_search", {"text": "paid_late"}, ["INFO paid_late"]),
     ):
@@ -275,7 +393,7 @@ UNSCOPED_CALLS = [
     ("metrics_query", {"query": f"{WORDS[0]}_jobs"}, "job=checkout"),
     ("metrics_find", {}, f"{WORDS[0]}_jobs"),
     ("alerts_list", {}, f"{WORDS[0]}Down"),
-    ("alerts_list", IN_SHOP, f"{WORDS[0]} moves"),
+    ("alerts_list", {}, f"{WORDS[0]} moves"),
     ("sql_query", {"query": f"{SPANS_QUERY} LIMIT 2"}, f"call {WORDS[0]}"),
 ]
 

@@ -130,7 +130,7 @@ def omits_namespaces(sent_query: str) -> bool:
         matcher.name in NAMESPACE_LABELS
         and matcher.operator == "=~"
         and not matcher.value.partition("|")[0]
-        and not _is_implied_by_selector(matcher, [other for other in selector.matchers if other != matcher])
+        and not is_implied_by_selector(matcher, [other for other in selector.matchers if other != matcher])
         for selector in parse_sent_query(sent_query).selectors
         for matcher in selector.matchers
     )
@@ -154,7 +154,7 @@ def is_query_within_matchers(
         name_matchers += [matcher for matcher in selector.matchers if matcher.name == "__name__"]
         conditions = ",".join(map(str, [*name_matchers, *scope]))
         for matcher in matchers:
-            if _is_implied_by_selector(matcher, selector.matchers):
+            if is_implied_by_selector(matcher, selector.matchers):
                 continue
             if not (list_values and scope and matcher.name in untested_labels):
                 return False
@@ -199,7 +199,7 @@ def is_alert_in_scope(labels: Mapping[str, str], namespaces: Collection[str]) ->
     return labels.get("severity") != "none" and not is_other_namespace and not has_heartbeat_labels(labels)
 
 
-def _is_implied_by_selector(matcher: LabelMatcher, selector: Sequence[LabelMatcher]) -> bool:
+def is_implied_by_selector(matcher: LabelMatcher, selector: Sequence[LabelMatcher]) -> bool:
     value_lists = (_list_exact_values(other) for other in selector if other.name == matcher.name)
     return matcher in selector or any(
         all(_matches_label_value(matcher, value) for value in values) for values in value_lists if values

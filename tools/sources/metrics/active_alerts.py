@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache, partial
 
 from pydantic import JsonValue
 
@@ -21,11 +22,12 @@ from interlock.tools.sources.metrics.alertmanager import Alertmanager
 from interlock.tools.sources.metrics.known_owners import has_known_owner, report_hidden_data
 from interlock.tools.sources.metrics.redacted_records import redact_records, sort_records
 from interlock.tools.sources.metrics.settings import MetricsSettings, ReadableService
+from interlock.tools.sources.metrics.sources import MetricSources
 
 
 @dataclass(frozen=True)
 class ActiveAlert:
-    """An alert in an Alertmanager. `silences` holds the silences that mute it."""
+    """An alert in an Alertmanager. `silences` holds those of its silences that the list shows."""
 
     source: str
     alert: JsonView
@@ -40,6 +42,7 @@ class Alertmanagers(MetricServices[ReadableService]):
         super().__init__(section.alertmanagers)
         self._environment = environment
         self._clients: dict[str, Alertmanager] = {}
+        self._stores = MetricSources(section, environment)
 
     def has_restricted_alerts(self, name: str) -> bool:
         """Return whether another principal might see more of an Alertmanager's alerts than this one."""
@@ -81,8 +84,11 @@ class Alertmanagers(MetricServices[ReadableService]):
             name, lambda label: {labels.get(label, "") for labels in label_sets}
         )
         can_see_any_owner = self.can_read_without_namespace(name)
+        namespaces = self.find_own_namespaces() or ()
+        list_node_owners = cache(partial(self._stores.fetch_node_owners, self.get_cluster(name)))
         return lambda labels: (
-            (can_see_any_owner or has_known_owner(labels)) and matches_all_label_matchers(matchers, labels)
+            matches_all_label_matchers(matchers, labels)
+            and (can_see_any_owner or has_known_owner(labels, namespaces, list_node_owners))
         )
 
     def _fetch_unredacted_alerts(self, name: str) -> list[JsonView]:
@@ -92,16 +98,15 @@ class Alertmanagers(MetricServices[ReadableService]):
         visible_alerts = [alert for alert in alerts if can_see_labels(alert.get_string_map("labels"))]
         if not self.can_read_without_namespace(name):
             report_hidden_data("monitors", "alerts and silences")
-            silence_ids = {
-                silence.get_text("id") for silence in filter(_has_namespace, client.fetch_silences())
-            }
-            visible_alerts = [_keep_silences(alert, silence_ids) for alert in visible_alerts]
         return sort_records(visible_alerts, self._redaction)
 
     def _iter_alerts_with_silences(self, name: str, namespace: str) -> Iterable[ActiveAlert]:
         alerts = self._fetch_unredacted_alerts(name)
         client = self._get_or_create_client(name)
         silences = {silence.get_text("id"): silence for silence in client.fetch_silences()}
+        # The list of one namespace holds only what its group may read, so that it can be shared with the group.
+        if not self.can_read_without_namespace(name) or (namespace and self.has_namespace_groups):
+            silences = {key: silence for key, silence in silences.items() if _has_namespace(silence)}
         records = []
         for alert in alerts:
             silence_ids = filter(silences.__contains__, alert.get_string_list("status", "silencedBy"))
@@ -117,6 +122,7 @@ class Alertmanagers(MetricServices[ReadableService]):
 
     def close(self) -> None:
         """Close the HTTP connections."""
+        self._stores.close()
         for client in self._clients.values():
             client.close()
 
@@ -128,12 +134,3 @@ class Alertmanagers(MetricServices[ReadableService]):
 
 def _has_namespace(silence: JsonView) -> bool:
     return bool(list_silence_namespaces(silence.get_children("matchers")))
-
-
-def _keep_silences(alert: JsonView, silence_ids: set[str]) -> JsonView:
-    """Return the alert as it would be if there were no other silences."""
-    status = alert.get_child("status")
-    kept_ids: list[JsonValue] = [*filter(silence_ids.__contains__, status.get_string_list("silencedBy"))]
-    is_suppressed = kept_ids or status.get_string_list("inhibitedBy") or status.get_string_list("mutedBy")
-    state = "suppressed" if is_suppressed else "active"
-    return JsonView({**alert.raw, "status": {**status.raw, "silencedBy": kept_ids, "state": state}})

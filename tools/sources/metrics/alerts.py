@@ -116,17 +116,15 @@ def _find_alert_value(row: Row, store_rows: Iterable[Row]) -> JsonValue:
 
 
 def _build_alertmanager_alert_row(active_alert: ActiveAlert) -> Row:
-    state = (
-        "silenced"
-        if active_alert.silences
-        else active_alert.alert.get_text("status", "state").replace("active", "firing")
-    )
-    return _build_alert_row(
-        active_alert.alert,
-        state,
-        active_alert.alert.get_text("startsAt"),
-        "; ".join(_describe_silence(silence) for silence in active_alert.silences),
-    )
+    alert = active_alert.alert
+    descriptions = list(map(_describe_silence, active_alert.silences))
+    if len(alert.get_string_list("status", "silencedBy")) > len(descriptions):
+        descriptions.append(
+            "by a silence without a namespace (those who may read it find it in the list of all namespaces)"
+        )
+    silenced = "; ".join(descriptions)
+    state = "silenced" if silenced else alert.get_text("status", "state").replace("active", "firing")
+    return _build_alert_row(alert, state, alert.get_text("startsAt"), silenced)
 
 
 def _build_prometheus_alert_row(alert: JsonView) -> Row:

@@ -7,10 +7,11 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from functools import cache, partial
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.namespace_labels import NAMESPACE_LABELS, read_namespace_label
+from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed, PolicyDenied
 from interlock.core.evidence.gaps import dismiss_failed_read, report_error_gap
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
@@ -27,11 +28,13 @@ from interlock.tools.sources.metrics.access import (
     report_label_reads,
 )
 from interlock.tools.sources.metrics.known_owners import (
-    OWNER_MATCHERS,
+    NODE_OBJECTS,
+    Owner,
+    fetch_node_owners,
+    find_implied_owner,
     has_known_owner,
-    list_implied_owner_matchers,
+    list_namespace_owners,
     report_hidden_data,
-    selects_known_owners,
 )
 from interlock.tools.sources.metrics.monitors import Monitor, list_label_tags
 from interlock.tools.sources.metrics.prometheus import PrometheusApi
@@ -65,7 +68,7 @@ class MetricSource:
     """One metric store, with the label matchers that restrict a principal to the series they may see.
 
     No PromQL query is sent without those matchers. With a `redaction`, queries are guarded and records redacted.
-    With `needs_known_owner`, only the series of namespaces and nodes are read.
+    With `own_namespaces`, only the series that are known to be theirs or the nodes' are read.
     """
 
     def __init__(
@@ -75,13 +78,15 @@ class MetricSource:
         matchers: tuple[LabelMatcher, ...],
         redaction: ReadRedaction | None,
         *,
-        needs_known_owner: bool = False,
+        own_namespaces: Collection[str] | None = None,
     ) -> None:
         self.name = api.name
         self.system = format_metric_source_label(api.name)
         self.matchers = matchers
-        self._needs_known_owner = needs_known_owner
-        self._namespace_label_by_metric: dict[str, str] = {}
+        self._needs_known_owner = own_namespaces is not None
+        self._own_namespaces = own_namespaces or ()
+        self._list_node_owners = cache(partial(fetch_node_owners, api))
+        self._list_metric_owners = cache(self._fetch_metric_owners)
         self._api = api
         self._max_series = settings.most_series
         self._redaction = redaction
@@ -95,17 +100,20 @@ class MetricSource:
         Raises BadInput with the position of a syntax error.
         """
         parsed_query = parse_promql(query) if isinstance(query, str) else query
-        return parsed_query.render_with_matchers(self.matchers, self._list_owner_matchers)
+        return parsed_query.render_with_matchers(self.matchers, self._list_selector_owners)
 
     def can_see_labels(self, labels: Mapping[str, str]) -> bool:
         """Return whether the principal may see an alert or a scrape target with these labels."""
-        if self._needs_known_owner and not has_known_owner(labels):
+        if self._needs_known_owner and not has_known_owner(
+            labels, self._own_namespaces, self._list_node_owners
+        ):
             return False
         return matches_all_label_matchers(self.matchers, labels)
 
     def can_see_query_result(self, sent_query: str) -> bool:
-        if self._needs_known_owner and not all(
-            map(selects_known_owners, parse_sent_query(sent_query).selectors)
+        if self._needs_known_owner and any(
+            find_implied_owner(selector, self._iter_owners()) is None
+            for selector in parse_sent_query(sent_query).selectors
         ):
             return False
         return is_query_within_matchers(self.matchers, sent_query, self._api.fetch_historical_label_values)
@@ -159,13 +167,7 @@ class MetricSource:
 
     def fetch_metric_names(self) -> tuple[str, ...]:
         """Fetch the name of each metric that has a series that satisfies the matchers."""
-        every_series = parse_promql('{__name__!=""}')
-        selectors = [every_series.render_with_matchers(self.matchers) if self.matchers else ""]
-        if self._needs_known_owner:
-            report_hidden_data("metrics", "series")
-            selectors = [
-                every_series.render_with_matchers((owner, *self.matchers)) for owner in OWNER_MATCHERS
-            ]
+        selectors = self._split_selector('{__name__!=""}') if self.matchers else [""]
         names = {
             name for selector in selectors for name in self._api.fetch_label_values("__name__", selector)
         }
@@ -177,14 +179,16 @@ class MetricSource:
         """Fetch the label names of a metric's series that satisfy the matchers, or None if the store fails."""
         conditions = ",".join(map(str, [LabelMatcher("__name__", "=", metric), *scope]))
         selector = self.add_access_matchers(f"{{{conditions}}}")
+        names: set[str] = set()
         try:
-            names = self._api.fetch_label_names(selector, start - timedelta(hours=1), end)
+            for part in self._split_selector(f"{{{conditions}}}"):
+                names.update(self._api.fetch_label_names(part, start - timedelta(hours=1), end))
         except InterlockError as error:
             dismiss_failed_read(error)
             return None
         if names:
             report_source_reads([SourceRead(self.system, detail=selector)])
-        return self._redact_label_values("name", names)
+        return self._redact_label_values("name", sorted(names))
 
     def fetch_label_values(
         self, label: str, selector: str, start: datetime, end: datetime
@@ -194,8 +198,10 @@ class MetricSource:
         if self._guard:
             self._guard.require_safe_selector(self._add_owner_matchers(parse_promql(selector)), start, end)
         report_source_reads([SourceRead(self.system, detail=scoped_selector)])
-        values = self._api.fetch_label_values_between(label, scoped_selector, start, end)
-        return self._redact_label_values(label, values)
+        values: set[str] = set()
+        for part in self._split_selector(selector):
+            values.update(self._api.fetch_label_values_between(label, part, start, end))
+        return self._redact_label_values(label, sorted(values))
 
     def _run_query(
         self, query: str, send_query: Callable[[str], Answer], start: datetime, end: datetime, step: int = 0
@@ -217,30 +223,48 @@ class MetricSource:
         """Return the query for the guard, which leaves out some matchers and must still read no hidden series."""
         if not self._needs_known_owner:
             return query
-        selectors = []
-        for selector in query.selectors:
-            owner_matchers = self._list_owner_matchers(selector) or list_implied_owner_matchers(selector)
-            selectors.append(replace(selector, matchers=(*selector.matchers, *owner_matchers)))
+        selectors = [
+            replace(selector, matchers=(*selector.matchers, *owner))
+            for selector in query.selectors
+            for owner in self._list_selector_owners(selector)
+        ]
         return replace(query, selectors=tuple(selectors))
 
-    def _list_owner_matchers(self, selector: Selector) -> list[LabelMatcher]:
-        """Demand a namespace label. A selector cannot demand "any of them", so it gets the one that its metric has."""
-        if not self._needs_known_owner or selects_known_owners(selector):
-            return []
-        report_hidden_data("metrics", "series")
-        if selector.metric not in self._namespace_label_by_metric:
-            self._namespace_label_by_metric[selector.metric] = self._find_namespace_label(selector.metric)
-        return [LabelMatcher(self._namespace_label_by_metric[selector.metric], "!=", "")]
+    def _split_selector(self, selector: str) -> list[str]:
+        """Return the selector as it is sent for each owner, because the API for labels takes no `or`."""
+        query = parse_promql(selector)
+        if len(query.selectors) != 1:
+            return [self.add_access_matchers(query)]
+        owners = self._list_selector_owners(query.selectors[0])
+        return [query.render_with_matchers((*owner, *self.matchers)) for owner in owners]
 
-    def _find_namespace_label(self, metric: str) -> str:
-        name_matcher = LabelMatcher("__name__", "=" if metric else "!=", metric)
-        conditions = ",".join(map(str, (name_matcher, *self.matchers)))
+    def _iter_owners(self) -> Iterator[Owner]:
+        yield from list_namespace_owners(self._own_namespaces)
+        yield from self._list_node_owners()
+        yield NODE_OBJECTS  # It comes last, because `or` drops a series that differs only in its name.
+
+    def _list_selector_owners(self, selector: Selector) -> list[Owner]:
+        if not self._needs_known_owner:
+            return [()]
+        if (owner := find_implied_owner(selector, list_namespace_owners(self._own_namespaces))) is not None:
+            return [owner]
+        report_hidden_data("metrics", "series")
+        return self._list_metric_owners(selector.metric)
+
+    def _fetch_metric_owners(self, metric: str) -> list[Owner]:
+        """Leave out the owners without a series of the metric. That only shortens the query."""
+
+        def fetch_names(owner: Owner) -> list[str]:
+            matchers = (LabelMatcher("__name__", "=" if metric else "!=", metric), *owner, *self.matchers)
+            return self._api.fetch_historical_label_names(f"{{{','.join(map(str, matchers))}}}")
+
+        owners = [owner for owner in self._iter_owners() if not metric or owner != NODE_OBJECTS]
         try:
-            names = self._api.fetch_historical_label_names(f"{{{conditions}}}")
+            names = fetch_names(())
+            return [owner for owner in owners if owner[0].name in names and fetch_names(owner)] or owners[:1]
         except InterlockError as error:
             dismiss_failed_read(error)
-            names = []
-        return next((label for label in NAMESPACE_LABELS if label in names), NAMESPACE_LABELS[0])
+            return owners
 
     def _select_visible_rows(self, rows: Sequence[JsonView]) -> list[JsonView]:
         if self._needs_known_owner:
@@ -297,8 +321,14 @@ class MetricSources(MetricServices[MetricSourceSettings]):
         settings = self.configured[name]
         api = self._get_or_create_client(name, settings)
         matchers = self.build_access_matchers(name, api.fetch_historical_label_values)
-        needs_known_owner = not self.can_read_without_namespace(name)
-        return MetricSource(api, settings, matchers, self._redaction, needs_known_owner=needs_known_owner)
+        own_namespaces = None if self.can_read_without_namespace(name) else self.find_own_namespaces()
+        return MetricSource(api, settings, matchers, self._redaction, own_namespaces=own_namespaces)
+
+    def fetch_node_owners(self, cluster: str) -> list[Owner]:
+        """Ask the cluster's stores, whoever may read them, which alerts are the nodes'."""
+        names = self.open_for_operator().list_names_for_cluster(cluster)
+        apis = [self._get_or_create_client(name, self.configured[name]) for name in names]
+        return [owner for api in apis for owner in fetch_node_owners(api)]
 
     def filter_by_cluster(self, cluster: str, namespaces: Collection[str] = ()) -> MetricSources:
         """Return a view with the stores that measure the cluster or name no cluster.

@@ -82,13 +82,16 @@ class LabelMatcher:
 class Selector:
     """A selector in a query, with its metric and matchers.
 
-    Additional matchers are inserted before the token at `insert_index`.
+    Additional matchers are inserted before the token at `insert_index`. `span` holds the tokens of the selector
+    with its modifiers, and with the call of the `function` that reads its samples directly, such as `rate`.
     """
 
     metric: str
     matchers: tuple[LabelMatcher, ...]
     insert_index: int
     has_braces: bool
+    span: range = range(0)
+    function: str = ""
     reach: TimeReach = field(default_factory=TimeReach)
 
 
@@ -118,9 +121,11 @@ class PromQuery:
     def render_with_matchers(
         self,
         matchers: Sequence[LabelMatcher],
-        list_further_matchers: Callable[[Selector], Sequence[LabelMatcher]] = lambda _: (),
+        list_alternatives: Callable[[Selector], Sequence[Sequence[LabelMatcher]]] = lambda _: [()],
     ) -> str:
-        """Return the query text with these matchers added to every selector, and further ones to single selectors.
+        """Return the query text with these matchers added to every selector.
+
+        A selector cannot express "or", so it is repeated with each of its alternative further matchers.
 
         Raises PolicyDenied if there are matchers and the query uses a function that reads series that no
         selector names.
@@ -131,17 +136,38 @@ class PromQuery:
                 rule="metrics-matchers",
                 hint=f"ask without {unscopable_functions[0]}()",
             )
-        insertions: dict[int, str] = {}
+        parts = [" " * token.has_leading_space + token.text for token in self.tokens]
         for selector in self.selectors:
-            if matcher_text := ",".join(map(str, (*list_further_matchers(selector), *matchers))):
-                insertions[selector.insert_index] = _format_matcher_insertion(selector, matcher_text)
-        parts: list[str] = []
-        for index, token in enumerate(self.tokens):
-            parts += [insertions.get(index, ""), " " if token.has_leading_space else "", token.text]
+            insertions = [
+                _format_matcher_insertion(selector, (*alternative, *matchers))
+                for alternative in list_alternatives(selector)
+            ]
+            if len(insertions) == 1:
+                parts[selector.insert_index - 1] += insertions[0]
+            else:
+                union = self._render_union(selector, insertions, parts)
+                parts[selector.span.start : selector.span.stop] = [union, *[""] * (len(selector.span) - 1)]
         return "".join(parts).strip()
 
+    def _render_union(self, selector: Selector, insertions: Sequence[str], parts: Sequence[str]) -> str:
+        span = selector.span
+        is_bare_range = not selector.function and any(self.tokens[index].text == "[" for index in span)
+        if is_bare_range or sum(other.span.start in span for other in self.selectors) > 1:
+            raise BadInput(
+                "a range of series with different namespace labels must be the only metric in a function",
+                hint='name one namespace in the selector, as in {namespace="NAME"}, or wrap it as in rate(METRIC[5m])',
+            )
+        head = "".join(parts[span.start : selector.insert_index]).lstrip()
+        tail = "".join(parts[selector.insert_index : span.stop])
+        operator = " and on () " if selector.function.startswith("absent") else " or "
+        # After these keywords, the first brackets hold labels.
+        label_list = "()" if self.tokens[span.start - 1].text.lower() in ("group_left", "group_right") else ""
+        return f"{label_list} ({operator.join(head + insertion + tail for insertion in insertions)})"
 
-def _format_matcher_insertion(selector: Selector, matcher_text: str) -> str:
+
+def _format_matcher_insertion(selector: Selector, matchers: Sequence[LabelMatcher]) -> str:
+    if not (matcher_text := ",".join(map(str, matchers))):
+        return ""
     if not selector.has_braces:
         return f"{{{matcher_text}}}"
     return f",{matcher_text}" if selector.matchers else matcher_text
@@ -243,12 +269,23 @@ class _PromqlParser:
         while self._consume_token_if_matches("+", "-"):
             pass
         first_index = len(self._selectors)
+        start = self._position
         self._parse_primary_expression()
+        primary_span = range(start, self._position)
         while self._current_symbol in ("[", "offset", "@"):
             reach = self._parse_time_modifier()
             self._selectors[first_index:] = [
                 replace(selector, reach=selector.reach + reach) for selector in self._selectors[first_index:]
             ]
+        self._widen_selector_span(primary_span, start)
+
+    def _widen_selector_span(self, span: range, start: int, function: str = "") -> None:
+        """If the span is just a selector, extend it from `start` to the current token."""
+        for index, selector in enumerate(self._selectors):
+            if selector.span == span and not selector.function:
+                self._selectors[index] = replace(
+                    selector, span=range(start, self._position), function=function
+                )
 
     def _parse_time_modifier(self) -> TimeReach:
         if self._consume_token_if_matches("["):
@@ -298,11 +335,13 @@ class _PromqlParser:
 
     def _parse_primary_expression(self) -> None:
         token = self._current_token
+        start = self._position
         if token.kind in ("number", "string", "duration"):
             self._position += 1
         elif self._consume_token_if_matches("("):
             self._parse_expression()
             self._require_token(")", "to close the bracket")
+            self._widen_selector_span(range(start + 1, self._position - 1), start)
         elif token.text == "{":
             self._parse_selector("")
         elif token.kind == "name":
@@ -338,16 +377,24 @@ class _PromqlParser:
             self._parse_label_list()
 
     def _parse_argument_list(self, function_name: str) -> None:
+        call_start = self._position - 1
         self._require_token("(", "before the arguments")
+        sample_spans = []
         string_arguments: list[str | None] = []
         while self._current_symbol != ")":
             first_token = self._current_token
+            start = self._position
             self._parse_expression()
+            has_range = any(token.text == "[" for token in self._tokens[start : self._position])
+            if function_name in ("timestamp", "absent") or (has_range and function_name not in _AGGREGATES):
+                sample_spans.append(range(start, self._position))
             is_literal = first_token.kind == "string" and self._tokens[self._position - 1] is first_token
             string_arguments.append(first_token.value if is_literal else None)
             if not self._consume_token_if_matches(","):
                 break
         self._require_token(")", "after the arguments")
+        for span in sample_spans:
+            self._widen_selector_span(span, call_start, function_name)
         self._calls.append(FunctionCall(function_name, tuple(string_arguments)))
 
     def _parse_label_list(self) -> None:
@@ -359,8 +406,10 @@ class _PromqlParser:
         self._require_token(")", "after the labels")
 
     def _parse_selector(self, metric: str) -> None:
+        start = self._position - bool(metric)
         if self._current_symbol != "{":
-            self._selectors.append(Selector(metric, (), self._position, has_braces=False))
+            span = range(start, self._position)
+            self._selectors.append(Selector(metric, (), self._position, has_braces=False, span=span))
             return
         opening_brace = self._current_token
         self._position += 1
@@ -381,7 +430,10 @@ class _PromqlParser:
             (matcher.value for matcher in matchers if (matcher.name, matcher.operator) == ("__name__", "=")),
             "",
         )
-        self._selectors.append(Selector(metric_name, tuple(matchers), self._position, has_braces=True))
+        span = range(start, self._position + 1)
+        self._selectors.append(
+            Selector(metric_name, tuple(matchers), self._position, has_braces=True, span=span)
+        )
         self._position += 1
 
     def _parse_label_matcher(self) -> LabelMatcher:
