@@ -217,6 +217,8 @@ def urls_by_world(tmp_path_factory):
             }
             fill_alertmanager(worlds[word]["alertmanager"], word)
         own_store = serving(tmp_path_factory.mktemp("own"), "", build_own_series())
+        broken_store = served(lambda _request: Reply.of({"status": "error"}))
+        worlds["broken"] = worlds[WORDS[0]] | {"prometheus": stack.enter_context(broken_store)}
         yield worlds | {"own": worlds[WORDS[0]] | {"prometheus": stack.enter_context(own_store)}}
 
 
@@ -364,6 +366,12 @@ def test_each_namespace_label_of_a_named_question_proves_an_owner():
     measures = [measure for question in QUESTIONS.values() for measure in question.measures]
     labels = {scheme.namespace for measure in measures for scheme in measure.label_schemes} - {""}
     assert labels == {owner[0].name for owner in list_namespace_owners(["shop"])}
+
+
+def test_a_store_that_does_not_name_the_nodes_jobs_leaves_a_gap(open_world):
+    evidence = call_tool(open_world("broken"), "alerts_list", {})
+    assert "KubeNodeNotReady" in evidence.text and "NodeFilesystemFull" not in evidence.text
+    assert "did not name their jobs" in repr([evidence.text, evidence.limits])
 
 
 def test_incidents_follow_the_rule_for_the_alerts_of_nodes(open_world):

@@ -67,7 +67,7 @@ def has_known_owner(
     labels: Mapping[str, str], namespaces: Collection[str], list_node_owners: Callable[[], Iterable[Owner]]
 ) -> bool:
     """Return whether an alert or a target names a namespace, is of a nodes' job, or names nothing but a node."""
-    if labels.get("node") and labels.keys() <= _BARE_NODE_LABELS:
+    if labels.get("node") and not any(labels[name] for name in labels.keys() - _BARE_NODE_LABELS):
         return True
     if any(matches_all_label_matchers(owner, labels) for owner in list_namespace_owners(namespaces)):
         return True
