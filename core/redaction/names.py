@@ -137,6 +137,16 @@ def may_name_secret(name: str) -> bool:
     )
 
 
+def is_password_topic(name: str) -> bool:
+    """Return whether `password` and two more words begin a name, which then is mostly about passwords."""
+    name_words = split_name_into_words(name)
+    return (
+        len(name_words) > 2
+        and has_password_word(name_words[0])
+        and rate_secret_likelihood(name) is SecretLikelihood.NO
+    )
+
+
 def has_password_word(name: str) -> bool:
     """Unlike `is_password_name`, this takes no word with another meaning, such as `pass` or `code`."""
     return _PASSWORD_LABEL_PATTERN.search(name) is not None

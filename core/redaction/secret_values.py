@@ -13,6 +13,7 @@ from interlock.core.redaction.names import (
     has_password_word,
     infer_secret_kind,
     is_password_name,
+    is_password_topic,
     may_name_secret,
     rate_secret_likelihood,
     split_name_into_words,
@@ -23,6 +24,12 @@ _REFERENCE_NAME_PATTERN = re.compile(
     r"\b(?:existing .{0,40}secret|(?:tls|ca|cert|credentials|password|config|env|from) secret)(?: key)?$"
 )
 _SETTINGS_FILE_PATTERN = re.compile(r"(?:[a-z]{1,14}[-_/]){0,8}[a-z]{1,14}\.(?:json|ya?ml)")
+_CODE_OR_ALGORITHM_PATTERN = re.compile(
+    r"[A-Z]{2,}\d{5,}|(?=.*[a-z])(?:[A-Z][a-z]{2,}+|(?:[A-Z](?![a-z])){3,}+\d{0,3}+){3,}"
+)
+"""Such as `ORA28001`, or words whose only digits end an acronym, as in `PBKDF2WithHmacSHA512`."""
+_NAME_WITH_STRUCTURE_PATTERN = re.compile(r"[\s/:(\[{]|\.[a-z]{2,}$")
+"""A part of a sentence, a path, an expression, a host or a file's name."""
 _IMPROVISED_SECRET_WORDS = frozenset({"my", "super", "very", "top", "secret", "insecure", "change", "this"})
 
 
@@ -41,10 +48,34 @@ def should_redact_value(name: str, value: str, *, quoted: bool = True, prose: bo
     if guards.is_placeholder(value) or guards.is_quantity_or_date(value) or _is_name_of_secret(name, value):
         return False
     if likelihood is not SecretLikelihood.SURE:
-        is_telling = guards.is_password_looking if has_password_word(name) else guards.is_random_looking
         is_sentence = likelihood is SecretLikelihood.NO and " " in value.strip()
-        return is_telling(value) and not (is_sentence or guards.is_uuid(value) or "://" in value[:40])
+        if is_sentence or guards.is_uuid(value) or "://" in value[:40]:
+            return False
+        if has_password_word(name):
+            return _may_be_password(name, value[:400])
+        return guards.is_random_looking(value)
     return _should_redact_under_secret_name(name, value, quoted=quoted, prose=prose)
+
+
+def _may_be_password(name: str, value: str) -> bool:
+    if is_password_topic(name) and value.isalnum():  # mostly an id or a mode
+        return guards.is_password_looking(value) and not _CODE_OR_ALGORITHM_PATTERN.fullmatch(value)
+    return is_telling_password(value) and not guards.is_common_word(value)
+
+
+def is_telling_password(value: str) -> bool:
+    """Return whether a value looks like a password, or is one word that mixes letters with digits or symbols."""
+    return guards.is_password_looking(value) or (
+        guards.is_secret_looking(value) and not _NAME_WITH_STRUCTURE_PATTERN.search(value)
+    )
+
+
+def may_be_resource_name(name: str, value: str) -> bool:
+    """Return whether a hidden value may as well name a thing, as under `TLS_SECRET` or `PASSWORD_RESET_QUEUE`."""
+    if is_password_topic(name):
+        return guards.is_kubernetes_name(value) or value.rstrip("0123456789").isalpha()
+    is_reference = _REFERENCE_NAME_PATTERN.search(" ".join(split_name_into_words(name))) is not None
+    return is_reference and "-" in value and guards.is_kubernetes_name(value) and not guards.is_uuid(value)
 
 
 def _is_name_of_secret(name: str, value: str) -> bool:

@@ -9,7 +9,7 @@ from functools import partial
 from itertools import accumulate, chain
 
 from interlock.core.redaction.control import strip_control_characters
-from interlock.core.redaction.engine import compile_re2_pattern
+from interlock.core.redaction.engine import ByteMatch, compile_re2_pattern
 from interlock.core.redaction.guards import is_common_word, is_password_looking, is_prose, is_random_looking
 from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.names import (
@@ -17,13 +17,15 @@ from interlock.core.redaction.names import (
     SecretLikelihood,
     has_password_word,
     infer_secret_kind,
+    is_password_label,
     is_password_name,
     may_name_secret,
     rate_secret_likelihood,
 )
 from interlock.core.redaction.rule import FakeSecret, Rule
-from interlock.core.redaction.secret_values import should_redact_value
+from interlock.core.redaction.secret_values import is_telling_password, should_redact_value
 from interlock.core.redaction.sheets import iter_sheets
+from interlock.core.redaction.values import find_line_start
 
 _MAX_HEADER_BYTES = 2_000
 _MAX_NAME_CHARS = 60
@@ -39,10 +41,14 @@ _LABEL_PATTERN = (
     rf"(?i)(?:\*\*?|\b__?|<b>|<strong>|\| *[*_`]{{0,3}})({_LABEL})"
     r"(?::?[*_`]{1,3}:? *\||: *\||:[*_]{1,3}|[*_]{1,3} ?:|:</\w+>|</\w+>:) *((?:[^\s|\\]|\\\S)+)"
 )
-_LABEL_LINE_PATTERN = (
-    r"(?im)^[ #*>-]*([a-z ]*pass(?:w|phrase|code)[a-z]*(?: [\w ./()'-]*[a-z0-9)])?)(:?\**\n\n?: +|: +)(\S+)"
+_PASSWORD_LABEL_PATTERN = (
+    r"(?i)((?:[\w`'\"-]+ )*([a-z]*pass(?:w|phrase|code)[a-z]*(?:,? (?:[^\n\x00:|=]|:[\w/])*)?))"  # noqa: S105 - not a credential
+    r"(:?\**\n\n?: +|:(?:[*_]{1,3}|</\w+>)? +)"
 )
 """A term of a definition list, or a label of several words, which is no setting's name."""
+_LINE_START_PATTERN = re.compile(rb"(?:<\w+>|\[x\]|\d{1,3}[.)]|[\W_])*+[^\W\d]")
+"""The marks of a list, a quote or emphasis, and then the first letter."""
+_OWNER_PATTERN = re.compile(r" (?:for|of) .*")
 _LABEL_PARAGRAPH_PATTERN = rf"(?im)^[ #*]*([a-z ]*(?:{SECRET_NAME_STEMS})[a-z]*(?: [a-z ]*[a-z])?)[:* ]*\n(?:\n|\n?: ) *([^\s.]+\.?[^\s.]*)$"
 """A word with several dots is a host or a qualified name, as below the field `secret` of an API's schema."""
 _CELL_PATTERN_BY_DELIMITER = {
@@ -149,10 +155,24 @@ def find_labelled_secrets(raw: bytes) -> Iterator[SecretMatch]:
             may_be_step = " " in name.strip()
             if not may_be_step or _looks_like_bare_secret(name, match.group(2)):
                 yield from _iter_secret_words(name, match.group(2), match.start(2))
-    for match in compile_re2_pattern(_LABEL_LINE_PATTERN).finditer(raw):
-        name = _read_secret_name(match.group(1))
-        if name and (b" " in match.group(1) or b"\n" in match.group(2)):
-            yield from _iter_password_after_label(name, raw, match.start(3))
+    for match in compile_re2_pattern(_PASSWORD_LABEL_PATTERN).finditer(raw):
+        yield from _iter_labelled_password(raw, match)
+
+
+def _iter_labelled_password(raw: bytes, label: ByteMatch) -> Iterator[SecretMatch]:
+    """Inside a line, a label can be a part of a sentence. There it hides only a word that looks like a password."""
+    is_list_item = raw.endswith((b". ", b") ", b"] "), 0, label.start())
+    if not (is_list_item or b" " in label.group(1) or label.group(3).rstrip(b" ") != b":"):
+        return  # a setting
+    first_letter = _LINE_START_PATTERN.match(raw, find_line_start(raw, label.start()), label.end())
+    if first_letter and first_letter.end() > label.start():
+        yield from _iter_password_after_label(_read_secret_name(label.group(1)), raw, label.end())
+    word = _WORD_PATTERN.match(raw, label.end(), label.end() + _MAX_HEADER_BYTES)
+    value = word[0].rstrip(b".,;)") if word else b""
+    if b" " in label.group(2) and is_telling_password(value.strip(_FORMAT_MARKS).decode(errors="replace")):
+        yield from _iter_secret_words(
+            _read_secret_name(label.group(2).replace(b",", b"")), value, label.end()
+        )
 
 
 def _iter_password_after_label(label: str, raw: bytes, start: int) -> Iterator[SecretMatch]:
@@ -176,9 +196,7 @@ def _iter_whole_password(label: str, text: bytes, offset: int) -> Iterator[Secre
     else:
         is_other_label = value.istitle() and value.isalpha() and len(value) < 6
         is_value = any(map(str.isalnum, value)) and not (is_other_label or is_common_word(value))
-    is_step = is_prose(re.split(r" (?:for|of) ", label.removeprefix("The "))[0]) and not is_password_looking(
-        value
-    )
+    is_step = is_prose(_OWNER_PATTERN.sub("", label.removeprefix("The "))) and not is_password_looking(value)
     if (
         is_value
         and not (is_step or _names_secret_store(label, value))
@@ -271,6 +289,10 @@ def _read_secret_name(cell: bytes) -> str:
     """Return a cell's text if it names a secret, and otherwise ''."""
     text = cell.decode(errors="replace")
     name = _REMARK_PATTERN.sub("", text).strip(_FORMAT_MARKS.decode() + " \r:\ufeff")
+    if has_password_word(name) and is_password_label(
+        _OWNER_PATTERN.sub("", name)[:_MAX_NAME_CHARS]
+    ):  # its owner can be spelled in any way
+        name = _OWNER_PATTERN.sub(" for it", name).replace("`", "")
     if len(name) > _MAX_NAME_CHARS or not re.fullmatch(r"[\w ./-]+", name):
         return ""
     return (

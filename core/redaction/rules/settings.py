@@ -16,7 +16,9 @@ from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.names import (
     SECRET_NAME_STEMS,
     SecretLikelihood,
+    has_password_word,
     infer_secret_kind,
+    is_password_topic,
     may_name_secret,
     rate_secret_likelihood,
 )
@@ -46,6 +48,7 @@ _FUNCTION_CALL_PATTERN = re.compile(rb'(?:[a-z][a-z0-9_]{1,30}\()+"')
 _ARGUMENT_VALUE_PATTERN = re.compile(rb"""(?:--[\w-]{1,60}=)?["']?([^\s"']+)""")
 _ADVICE_PATTERN = re.compile(rb"[a-z]{3} the [a-z]")
 """A short verb and its object, as in `Password: see the vault`."""
+_CLASS_MESSAGE_PATTERN = re.compile(rb"(?:[a-z]++\.)*+((?:[A-Z][a-z]++){2,}+): [\w-]++ [a-z]")
 _NAME_CHARS = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-")
 
 
@@ -65,7 +68,7 @@ def find_assigned_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[SecretMatch]:
     name, name_end = _read_assignment_name(raw, match.start(), match.end())
-    if not may_name_secret(name):
+    if not may_name_secret(name) or _is_message_of_class(raw, match.start()):
         return
     line_start_offset = find_line_start(raw, match.start())
     indent = match.start() - line_start_offset
@@ -104,6 +107,17 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
     span = extend_truncated_value(raw, span)
     yield SecretMatch(span.start, span.end, infer_secret_kind(name), RANK_CONTEXT)
     yield from _find_secret_after_change_arrow(raw, span, name)
+
+
+def _is_message_of_class(raw: bytes, start: int) -> bool:
+    """Return whether a sentence follows a class that is only named after a secret, as `TokenService` is."""
+    message = _CLASS_MESSAGE_PATTERN.match(raw, start, start + 400)
+    if message is None:
+        return False
+    name = message[1].decode()
+    if has_password_word(name):
+        return is_password_topic(name)
+    return rate_secret_likelihood(name) is SecretLikelihood.NO
 
 
 def _is_command_line(text: str) -> bool:

@@ -12,12 +12,16 @@ WORDS = ["correct", "horse", "battery", "staple", "purple", "monkey", "window", 
 DRAW_VALUE = {
     "random": lambda draw: "Zk8" + "".join(draw.sample(string.ascii_letters + string.digits, 13)),
     "word and year": lambda draw: f"{draw.choice(WORDS)}{draw.randint(2000, 2030)}",
+    "words and number": lambda draw: draw.choice("_-.@").join(
+        [*draw.sample(WORDS, 2), str(draw.randint(1, 2030))]
+    ),
+    "digits for letters": lambda draw: "_".join(draw.sample(WORDS, 2)).translate(str.maketrans("aeo", "430")),
     "joined words": lambda draw: "".join(draw.sample(WORDS, 3)),
     "one word": lambda draw: draw.choice(WORDS),
     "hyphens": lambda draw: "-".join(draw.sample(WORDS, 3)),
     "spaces": lambda draw: " ".join(draw.sample(WORDS, 4)),
 }
-TELLING_KINDS = ["random", "word and year", "joined words"]
+TELLING_KINDS = ["random", "word and year", "joined words", "words and number", "digits for letters"]
 DOCUMENTS = [
     "**NAME:** VALUE\n",
     "- **NAME**: `VALUE` until May\n",
@@ -30,7 +34,19 @@ DOCUMENTS = [
     " NAME\n------------------\n VALUE\n(1 row)\n",
     "+----+\n| NAME |\n+----+\n| VALUE |\n+----+\n",
     "Log in.\n\nNAME: VALUE\n",
+    "1. NAME: VALUE\n2. Open the dashboard.\n",
+    "  + [ ] NAME: VALUE\n",
+    "> 12) __NAME:__ VALUE\n",
 ]
+OWNERS = [
+    "backup",
+    "`reporting`",
+    "ops@db01",
+    "'sa' on db:5432",
+    "Zoë & Ana",
+    "https://grafana.example.com/login",
+]
+LABELS_WITH_OWNER = [*(f"Password for {owner}" for owner in OWNERS), "Read-only DB2 password for reports"]
 SETTINGS = ['NAME = "VALUE"', "NAME: VALUE", "INFO NAME=VALUE ok", '{"NAME": "VALUE"}', "- name: NAME\n  value: VALUE", "run --NAME VALUE"]  # fmt: skip
 CODE = [
     'resource "aws_db_instance" "db" {\n  name = "orders-db"\n  password_wo = "VALUE"\n}\n',
@@ -57,9 +73,9 @@ def redact_with_any_value(layout, kinds):
 
 
 @pytest.mark.parametrize("layout", DOCUMENTS)
-@pytest.mark.parametrize("label", ["Password", "Password for backup", "The passphrase of the key"])
+@pytest.mark.parametrize("label", ["Password", "The passphrase of the key", *LABELS_WITH_OWNER])
 def test_any_value_is_hidden_under_a_password_label(layout, label):
-    assert label in redact_with_any_value(layout.replace("NAME", label), DRAW_VALUE)
+    assert label.split("ops@")[0] in redact_with_any_value(layout.replace("NAME", label), DRAW_VALUE)
 
 
 @pytest.mark.parametrize("layout", DOCUMENTS)
@@ -68,10 +84,24 @@ def test_a_further_word_does_not_cancel_a_label(layout, label):
     assert label in redact_with_any_value(layout.replace("NAME", label), TELLING_KINDS)
 
 
+@pytest.mark.parametrize(
+    "layout",
+    ["Log in as ops. NAME: VALUE and go on.", "User: ops, NAME: VALUE", "10:02:11 INFO NAME: VALUE ok"],
+)
+@pytest.mark.parametrize("label", [*LABELS_WITH_OWNER, "Password, old"])
+def test_a_label_may_stand_anywhere_in_its_line(layout, label):
+    assert label in redact_with_any_value(layout.replace("NAME", label), TELLING_KINDS)
+
+
 @pytest.mark.parametrize("layout", SETTINGS)
 @pytest.mark.parametrize(
     ("name", "kinds"),
-    [("DB_PASSWORD_REPLICA", TELLING_KINDS), ("passwordEu", TELLING_KINDS), ("api_key_billing", ["random"])],
+    [
+        ("DB_PASSWORD_REPLICA", TELLING_KINDS),
+        ("PASSWORD_ORDERS_DB", TELLING_KINDS),
+        ("passwordEu", TELLING_KINDS),
+        ("api_key_billing", ["random"]),
+    ],
 )
 def test_a_further_word_does_not_cancel_a_name(layout, name, kinds):
     assert name in redact_with_any_value(layout.replace("NAME", name), kinds)
@@ -98,6 +128,11 @@ def test_terraform_hides_what_it_stores_and_keeps_its_name(layout):
         ("password_changed_at", "2026-11-23T10:00:00Z"),
         ("secret_version", "4387e9f3d6e14c459867679a90fd0f79"),
         ("token_type", "oauth2"),
+        ("PASSWORD_HASH_ALGORITHM", "PBKDF2WithHmacSHA512"),
+        ("password_hash_algo", "argon2id"),
+        ("password_reset_host", "id2.example.com"),
+        ("password_reset_request", "7f3a9c21d4e85b60a1c2"),
+        ("password_check_error", "AADSTS50126"),
     ],
 )
 def test_a_setting_about_a_secret_stays(layout, name, value):
@@ -126,3 +161,18 @@ def test_advice_under_a_password_label_stays(layout, advice):
 )
 def test_text_without_a_secret_stays(text):
     assert Redactor().clean_text(text) == text
+
+
+@pytest.mark.parametrize("start", ["", "10:00:04 ERROR "])
+@pytest.mark.parametrize(
+    "message",
+    [
+        "PasswordExpiredException: ORA28001",
+        "Password verification failed: AADSTS50126",
+        "c.a.PasswordResetService: order12345 not found",
+        "TokenService: 4bf92f3577b34da6a3ce929d0e0e4737 refresh failed",
+        "password authentication failed for user app: connection refused",
+    ],
+)
+def test_a_message_after_a_class_or_a_sentence_stays(start, message):
+    assert Redactor().clean_text(start + message) == start + message
