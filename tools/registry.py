@@ -69,7 +69,7 @@ from interlock.tools.tool import Args, RestrictedBackend, Result, Tool, Workspac
 
 if TYPE_CHECKING:  # listing the tools does not need the database
     from interlock.core.audit import AuditLog
-    from interlock.core.clusters.pod_secrets import SharedPodSecrets
+    from interlock.core.clusters.known_pod_secrets import KnownPodSecrets, SharedPodSecrets
     from interlock.core.redaction import Redactor
     from interlock.core.store.evidence import EvidenceStore
     from interlock.tools.hidden_values import HiddenValues
@@ -183,6 +183,8 @@ class ToolDependencies:
     can_search_unredacted: Callable[[str], bool] = lambda _source_label: False
     """Whether the principal has that right for a store; see `core.policy.unredacted_search`."""
     can_search_words: bool = False
+    known_pod_secrets: KnownPodSecrets | None = None
+    """What the principal's earlier questions have learned."""
 
 
 class ToolRunner:
@@ -334,6 +336,7 @@ class ToolRunner:
                 self._record_failed_call(tool, redacted_args, tool_context.reads.build_provenance())
             raise
         limits = tool_context.access_denials.merge_into_limits((*result.limits, *settings_limits))
+        limits += pod_secrets.list_limits()
         for argument_name, use in argument_uses.items():
             limits += tuple(self.hidden_values.iter_search_limits(redacted_args[argument_name], use))
         locators = (
@@ -437,10 +440,13 @@ class ToolRunner:
         ).copy_for_call()
 
     def _open_pod_secrets(self, redactor: Redactor, cluster: str) -> SharedPodSecrets:
-        from interlock.core.clusters.pod_secrets import SharedPodSecrets
+        from interlock.core.clusters.known_pod_secrets import SharedPodSecrets
 
         return SharedPodSecrets(
-            redactor, self._dependencies.clusters, cluster or self._dependencies.default_cluster
+            redactor,
+            self._dependencies.clusters,
+            cluster or self._dependencies.default_cluster,
+            self._dependencies.known_pod_secrets,
         )
 
     def _resolve_markers(self, tool: Tool[Any], args: Args, uses: Mapping[str, ArgumentUse]) -> Args:
@@ -772,7 +778,10 @@ class _ToolCallContext:
         from interlock.core.clusters.pod_secrets import PodSecretHider
 
         return PodSecretHider(
-            self._runner.get_cluster_reader(name), self.redaction.redactor, self._pod_specs, self._pod_secrets
+            self._runner.get_cluster_reader(name),
+            self.redaction.redactor,
+            self._pod_specs,
+            self._pod_secrets.learn_secrets,
         )
 
     def _track_reads(self, reader: ClusterReads, name: str) -> ClusterReads:

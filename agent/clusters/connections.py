@@ -11,6 +11,7 @@ from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from functools import partial
+from typing import TYPE_CHECKING
 
 from interlock.agent.clusters.history import ClusterHistories
 from interlock.core.clusters.connect import (
@@ -28,6 +29,9 @@ from interlock.core.identity import Principal, local_principal
 from interlock.core.policy import LocalReadPolicy, Policy
 from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
+
+if TYPE_CHECKING:
+    from interlock.core.clusters.known_pod_secrets import KnownPodSecrets
 
 REPLAY_CLUSTER, URL_CLUSTER = "replay", "url"
 ReaderFactory = Callable[[Principal], ClusterReader]
@@ -61,6 +65,7 @@ class Clusters:
         self._reader_factories = reader_factories
         self._lock = threading.Lock()
         self._reader_slots: dict[tuple[str, AccessIdentity], _ReaderSlot] = {}
+        self._known_pod_secrets: dict[AccessIdentity, KnownPodSecrets] = {}
         self._aliases = aliases or {}
         self.default = default
         self.histories = histories
@@ -117,6 +122,10 @@ class Clusters:
         Each cluster is connected when it is first accessed.
         """
         return LazySnapshots(self, principal)
+
+    def get_known_pod_secrets(self, principal: Principal) -> KnownPodSecrets:
+        """Return the secrets that were found with the principal's rights."""
+        return self._known_pod_secrets.setdefault(principal.sees_as, {})
 
     def require_reachable(self, principal: Principal, name: str = "") -> None:
         """Check that a cluster responds. Without `name`, check the default cluster, if there is one.

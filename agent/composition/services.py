@@ -226,6 +226,7 @@ class Services:
             redactor=self.redactor,
             clock=self.clock,
             clusters=snapshots,
+            known_pod_secrets=self.clusters.get_known_pod_secrets(principal),
             default_cluster=cluster or self.clusters.default,
             backends=(
                 *source_backends,

@@ -8,16 +8,14 @@ No Secret is read, so a value from `secretKeyRef` or `envFrom` stays unknown.
 from __future__ import annotations
 
 import json
-import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import replace
-from functools import lru_cache, partial
+from functools import lru_cache
 from typing import Any, Unpack
 from urllib.parse import unquote
 
-from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.history_records import HistoryPage
 from interlock.core.clusters.log_redaction import redact_log
 from interlock.core.clusters.objects import KubeObject, cache_on_object
@@ -30,13 +28,11 @@ from interlock.core.clusters.reader import (
     count_log_bytes,
 )
 from interlock.core.clusters.tables import Table
-from interlock.core.errors import Forbidden, InterlockError, NotFound, PolicyDenied
-from interlock.core.evidence.gaps import discard_gaps
+from interlock.core.errors import Forbidden, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.redaction import Redactor, argv
-from interlock.core.redaction.guards import is_kubernetes_name
-from interlock.core.redaction.secret_values import should_redact_value
+from interlock.core.redaction.secret_values import may_be_resource_name, should_redact_value
 from interlock.core.redaction.structure import list_copy_encodings, should_redact_copies
 from interlock.core.text.untrusted import Untrusted
 
@@ -44,7 +40,6 @@ PodSpecs = dict[tuple[str, str, str], JsonView]
 """The specifications of pods by cluster, namespace and name."""
 _CONTAINER_FIELDS = ("initContainers", "containers", "ephemeralContainers")
 _STATUS_FIELDS = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
-_MAX_READ_CLUSTERS = 4
 _MAX_PLAIN_WORD_LENGTH = 13
 """A password such as `postgres` is also a word of the log. Hiding that word would tell the password."""
 
@@ -52,8 +47,8 @@ _MAX_PLAIN_WORD_LENGTH = 13
 def hide_pod_secrets(log_text: str, pod_spec: JsonView, redactor: Redactor) -> str:
     """Return the log without the pod's secrets. The caller must still redact it as usual."""
     redactor = redactor.copy_for_matching()
-    spellings = [spelling for spelling in _list_spellings(pod_spec) if spelling in log_text]
-    if not spellings:
+    spellings = [spelling for spelling in list_spellings(pod_spec) if spelling in log_text]
+    if not spellings and not redactor.find_source_secrets(log_text):
         return log_text
     # All rules run at once, because a marker inside a longer secret would keep its rule from finding it.
     redacted_log = RedactedLog(redact_log(log_text, redactor.copy_with_known_secrets(spellings)))
@@ -61,68 +56,26 @@ def hide_pod_secrets(log_text: str, pod_spec: JsonView, redactor: Redactor) -> s
     return redacted_log
 
 
-class SharedPodSecrets:
-    """Gives one call's redactor the secrets of the pods that the asker may read, for the texts of other sources."""
-
-    def __init__(
-        self, redactor: Redactor, clusters: Mapping[str, ClusterReads], default_cluster: str
-    ) -> None:
-        self._redactor = redactor
-        self._clusters = clusters
-        self._default_cluster = default_cluster
-        self._read_scopes: set[tuple[str, str]] = set()
-        self._spellings: set[str] = set()
-        self._lock = threading.Lock()
-
-    def learn_secrets(self, namespace: str = "", cluster: str = "") -> None:
-        """Read the pods of a namespace, or of all. A store does not say its cluster, so all count, unless many."""
-        names = [cluster or self._default_cluster]
-        if not cluster and len(self._clusters) <= _MAX_READ_CLUSTERS:
-            names = list(self._clusters)
-        with self._lock:
-            names = [
-                name
-                for name in names
-                if name and self._read_scopes.isdisjoint({(name, ""), (name, namespace)})
-            ]
-            if not names:
-                return
-            read_spellings = partial(self._read_spellings, namespace=namespace)
-            spellings = set[str]().union(*map_in_threads(read_spellings, names, _MAX_READ_CLUSTERS))
-            self._redactor.add_source_secrets(spellings - self._spellings)
-            self._spellings |= spellings
-            self._read_scopes.update((name, namespace) for name in names)
-
-    def _read_spellings(self, cluster: str, namespace: str) -> set[str]:
-        """A store is needed most when its cluster is down, so a failed read fails no search."""
-        try:
-            with discard_gaps():
-                pods = self._clusters[cluster].list_objects("pods", namespace or None).objects
-        except InterlockError:
-            return set()
-        # A variable such as DB_SECRET can name a workload. Hiding that name would make every result useless.
-        names = "\n".join(f"{pod.namespace}\n{pod.name}" for pod in pods)
-        spellings = set[str]().union(*map(_list_pod_spellings, pods))
-        return {text for text in spellings if not (is_kubernetes_name(text) and text in names)}
-
-
-@cache_on_object
-def _list_pod_spellings(pod: KubeObject) -> list[str]:
-    return _list_spellings(pod.get_child("spec"))
-
-
-def _list_spellings(pod_spec: JsonView) -> list[str]:
+def list_spellings(pod_spec: JsonView, *, skips_names: bool = False) -> list[str]:
+    """Return the forms of a pod's secrets. `skips_names` leaves out those that other texts may use as names."""
     containers = (container for field in _CONTAINER_FIELDS for container in pod_spec.get_children(field))
     inputs = (
         {key: container.get_value(key) for key in ("command", "args", "env")} for container in containers
     )
-    return [text for fields in inputs for text in _list_container_spellings(encode_compact_json(fields))]
+    documents = map(encode_compact_json, inputs)
+    return [text for document in documents for text in _list_container_spellings(document, skips_names)]
 
 
 @lru_cache(maxsize=4_096)
-def _list_container_spellings(container_json: bytes) -> tuple[str, ...]:
+def _list_container_spellings(container_json: bytes, skips_names: bool) -> tuple[str, ...]:
     """The replicas of a workload share the result."""
-    secrets = {secret.strip() for secret in _iter_secrets(JsonView(json.loads(container_json)))}
+    secrets = {
+        secret.strip()
+        for name, secret in _iter_secrets(JsonView(json.loads(container_json)))
+        if not (
+            skips_names and (_is_plain_word(secret.replace("-", "")) or may_be_resource_name(name, secret))
+        )
+    }
     return tuple(text for secret in filter(_is_distinctive, secrets) for text in list_copy_encodings(secret))
 
 
@@ -152,33 +105,41 @@ def _iter_terminations_with_message(pod: KubeObject) -> Iterator[dict[str, Any]]
                     yield termination
 
 
+def _is_plain_word(secret: str) -> bool:
+    return secret.isalpha() and secret.islower() and len(secret) <= _MAX_PLAIN_WORD_LENGTH
+
+
 def _is_distinctive(secret: str) -> bool:
-    is_plain_word = secret.isalpha() and secret.islower() and len(secret) <= _MAX_PLAIN_WORD_LENGTH
-    return not is_plain_word and should_redact_copies(secret, strict=False)
+    return not _is_plain_word(secret) and should_redact_copies(secret, strict=False)
 
 
-def _iter_secrets(container: JsonView) -> Iterator[str]:
+def _iter_secrets(container: JsonView) -> Iterator[tuple[str, str]]:
+    """Yield each secret after the name of the variable that it is the value of, or after ''."""
     texts = [*container.get_string_list("command"), *container.get_string_list("args")]
     for credential in (*argv.find_client_credential_spans(texts), *argv.find_secret_option_values(texts)):
-        yield texts[credential.argument_index][credential.start : credential.end]
+        yield "", texts[credential.argument_index][credential.start : credential.end]
     for variable in container.get_children("env"):
         value = variable.get_text("value")
         texts.append(value)
         if should_redact_value(variable.get_text("name"), value):
-            yield value
+            yield variable.get_text("name"), value
     text = "\n;\n".join(texts)
     for span in Redactor().copy_for_matching().clean(Untrusted(text)).spans:
-        yield text[span.start : span.end]
-        yield unquote(text[span.start : span.end])  # a URL holds its password encoded
+        yield "", text[span.start : span.end]
+        yield "", unquote(text[span.start : span.end])  # a URL holds its password encoded
 
 
 class PodSecretHider:
     """Stands in for a cluster's reader during one tool call. It fetches only the pods that the call has not read."""
 
     def __init__(
-        self, reader: ClusterReads, redactor: Redactor, pod_specs: PodSpecs, shared_secrets: SharedPodSecrets
+        self,
+        reader: ClusterReads,
+        redactor: Redactor,
+        pod_specs: PodSpecs,
+        learn_secrets: Callable[[str, str], None],
     ) -> None:
-        self._shared_secrets = shared_secrets
+        self._learn_secrets = learn_secrets
         self._reader = reader
         self._redactor = redactor
         self._pod_specs = pod_specs
@@ -220,10 +181,11 @@ class PodSecretHider:
     def _learn_for_events(self, resource: str, namespace: str | None) -> None:
         """The warning about a failed probe or hook quotes the program's output."""
         if resource in ("events", "events.events.k8s.io"):
-            self._shared_secrets.learn_secrets(namespace or "", self._reader.name)
+            self._learn_secrets(namespace or "", self._reader.name)
 
     def logs(self, namespace: str, pod: str, container: str = "", **options: Any) -> str:  # noqa: ANN401
         log_text = self._reader.logs(namespace, pod, container, **options)
+        self._learn_secrets(namespace, self._reader.name)
         key = (self._reader.name, namespace, pod)
         if key not in self._pod_specs:
             with suppress(Forbidden, NotFound, PolicyDenied):  # the right to read logs is a separate one

@@ -17,8 +17,9 @@ from pathlib import Path
 from pydantic import JsonValue
 
 from interlock.core.clock import Clock, format_time
+from interlock.core.clusters.known_pod_secrets import KnownPodSecrets, SharedPodSecrets
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.pod_secrets import SharedPodSecrets, hide_pod_secrets, hide_secrets_in_status
+from interlock.core.clusters.pod_secrets import hide_pod_secrets, hide_secrets_in_status
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.transport import Expired, Transport, encode_path_segment
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, UnknownName, Unreachable
@@ -182,6 +183,7 @@ class _ClusterRecorder:
     object_counts: dict[str, int] = field(default_factory=dict)
     logs: int = 0
     pods: list[KubeObject] = field(default_factory=list)
+    _known_pod_secrets: KnownPodSecrets = field(default_factory=dict)
     crds: list[JsonView] = field(default_factory=list)
     log_refusals: dict[str, str] = field(default_factory=dict)
 
@@ -326,9 +328,9 @@ class _ClusterRecorder:
         by_namespace: dict[str, list[JsonValue]] = {namespace: []} if namespace else {}
         redactor = self.redactor.copy_for_call()
         if any(obj.kind == "Event" and obj.get_text("type") == "Warning" for obj in objects):
-            SharedPodSecrets(redactor, {self.reader.name: self.reader}, self.reader.name).learn_secrets(
-                namespace
-            )
+            cluster = self.reader.name
+            pod_secrets = SharedPodSecrets(redactor, {cluster: self.reader}, cluster, self._known_pod_secrets)
+            pod_secrets.learn_secrets(namespace, cluster)
         for obj in objects:
             by_namespace.setdefault(obj.namespace, []).append(self._redact_object(obj, redactor))
         envelope: Document = {"kind": page.get_text("kind"), "apiVersion": page.get_text("apiVersion")}
