@@ -44,6 +44,8 @@ class SenderGroup:
     key: str
     status: AlertStatus | Literal["unknown"]
     unlisted_count: int
+    namespace: str = ""
+    """The namespace that the sender groups by. The common labels cover only the listed alerts."""
 
 
 @dataclass(frozen=True)

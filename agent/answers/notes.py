@@ -40,7 +40,7 @@ class NoteProposal(StrictModel):
         if self.action == "delete":
             return "Later answers will not use it."
         if self.is_fix:
-            return "Once saved, it is this fault's fix. Readers of its sources or incident see it, also outside this conversation."
+            return "It is meant as this fault's fix. Once saved, readers of its sources or incident may see it, also outside this conversation."
         return "Once saved, everyone who may read its sources sees it, also outside this conversation."
 
     @property

@@ -17,7 +17,12 @@ from sqlalchemy import ColumnElement, Connection, Row, Text, cast, delete, inser
 
 from interlock.agent.alerts.alert import RULE_LABEL, Alert, SenderGroup
 from interlock.agent.incidents.grouping import compute_alert_fingerprint
-from interlock.agent.incidents.incident import SILENCE_HOURS, UNCONFIRMED_END_NOTE, UNLISTED
+from interlock.agent.incidents.incident import (
+    SILENCE_HOURS,
+    STORED_NAMESPACE_KEY,
+    UNCONFIRMED_END_NOTE,
+    UNLISTED,
+)
 from interlock.agent.incidents.jobs import GROUP_END_JOB_KIND
 from interlock.agent.incidents.store import IncidentStore
 from interlock.core.clock import format_stored_time
@@ -26,7 +31,7 @@ from interlock.core.store.tables import incident_alert, job
 
 _COLUMNS = incident_alert.c
 _IS_FIRING = _COLUMNS.status == "firing"
-_KEPT_LABELS = ("alertname", RULE_LABEL, "namespace", "exported_namespace", "severity")
+KEPT_LABELS = ("alertname", RULE_LABEL, "namespace", "exported_namespace", "severity")
 
 
 def compute_group_id(group: SenderGroup, cluster: str) -> str:
@@ -105,6 +110,7 @@ class CutGroups:
         count = max(listing.group.unlisted_count - formerly_listed_count, 0)
         annotations = {
             UNLISTED: count,
+            STORED_NAMESPACE_KEY: listing.group.namespace,
             "summary": f"Alerts of this group that the sender did not list: {count}",
             "description": UNCONFIRMED_END_NOTE if listing.group.status == "unknown" else "",
         }
@@ -118,7 +124,7 @@ class CutGroups:
         labels = {
             name: value
             for name, value in members[0].labels.items()
-            if name in _KEPT_LABELS or all(row.labels.get(name) == value for row in members)
+            if name in KEPT_LABELS or all(row.labels.get(name) == value for row in members)
         }
         new_row = {**members[0]._mapping, "fingerprint": listing.id, "place": UNLISTED}
         new_row |= {"labels": labels, "annotations": annotations, "cause": {"roots": [], "signature": ""}}

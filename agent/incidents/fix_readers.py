@@ -47,7 +47,9 @@ class FixFilter:
         if not (fix and change_ids):
             return fix if self.is_whole else None
         visible_ids = self._select_visible_ids(change_ids)
-        return fix if visible_ids == change_ids else self._rewrite_fix(visible_ids, str(fix["principal"]))
+        if fix["text"] and visible_ids == change_ids:
+            return fix
+        return self._rewrite_fix(visible_ids, str(fix["principal"]))
 
     def _restrict_event(self, event: IncidentEvent) -> IncidentEvent | None:
         needs_whole = event.kind == "recalled" or (

@@ -18,6 +18,8 @@ STORED_PAYLOAD_KEY = "__payload__"
 """The key of an alert's payload, as JSON text, in the column of its annotations."""
 STORED_GROUP_KEY = "__group__"
 """The key of the id of an alert's group at its sender, in the same column."""
+STORED_NAMESPACE_KEY = "__namespace__"
+"""The key of the namespace that all unlisted alerts of a group have, in the same column."""
 UNLISTED = "unlisted"
 """The `place` of the row that stands for the alerts beyond a cut list, and the annotation that counts them."""
 SILENCE_HOURS = 25
@@ -65,6 +67,8 @@ class IncidentAlert:
     payload: Mapping[str, JsonValue] = field(default_factory=dict)
     count: int = 1
     """How many alerts this one stands for; see `cut_groups`."""
+    may_be_anybodys: bool = False
+    """True for unlisted alerts of unknown namespaces. Their labels are only those of a listed alert."""
 
     @property
     def title(self) -> str:

@@ -43,6 +43,7 @@ from interlock.agent.incidents.jobs import (
 from interlock.agent.incidents.rules import (
     NAMESPACE_LABEL,
     SEVERITY_LABEL,
+    choose_incident_channel,
     find_matching_triage_rule,
     rank_severity,
 )
@@ -359,10 +360,8 @@ class _Batch:
         candidates = [
             candidate
             for candidate in self._open_incidents.values()
-            if candidate.channel == channel
-            or candidate.channel not in self._settings.audiences
-            or (NAMESPACE_LABEL in self._settings.group_by and group_key in candidate.group_keys)
-        ]  # A storm must not carry another namespace's alert into a group's channel.
+            if self._keeps_audience(candidate, channel, group_key)
+        ]
         incident_id = find_incident_for_alert(
             group_key, cluster, candidates, self._now, extract_storm_labels(alert)
         )
@@ -384,6 +383,16 @@ class _Batch:
         self._new_alert_rows.append(
             self._build_alert_row(alert, starts_at, open_incident.id, group_key, ends_at)
         )
+
+    def _keeps_audience(self, candidate: OpenIncident, channel: str, group_key: str) -> bool:
+        """A storm must not carry another namespace's alert into a group's channel."""
+        if candidate.channel == channel or (candidate.channel or channel) not in self._settings.audiences:
+            return True
+        if NAMESPACE_LABEL not in self._settings.group_by:
+            return False
+        if candidate.channel:
+            return group_key in candidate.group_keys
+        return candidate.group_keys == {group_key}  # Its alerts would follow this one.
 
     def _build_alert_row(
         self, alert: Alert, starts_at: str, incident_id: str, group_key: str, ends_at: str | None
@@ -469,14 +478,14 @@ class _Batch:
     ) -> None:
         namespaces = [*row.namespaces, *(alert.label(NAMESPACE_LABEL) for alert in incident_update.begun)]
         cares = {row.care, *(rule.care for rule in incident_update.rules)}
-        channels = [row.channel, *(rule.channel for rule in incident_update.rules), self._settings.channel]
         self._incidents.update_fields(
             self._connection,
             row.id,
             joined_at=format_stored_time(self._now),
             severity=incident_update.find_worst_severity(row.severity),
             care="triage" if "triage" in cares else "list",
-            channel=next(filter(None, channels), ""),
+            channel=row.channel
+            or choose_incident_channel(incident_update.begun, row.cluster, self._settings),
             namespaces=[*dict.fromkeys(filter(None, namespaces))],
         )
         joined_alerts = incident_update.begun[1:] if is_new else incident_update.begun

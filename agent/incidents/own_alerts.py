@@ -2,19 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
-from itertools import groupby
+from itertools import dropwhile, groupby
 
+from pydantic import JsonValue
+
+from interlock.agent.incidents.cut_groups import KEPT_LABELS
+from interlock.agent.incidents.fix import Fix
 from interlock.agent.incidents.incident import Incident, IncidentAlert, IncidentEvent
 from interlock.agent.incidents.intake import END_NOTE, format_incident_title, format_joined_alerts
 from interlock.agent.incidents.rules import rank_severity
+from interlock.agent.incidents.store import MAX_LOADED_ALERTS
+
+_UNLISTED_SUMMARY = "The sender did not list all alerts of this group. Some of them may be yours."
 
 
-def narrow_incident(incident: Incident, alerts: Sequence[IncidentAlert]) -> Incident:
-    """Derive the title, the severity, the state and the alerts' events from at least one alert."""
-    arrivals = sorted(alerts, key=lambda alert: (alert.joined_at, rank_severity(alert.severity)))
+def narrow_incident(
+    incident: Incident, own_alerts: Sequence[IncidentAlert], unlisted_alerts: Sequence[IncidentAlert]
+) -> Incident:
+    """Derive the title, the severity, the state and the alerts' events from at least one own alert.
+
+    Unlisted alerts that may be anybody's keep the incident firing.
+    """
+    arrivals = sorted(own_alerts, key=lambda alert: (alert.joined_at, rank_severity(alert.severity)))
+    alerts = [*(_mask_unlisted_alerts(alert, arrivals[0]) for alert in unlisted_alerts), *own_alerts]
     opened_at = arrivals[0].joined_at
     joined_at = arrivals[-1].joined_at
     firing_count = sum(alert.count for alert in alerts if alert.status == "firing")
@@ -36,9 +49,31 @@ def narrow_incident(incident: Incident, alerts: Sequence[IncidentAlert]) -> Inci
         joined_at=joined_at,
         resolved_at=resolved_at,
         firing=firing_count,
-        alerts=tuple(alerts),
+        alerts=tuple(alerts[:MAX_LOADED_ALERTS]),
         events=tuple(sorted(events, key=lambda event: event.at)),
+        fix=_find_own_fix(incident, joined_at) if resolved_at and not incident.is_whole else incident.fix,
     )
+
+
+def _mask_unlisted_alerts(unlisted_alert: IncidentAlert, own_alert: IncidentAlert) -> IncidentAlert:
+    """Keep only the state. The number and the labels may be those of others."""
+    return replace(
+        own_alert,
+        fingerprint=unlisted_alert.fingerprint,
+        status=unlisted_alert.status,
+        ends_at=unlisted_alert.ends_at,
+        labels={name: value for name, value in own_alert.labels.items() if name in KEPT_LABELS},
+        annotations={"summary": _UNLISTED_SUMMARY, "description": unlisted_alert.annotations["description"]},
+        payload={},
+    )
+
+
+def _find_own_fix(incident: Incident, joined_at: datetime) -> Mapping[str, JsonValue] | None:
+    """A recurrence of other alerts has moved the fix to the timeline. `FixFilter` writes its text anew."""
+    for event in dropwhile(lambda event: event.kind != "resolved" or event.at < joined_at, incident.events):
+        if event.kind == "earlier_fix" and event.change_ids:
+            return Fix("", "cluster", event.principal, event.change_ids).to_json()
+    return incident.fix
 
 
 def _iter_arrival_events(arrivals: Sequence[IncidentAlert]) -> Iterator[IncidentEvent]:
@@ -56,7 +91,9 @@ def _iter_other_events(
     """The ends and recurrences after the last of these alerts arrived may be those of others."""
     end_event = None
     for event in incident.events:
-        is_replaced = event.kind in ("opened", "joined") or (end_event and event.kind == "again")
+        is_replaced = event.kind in ("opened", "joined") or (
+            end_event and event.kind in ("again", "earlier_fix")
+        )
         if event.kind == "resolved" and event.at >= joined_at:
             end_event = end_event or event
         elif event.at >= opened_at and not is_replaced:

@@ -9,7 +9,7 @@ from sqlalchemy import Connection, update
 
 from interlock.agent.incidents.incident import Incident, IncidentAlert
 from interlock.agent.incidents.intake import format_alert_names, format_incident_title, insert_incident
-from interlock.agent.incidents.rules import find_matching_triage_rule, rank_severity
+from interlock.agent.incidents.rules import choose_incident_channel, find_matching_triage_rule, rank_severity
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import (
     MERGED_STATE,
@@ -32,8 +32,7 @@ class AlertMover:
 
     def choose_channel(self, alerts: Sequence[IncidentAlert], cluster: str) -> str:
         """Return the channel that an incident of these alerts gets."""
-        channels = (rule.channel for rule in self._find_rules(alerts, cluster))
-        return next(filter(None, channels), self.settings.channel)
+        return choose_incident_channel([alert.to_alert() for alert in alerts], cluster, self.settings)
 
     def move_alerts(self, alerts: Sequence[IncidentAlert], source: Incident, target: Incident | None) -> str:
         """Move alerts to `target`, or to a new incident if it is None. Return the id of that incident."""

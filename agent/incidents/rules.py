@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from fnmatch import fnmatchcase
 
 from interlock.agent.alerts.alert import Alert
-from interlock.agent.incidents.settings import TriageRule
+from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 
 SEVERITY_LABEL, NAMESPACE_LABEL = "severity", "namespace"
 BUILT_IN_RULES = (
@@ -31,6 +31,19 @@ _SEVERITY_RANKS = (
 def find_matching_triage_rule(alert: Alert, cluster: str, rules: Sequence[TriageRule]) -> TriageRule:
     """Return the first rule that matches the alert. The built-in rules are tried after `rules`."""
     return next(rule for rule in (*rules, *BUILT_IN_RULES) if _matches_triage_rule(rule, alert, cluster))
+
+
+def choose_incident_channel(alerts: Sequence[Alert], cluster: str, settings: AlertsSettings) -> str:
+    """The first rule's channel wins. A declared audience gets the alerts only if rules send it all their namespaces."""
+    namespaces_by_channel: dict[str, set[str]] = {}
+    for alert in alerts:
+        channel = find_matching_triage_rule(alert, cluster, settings.rules).channel
+        namespaces_by_channel.setdefault(channel, set()).add(alert.label(NAMESPACE_LABEL))
+    all_namespaces = {alert.label(NAMESPACE_LABEL) for alert in alerts}
+    for channel, namespaces in namespaces_by_channel.items():
+        if channel and (channel not in settings.audiences or namespaces == all_namespaces):
+            return channel
+    return settings.channel
 
 
 def rank_severity(severity: str) -> int:

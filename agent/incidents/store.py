@@ -6,7 +6,7 @@ It reads one incident or a list, and updates single fields. The `intake` module 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import replace
 from datetime import datetime
@@ -19,6 +19,7 @@ from interlock.agent.alerts.alert import AlertStatus
 from interlock.agent.incidents.grouping import JOIN_WINDOW
 from interlock.agent.incidents.incident import (
     STORED_GROUP_KEY,
+    STORED_NAMESPACE_KEY,
     STORED_PAYLOAD_KEY,
     UNLISTED,
     AlertCause,
@@ -28,6 +29,7 @@ from interlock.agent.incidents.incident import (
     IncidentEvent,
 )
 from interlock.core.clock import Clock, format_stored_time
+from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.errors import NotFound
 from interlock.core.formats.json_view import JsonView, parse_json_or_none, view_json
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
@@ -105,14 +107,10 @@ class IncidentStore:
         with self.store.read() as connection:
             return replace(summary, events=_load_incident_events(connection, id))
 
-    def select_alerts(
-        self, id: str, is_wanted: Callable[[IncidentAlert], bool]
-    ) -> tuple[tuple[IncidentAlert, ...], bool]:
-        """Return the wanted alerts as `get` does, and whether there are others. A storm of others displaces none."""
+    def list_all_alerts(self, id: str) -> tuple[IncidentAlert, ...]:
+        """Return the alerts in the order of `get`, without its limit."""
         with self.store.read() as connection:
-            alerts = list(map(_parse_alert_row, connection.execute(_build_alerts_query(id))))
-        wanted_alerts = list(filter(is_wanted, alerts))
-        return _sort_alerts(wanted_alerts[:MAX_LOADED_ALERTS]), len(wanted_alerts) < len(alerts)
+            return _sort_alerts(list(map(_parse_alert_row, connection.execute(_build_alerts_query(id)))))
 
     def find_recurrence_start(self, conversation: str) -> datetime | None:
         """Return when the conversation's incident last fired again, if it did."""
@@ -310,6 +308,8 @@ def _parse_alert_row(row: Row[Any]) -> IncidentAlert:
     annotations = dict(_coerce_to_string_map(row.annotations))
     payload = parse_json_or_none(annotations.pop(STORED_PAYLOAD_KEY, "{}"))
     annotations.pop(STORED_GROUP_KEY, None)
+    group_namespace = annotations.pop(STORED_NAMESPACE_KEY, "")
+    has_group_namespace = group_namespace and group_namespace == read_namespace_label(row.labels)
     return IncidentAlert(
         fingerprint=row.fingerprint,
         name=row.labels.get("alertname", ""),
@@ -323,6 +323,7 @@ def _parse_alert_row(row: Row[Any]) -> IncidentAlert:
         payload=view_json(payload).raw,
         cause=_parse_alert_cause(row.cause),
         count=int(annotations[UNLISTED]) if row.place == UNLISTED else 1,
+        may_be_anybodys=row.place == UNLISTED and not has_group_namespace,
     )
 
 

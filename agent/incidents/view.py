@@ -2,7 +2,7 @@
 
 Threat: an incident joins alerts, findings and fixes of several teams.
 Mechanism: each alert needs its namespace, each finding its sources and its alerts, and each fix its changes.
-Guarantee: whoever may read one of its namespaced alerts sees the incident. A namespace group's view is always
+Guarantee: whoever may read one of its alerts sees the incident. A namespace group's view is always
 built from its own alerts, so it does not show whether there are others.
 """
 
@@ -63,6 +63,12 @@ def list_incident_calls(cluster: str, namespaces: Sequence[str]) -> list[CallRec
     ]
 
 
+def _read_alert_namespace(labels: Mapping[str, str]) -> str:
+    """The label that groups the alert comes first."""
+    alert = Alert(name="", status="firing", labels=dict(labels))
+    return alert.label("namespace") or read_namespace_label(labels)
+
+
 @dataclass(frozen=True)
 class IncidentViewer:
     """One reader, for one request. `can_read_namespace` gets a cluster and a namespace."""
@@ -74,6 +80,7 @@ class IncidentViewer:
 
     @classmethod
     def from_reader(cls, runtime: IncidentServices, reader: Principal) -> Self:
+        @cache
         def can_read_namespace(cluster: str, namespace: str) -> bool:
             return authorize(runtime.policy, reader, build_incident_request(cluster, namespace)).allowed
 
@@ -92,8 +99,6 @@ class IncidentViewer:
             view = self._restrict_findings(view, findings)
         elif incident.conversation:
             view = hide_expired_triage(view)
-        if not (view.is_whole or view.namespaces):
-            return None
         if not view.is_whole and view.problem:  # An error may name whatever the triage read.
             view = replace(view, problem="" if view.brief else HIDDEN_FINDING_TEXT)
         events = tuple(event for event in view.events if self._can_show_remark(view, event))
@@ -109,29 +114,31 @@ class IncidentViewer:
         asked_namespaces = incident.namespaces or ("",)
         namespaces = [name for name in asked_namespaces if self.can_read_namespace(incident.cluster, name)]
         has_all_namespaces = len(namespaces) == len(asked_namespaces)
-        if not namespaces:
-            return None
         if has_all_namespaces and not self._is_in_namespace_group:
             return incident
-        view = replace(incident, namespaces=tuple(filter(None, namespaces)))
-        alerts, has_others = self._store.select_alerts(
-            incident.id, lambda alert: self._can_read_alert(view, alert.labels)
-        )
-        is_whole = has_all_namespaces and not has_others
-        if not alerts or not (is_whole or any(alert.namespace for alert in alerts)):
+        if not (namespaces or self.can_read_namespace(incident.cluster, "")):
             return None
-        events = self._store.get_with_timeline(incident.id).events
-        return narrow_incident(replace(view, events=events, is_whole=is_whole), alerts)
+        alerts = self._store.list_all_alerts(incident.id)
+        known_alerts = [alert for alert in alerts if not alert.may_be_anybodys]
+        own_alerts = [alert for alert in known_alerts if self._can_read_alert(incident, alert.labels)]
+        if not own_alerts:
+            return None
+        namespaces += (_read_alert_namespace(alert.labels) for alert in own_alerts)
+        view = replace(
+            incident,
+            namespaces=tuple(dict.fromkeys(filter(None, namespaces))),
+            events=self._store.get_with_timeline(incident.id).events,
+            is_whole=has_all_namespaces and len(own_alerts) == len(known_alerts),
+        )
+        return narrow_incident(view, own_alerts, [alert for alert in alerts if alert.may_be_anybodys])
 
     def _can_read_alert(self, view: Incident, labels: Mapping[str, str]) -> bool:
         """A group gets an alert without a namespace if it is about a node, or was sent to the group's channel."""
-        alert = Alert(name="", status="firing", labels=dict(labels))
-        if namespace := alert.label("namespace"):
-            return namespace in view.namespaces
-        if not self._is_in_namespace_group:
+        namespace = _read_alert_namespace(labels)
+        if not self.can_read_namespace(view.cluster, namespace):
             return False
-        if namespace := read_namespace_label(labels):  # These labels group no alerts.
-            return self.can_read_namespace(view.cluster, namespace)
+        if namespace or not self._is_in_namespace_group:
+            return True
         audience = self._settings.audiences.get(view.channel)
         return bool(audience and audience.group in self._groups) or self.is_node_alert(view.cluster, labels)
 
@@ -150,6 +157,8 @@ class IncidentViewer:
         unreadable_findings = findings[len(readable_findings) :]
         hidden_turns = find_hidden_findings(readable_findings, self.can_see)
         view = replace(view, hidden_turns=hidden_turns | {turn.number for turn in unreadable_findings})
+        if not (view.is_whole or view.brief or unreadable_findings):  # Other alerts may have fired again.
+            return replace(view, brief=self._join_present_briefs(view, findings))
         if not view.hidden_turns:
             return view
         view = replace(view, events=view.events or self._store.get_with_timeline(view.id).events)
@@ -165,14 +174,17 @@ class IncidentViewer:
         end = parse_time(unreadable_findings[0].at)
         events = tuple(event for event in view.events if event.kind not in _FINDING_KINDS or event.at < end)
         view = replace(view, events=events, is_whole=False)
-        recurred_at = view.recurred_at
-        present_findings = [
-            turn for turn in readable_findings if not recurred_at or parse_time(turn.at) >= recurred_at
-        ]
-        brief = self._join_standing_briefs(view, present_findings)
+        brief = self._join_present_briefs(view, readable_findings)
         if brief and any(map(is_revision, unreadable_findings)):  # A refuted cause must not seem to stand.
             brief = append_brief(brief, HIDDEN_REVISION_TEXT)
         return replace(view, brief=brief, problem=HIDDEN_FINDING_TEXT if view.brief else view.problem)
+
+    def _join_present_briefs(self, view: Incident, findings: Sequence[Turn]) -> str:
+        recurred_at = view.recurred_at
+        present_findings = [
+            turn for turn in findings if not recurred_at or parse_time(turn.at) >= recurred_at
+        ]
+        return self._join_standing_briefs(view, present_findings)
 
     def _join_standing_briefs(self, view: Incident, findings: Sequence[Turn]) -> str:
         triaged_by = self._settings.principal

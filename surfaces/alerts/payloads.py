@@ -14,6 +14,7 @@ from pydantic import JsonValue
 from interlock.agent.alerts.alert import Alert, SenderGroup, extract_alerts
 from interlock.agent.alerts.pagerduty import convert_pagerduty_event_to_alerts, is_pagerduty_event
 from interlock.agent.incidents.settings import AlertMapping
+from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView, parse_json_or_none, view_json
 
@@ -65,11 +66,15 @@ def _parse_sender_group(webhook: JsonView, alerts: list[Alert]) -> SenderGroup |
     excess_count = max(len(webhook.get_children("alerts")) - MAX_ALERTS_PER_BODY, 0)
     unlisted_count = min(truncated_count + excess_count, _MAX_UNLISTED_COUNT)
     reason = webhook.get_text("notification_reason")
+    namespace = read_namespace_label(webhook.get_string_map("groupLabels"))
+    if any(read_namespace_label(alert.labels) != namespace for alert in alerts):
+        namespace = ""  # It is that of an exporter.
+    group = SenderGroup(key, "firing", unlisted_count, namespace)
     if "firing" in {webhook.get_text("status"), *(alert.status for alert in alerts)}:
-        return SenderGroup(key, "firing", unlisted_count)
+        return group
     if not truncated_count or reason == "all alerts resolved":
-        return SenderGroup(key, "resolved", unlisted_count)
-    return SenderGroup(key, "unknown" if reason in ("", "unknown") else "firing", unlisted_count)
+        return replace(group, status="resolved")
+    return replace(group, status="unknown") if reason in ("", "unknown") else group
 
 
 def _refuse_long_list(alert_count: int) -> None:

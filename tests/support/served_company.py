@@ -152,16 +152,17 @@ class ServedCompany:
         self.settle()
         return thread or ts
 
-    def send_alerts(self, *alerts):
+    def send_alerts(self, *alerts, **webhook_fields):
         """Return the id of the first incident that changed."""
         headers = {"authorization": f"Bearer {_ALERT_TOKEN}"}
-        response = self.clients["ana"].post("/api/v1/alerts", json=webhook(*alerts), headers=headers)
+        body = webhook(*alerts) | webhook_fields
+        response = self.clients["ana"].post("/api/v1/alerts", json=body, headers=headers)
         self.settle()
-        return response.json()["incidents"][0]
+        return next(iter(response.json()["incidents"]), "")
 
-    def resolve_alerts(self, *alerts):
-        ends_at = datetime.now(UTC).isoformat()
-        self.send_alerts(*(firing | {"status": "resolved", "endsAt": ends_at} for firing in alerts))
+    def resolve_alerts(self, *alerts, **webhook_fields):
+        end = {"status": "resolved", "endsAt": datetime.now(UTC).isoformat()}
+        self.send_alerts(*(firing | end for firing in alerts), **webhook_fields)
 
     def list_changes(self):
         return self.runtime.approvals.change_client.list_visible_changes(PEOPLE["cy"])

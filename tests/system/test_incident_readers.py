@@ -2,6 +2,7 @@
 
 import pytest
 
+from interlock.agent.alerts.alert import parse_alert_document
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import build_fix_from_changes, describe_fix
 from interlock.agent.incidents.jobs import POST_JOB_KIND
@@ -119,6 +120,67 @@ def test_a_fix_without_change_ids_keeps_its_text_for_whoever_may_read_the_whole_
     assert company.send_alerts(build_alert("DiskFull", "vault")) == incident_id
     assert client.get(PEOPLE["bo"], incident_id).fix is None
     assert client.get(PEOPLE["cy"], incident_id).fix == fix
+
+
+@pytest.mark.parametrize("is_triaged", [True, False])
+def test_a_recurrence_of_only_foreign_alerts_changes_nothing_for_a_team(company, is_triaged):
+    own_alert = build_alert("Hot", "shop")
+    incident_id = company.send_alerts(own_alert)
+    foreign_alert = build_alert("Hot", "vault")
+    company.send_alerts(foreign_alert)
+    company.resolve_alerts(own_alert, foreign_alert)
+    fix = build_fix_from_changes([request_scaling(company, "shop", "cart")], "cluster")
+    store_fix(company, incident_id, fix.to_json())
+    client = IncidentClient(company.runtime)
+    earlier_view = client.get(PEOPLE["bo"], incident_id)
+    assert earlier_view.fix and earlier_view.brief
+    if is_triaged:
+        company.send_alerts(build_alert("Hot", "vault"))
+    else:
+        client.store_own_alert(parse_alert_document(build_alert("Hot", "vault")), "prod", PEOPLE["cy"])
+    assert client.get(PEOPLE["cy"], incident_id).state == "firing"
+    assert client.get(PEOPLE["bo"], incident_id).to_detailed_json() == earlier_view.to_detailed_json()
+    own_alert = build_alert("Hot", "shop")
+    company.send_alerts(own_alert)
+    company.resolve_alerts(own_alert)
+    assert client.get(PEOPLE["bo"], incident_id).fix is None
+
+
+def test_a_team_keeps_each_alert_that_it_may_read_when_the_triage_reads_another_namespace(company):
+    company.model.scripts[""] = Script(answer="The safe is locked [LAST].", calls=[READ_SAFE])
+    for name, labels in (
+        ("Slow", {"k8s_namespace_name": "shop"}),
+        ("Cold", {"namespace_name": "shop"}),
+        ("NodeDown", {"node": "n1"}),
+    ):
+        path = f"/api/v1/incidents/{company.send_alerts(build_alert(name, '', **labels))}"
+        page = company.clients["bo"].get(path).raise_for_status().text
+        assert name in page and "safe is locked" not in page and "vault" not in page
+        assert company.clients["eve"].get(path).status_code == 403
+
+
+def test_unlisted_alerts_are_a_teams_only_if_the_sender_groups_by_their_namespace(company):
+    client = IncidentClient(company.runtime)
+    for name, group_labels, labels, firing_count in (
+        ("Grouped", {"namespace": "shop"}, {"namespace": "shop"}, 40),
+        ("Ungrouped", {}, {"namespace": "shop"}, 1),
+        (
+            "Exported",
+            {"namespace": "monitoring"},
+            {"namespace": "monitoring", "exported_namespace": "shop"},
+            1,
+        ),
+        ("Nodes", {}, {"namespace": "", "node": "n1"}, 1),
+    ):
+        alert = build_alert(name, severity="info", **labels)
+        cut = {"groupKey": name, "groupLabels": group_labels, "truncatedAlerts": 40}
+        incident_id = company.send_alerts(alert, **cut)
+        company.resolve_alerts(alert, status="firing", **cut)
+        view = client.get(PEOPLE["bo"], incident_id)
+        assert (view.state, view.firing, view.is_whole) == ("firing", firing_count, True), name
+        assert client.get(PEOPLE["cy"], incident_id).firing == 40
+        company.resolve_alerts(alert, notification_reason="all alerts resolved", **cut)
+        assert client.get(PEOPLE["bo"], incident_id).state == "resolved"
 
 
 def test_a_storm_carries_no_alert_into_the_channel_of_another_group(company):

@@ -78,6 +78,7 @@ class CompanyStory:
         self.talk_in_private()
         self.share_conversations()
         self.let_foreign_alerts_join()
+        self.cut_storm()
 
     def ask(self, channel, words, *rounds, thread="", name="ana"):
         return self.company.say(name, channel, words, thread=thread, choose_reply=follow_rounds(*rounds))
@@ -202,11 +203,12 @@ class CompanyStory:
 
     def let_foreign_alerts_join(self):
         """In the busy world, an alert of `vault` fires on the same node, and outlasts that of `shop`."""
-        for name, alert_name, node in (
-            ("own in their channel", "DevHot", "n2"),
-            ("joined later", "Hot", "n3"),
+        for name, alert_name, namespace, node in (
+            ("own in their channel", "DevHot", "shop", "n2"),
+            ("of a node", "NodeHot", "", "n4"),
+            ("joined later", "Hot", "shop", "n3"),
         ):
-            alert = build_alert(alert_name, "shop", node=node, severity="warning")
+            alert = build_alert(alert_name, namespace, node=node, severity="warning")
             self.fire(name, alert)
             foreign_alert = build_alert(f"{self.secret}{node}", "vault", self.secret, node=node)
             if self.is_busy:
@@ -214,6 +216,15 @@ class CompanyStory:
             self.company.resolve_alerts(alert)
             if self.is_busy and name != "joined later":
                 self.company.resolve_alerts(foreign_alert)
+
+    def cut_storm(self):
+        """The sender lists two alerts, and that of `shop` ends. The busy world has more, and another order."""
+        own_alert = build_alert("DevStorm", "shop", severity="info")
+        foreign_alert = build_alert("DevStorm", "vault", self.secret, severity="info")
+        alerts = [foreign_alert, own_alert] if self.is_busy else [own_alert, foreign_alert]
+        cut = {"groupKey": "storm", "status": "firing", "truncatedAlerts": 40 if self.is_busy else 4}
+        self.incidents["cut"] = self.company.send_alerts(*alerts, **cut)
+        self.company.resolve_alerts(own_alert, **cut)
 
 
 def ask_about_file(company, conversation, content, *rounds):
