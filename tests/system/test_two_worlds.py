@@ -151,7 +151,7 @@ def test_a_team_sees_what_is_its_own(worlds):
         "chat GET /api/v1/incidents/{id} own": "scale cart to 3",
         "chat GET /api/v1/incidents/{id} joined later": "It is about",
         "chat GET /api/v1/incidents/{id}/postmortem own with a foreign finding": "CartSlow",
-        "chat GET /api/v1/incidents/{id} of a node": "It is about",
+        "chat GET /api/v1/incidents/{id} of a node": "NodeHot",
         "chat GET /api/v1/incidents/{id} cut": '"state":"firing"',
         "chat GET /changes/{name} own": "The reason is hidden",
         "approvals GET /changes/{name} own": "of the same target was denied",

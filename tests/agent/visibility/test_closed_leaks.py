@@ -115,7 +115,7 @@ def test_alerting_rules_are_judged_by_the_namespaces_of_their_alerts(open_produc
     )
 
 
-def test_an_incident_is_hidden_when_its_triage_read_a_forbidden_namespace(open_product, two_namespaces):
+def test_a_finding_is_hidden_when_its_triage_read_a_forbidden_namespace(open_product, two_namespaces):
     runtime = open_product(NO_VAULT, replay=two_namespaces, has_model=False).runtime
     client, labels = IncidentClient(runtime), {"alertname": "ErrorBudgetBurn"}
     client.receive_alerts(
@@ -125,7 +125,9 @@ def test_an_incident_is_hidden_when_its_triage_read_a_forbidden_namespace(open_p
     while worker.run_next_due_job():
         pass
     assert [incident.brief != "" for incident in client.list(CY)] == [True]
-    assert client.list(BO) == []
+    (view,) = client.list(BO)
+    assert (view.brief, view.is_whole) == ("", False)
+    assert "vault" not in str(client.get(BO, view.id).to_detailed_json())
 
 
 def test_a_platform_counts_as_read_without_the_locators_of_the_tool(open_product, serve_http):

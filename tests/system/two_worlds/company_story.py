@@ -77,6 +77,7 @@ class CompanyStory:
         self.keep_note_and_watch()
         self.talk_in_private()
         self.share_conversations()
+        self.let_foreign_alert_join_node()
         self.let_foreign_alerts_join()
         self.cut_storm()
 
@@ -201,14 +202,20 @@ class CompanyStory:
             f"{INCIDENT_CONVERSATION_PREFIX}{self.incidents['own with a foreign finding']}"
         )
 
+    def let_foreign_alert_join_node(self):
+        alerts = [build_alert("NodeHot", "", node="n4", severity="info")]
+        if self.is_busy:
+            alerts.append(build_alert(f"{self.secret}n4", "vault", node="n4", severity="info"))
+        self.incidents["of a node"] = self.company.send_alerts(*alerts)
+        self.company.resolve_alerts(*alerts)
+
     def let_foreign_alerts_join(self):
         """In the busy world, an alert of `vault` fires on the same node, and outlasts that of `shop`."""
-        for name, alert_name, namespace, node in (
-            ("own in their channel", "DevHot", "shop", "n2"),
-            ("of a node", "NodeHot", "", "n4"),
-            ("joined later", "Hot", "shop", "n3"),
+        for name, alert_name, node in (
+            ("own in their channel", "DevHot", "n2"),
+            ("joined later", "Hot", "n3"),
         ):
-            alert = build_alert(alert_name, namespace, node=node, severity="warning")
+            alert = build_alert(alert_name, "shop", node=node, severity="warning")
             self.fire(name, alert)
             foreign_alert = build_alert(f"{self.secret}{node}", "vault", self.secret, node=node)
             if self.is_busy:
@@ -219,8 +226,8 @@ class CompanyStory:
 
     def cut_storm(self):
         """The sender lists two alerts, and that of `shop` ends. The busy world has more, and another order."""
-        own_alert = build_alert("DevStorm", "shop", severity="info")
-        foreign_alert = build_alert("DevStorm", "vault", self.secret, severity="info")
+        own_alert = build_alert("Storm", "", k8s_namespace_name="shop", severity="info")
+        foreign_alert = build_alert("Storm", "", self.secret, k8s_namespace_name="vault", severity="info")
         alerts = [foreign_alert, own_alert] if self.is_busy else [own_alert, foreign_alert]
         cut = {"groupKey": "storm", "status": "firing", "truncatedAlerts": 40 if self.is_busy else 4}
         self.incidents["cut"] = self.company.send_alerts(*alerts, **cut)
