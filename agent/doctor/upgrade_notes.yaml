@@ -348,7 +348,7 @@
     - settings: [policy.access.namespaces]
       security: true
       change: These groups no longer see series, alerts, spans, silences and incidents that have no namespace. Those of nodes stay visible, and so do the incidents of the group's own channel.
-      action: Give such data the label `namespace`, for example from `k8s.namespace.name`. Or name the group in the source's `readers_without_namespace`.
+      action: Give such data the label `namespace`, for example from `k8s.namespace.name`. Or name the group in the source's `readers_without_namespace`. Nodes' series and alerts need a connected metric store that keeps `node_exporter_build_info`, `kubelet_node_name`, `cadvisor_version_info` and `kube_node_info`.
     - settings: [approvals.alertmanager]
       security: true
       change: Where `approvals.clusters.NAME.namespaces` limits writes, as in a pilot, a silence needs an exact matcher for one of those namespaces.

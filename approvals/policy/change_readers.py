@@ -36,7 +36,9 @@ def can_read_namespaces(
 def require_change_reader(effective_policy: EffectivePolicy, principal: Principal, row: ChangeRow) -> None:
     """Raise PolicyDenied unless the principal may read the change's namespaces and sources."""
     request = parse_stored_request(row.request)
-    ended_namespaces = JsonView(row.card or {}).get_string_list("ended_namespaces")
+    ended_namespaces = JsonView(row.card if isinstance(row.card, dict) else {}).get_string_list(
+        "ended_namespaces"
+    )
     namespaces = list_shown_namespaces(request.action, row.namespace, request.args, ended_namespaces)
     for authz_request in list_read_requests(row.cluster, namespaces):
         enforce(effective_policy.policy, principal, authz_request)

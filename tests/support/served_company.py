@@ -14,6 +14,7 @@ import uvicorn
 from sqlalchemy import select
 
 from evals.scripted import ScriptedModel
+from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock, format_stored_time
@@ -42,6 +43,7 @@ LONG_AGO = "2000-01-01T00:00:00.000000+00:00"
 _NEVER = "2999-01-01T00:00:00.000000+00:00"
 _ALERT_TOKEN = secrets.token_hex(24)
 _IS_INCIDENT_JOB = tables.job.c.name.contains(":inc_")
+_IS_DUE_CHECK = tables.job.c.name.startswith("follow:") & (tables.job.c.due_at != _NEVER)
 
 
 def build_settings(slack, kube, provider, folder):
@@ -139,7 +141,7 @@ class ServedCompany:
             return (
                 len(self.slack.waited) == self.slack.sent
                 and not self.list_rows(select(tables.inbox).where(tables.inbox.c.finished_at.is_(None)))
-                and not self.list_rows(select(tables.job).where(_IS_INCIDENT_JOB))
+                and not self.list_rows(select(tables.job).where(_IS_INCIDENT_JOB | _IS_DUE_CHECK))
             )
 
         self.slack.until(is_idle, 120)
@@ -168,7 +170,9 @@ class ServedCompany:
         return self.runtime.approvals.change_client.list_visible_changes(PEOPLE["cy"])
 
     def decide_change(self, change, verdict="approve", reason="read it"):
-        """An approved change has ended when this returns."""
+        """An approved change has ended when this returns, and its follow-up has seen that."""
+        start_change_follow_up(self.runtime.store, change.id)
+        self.settle()
         person = ResolvedPrincipal(PEOPLE["cy"], alias="oidc:cy", known=False)
         approver = Approver(person, SystemClock().now(), "", "web")
         approvals = self.runtime.approvals
@@ -177,6 +181,10 @@ class ServedCompany:
             self.slack.until(
                 lambda: approvals.change_client.get_redacted_change(change.id).state == "SUCCEEDED", 60
             )
+            start_change_follow_up(self.runtime.store, change.id)
+        self.settle()
+        undelivered_events = select(tables.outbox).where(tables.outbox.c.delivered_at.is_(None))
+        self.slack.until(lambda: not self.list_rows(undelivered_events), 60)
 
 
 def build_alert(name, namespace, summary="", **labels):

@@ -120,7 +120,7 @@ def publish_change(change):
     return message + (build_draft_description(change.card.preview, str) if change.card.preview else "")
 
 
-def publish_draft(canary, old_texts, new_texts):
+def request_planted_draft(canary, old_texts, new_texts):
     old_files = {path: canary.plant_value(text) for path, text in old_texts.items()}
     new_files = {path: canary.plant_value(text) for path, text in new_texts.items()}
     with (
@@ -128,7 +128,11 @@ def publish_draft(canary, old_texts, new_texts):
         forge_server("gitea", old_files) as forge,
         closing(GitWorld(*place, forge.settings(editable=EDITABLE))) as world,
     ):
-        return publish_change(request_draft(world, forge, new_files))
+        return request_draft(world, forge, new_files)
+
+
+def publish_draft(canary, old_texts, new_texts):
+    return publish_change(request_planted_draft(canary, old_texts, new_texts))
 
 
 @pytest.mark.sandbox
@@ -151,7 +155,12 @@ def test_a_replaced_secret_shows_neither_value(place, monkeypatch):
     new_texts = {
         path: text.replace("CANARY", "CANARY2") for path, text in old_texts.items() if "CANARY" in text
     }
-    assert canary.value not in publish_draft(canary, old_texts, new_texts)
+    change = request_planted_draft(canary, old_texts, new_texts)
+    if place in ("key vault", "actions", "vault"):  # No draft may write a recognised secret.
+        assert change.state == "DENIED" and "has a secret" in change.note
+        assert canary.value not in change.render_text("")
+    else:
+        assert canary.value not in publish_change(change)
 
 
 @pytest.mark.sandbox
@@ -161,7 +170,7 @@ def test_a_value_that_moves_into_a_sensitive_variable_shows_only_its_field(place
     old_code, new_code = MOVES_OUT_OF_GIT[place]
     published_text = publish_draft(canary, {MAIN: old_code}, {MAIN: new_code})
     assert canary.value not in published_text
-    assert "(hidden) →" in published_text
+    assert ('redacted)" → var.' if place == "key vault" else "(hidden) →") in published_text
 
 
 def build_command_effect(canary, *, word_count):

@@ -31,7 +31,7 @@ SOURCE_MODULES = {
     for name in ("databases", "grafana", "metrics", "platforms", "queues", "registries", "team", "traces")
 }
 UNUSED_MODULES_BY_COMMAND = {
-    "logs": {*SOURCE_MODULES, "httpx", "numpy", "interlock.tools.analysis.changes.timeline"},
+    "logs": {*SOURCE_MODULES, "numpy", "interlock.tools.analysis.changes.timeline"},
     "search": {*SOURCE_MODULES, "interlock.tools.sources.cloud.model", "interlock.approvals.client"},
     "values": {*SOURCE_MODULES, "interlock.agent.sources.logs", "interlock.approvals.client"},
     "review": {"sqlalchemy", "httpx", "numpy", "interlock.agent.runtime"},
