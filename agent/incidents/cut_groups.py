@@ -1,7 +1,8 @@
 """Follows a group whose sender lists only a part of its alerts, as Alertmanager does with `max_alerts`.
 
 One row stands for the unlisted alerts. It holds their count, and keeps its incident open until the group ends.
-That end also ends the alerts that were listed earlier, because the sender may have cut their resolution.
+An incident of another namespace gets such a row too, counted as one, because the unlisted alerts may be its own.
+The group's end also ends the alerts that were listed earlier, because the sender may have cut their resolution.
 An end that the sender cannot confirm counts only after `SILENCE_HOURS` without news of the group.
 """
 
@@ -26,11 +27,13 @@ from interlock.agent.incidents.incident import (
 from interlock.agent.incidents.jobs import GROUP_END_JOB_KIND
 from interlock.agent.incidents.store import IncidentStore
 from interlock.core.clock import format_stored_time
+from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.tables import incident_alert, job
 
 _COLUMNS = incident_alert.c
 _IS_FIRING = _COLUMNS.status == "firing"
+UNLISTED_SUMMARY = "The sender did not list all alerts of this group. Some of them may be yours."
 KEPT_LABELS = ("alertname", RULE_LABEL, "namespace", "exported_namespace", "severity")
 
 
@@ -72,7 +75,7 @@ class CutGroups:
 
     def end_group(self, group_id: str, ends_at: str | None) -> set[str]:
         """A row without an end time fires again if the sender lists it again."""
-        is_in_group = _build_member_condition(group_id) | (_COLUMNS.fingerprint == group_id)
+        is_in_group = _build_member_condition(group_id) | _COLUMNS.fingerprint.startswith(group_id)
         return self._update_firing_rows(is_in_group, status="resolved", ends_at=ends_at)
 
     def _update_group(self, listing: GroupListing) -> set[str]:
@@ -114,24 +117,34 @@ class CutGroups:
             "summary": f"Alerts of this group that the sender did not list: {count}",
             "description": UNCONFIRMED_END_NOTE if listing.group.status == "unknown" else "",
         }
-        if incident_ids := self._update_firing_rows(
-            _COLUMNS.fingerprint == listing.id, annotations=annotations
-        ):
-            return incident_ids
+        self._update_firing_rows(_COLUMNS.fingerprint == listing.id, annotations=annotations)
+        query = select(_COLUMNS.incident).where(_IS_FIRING, _COLUMNS.fingerprint.startswith(listing.id))
+        incident_ids = set(self.connection.scalars(query))
         members += [row for row in map(self.earlier_rows.get, fingerprints) if row and row.status == "firing"]
-        if not members:  # A rule drops the alerts, or the delivery came after their end.
-            return set()
+        if members and not incident_ids:
+            self._insert_unlisted_row(listing.id, members, annotations)
+            incident_ids.add(members[0].incident)
+        namespaces = {read_namespace_label(row.labels) for row in members if row.incident in incident_ids}
+        for member in members:
+            if member.incident not in incident_ids and read_namespace_label(member.labels) not in namespaces:
+                further_annotations = annotations | {UNLISTED: 1, "summary": UNLISTED_SUMMARY}
+                self._insert_unlisted_row(f"{listing.id}:{member.incident}", [member], further_annotations)
+                incident_ids.add(member.incident)
+        return incident_ids
+
+    def _insert_unlisted_row(
+        self, fingerprint: str, members: Sequence[Row[Any]], annotations: Mapping[str, object]
+    ) -> None:
         labels = {
             name: value
             for name, value in members[0].labels.items()
             if name in KEPT_LABELS or all(row.labels.get(name) == value for row in members)
         }
-        new_row = {**members[0]._mapping, "fingerprint": listing.id, "place": UNLISTED}
+        new_row = {**members[0]._mapping, "fingerprint": fingerprint, "place": UNLISTED}
         new_row |= {"labels": labels, "annotations": annotations, "cause": {"roots": [], "signature": ""}}
-        deletion = delete(incident_alert).filter_by(fingerprint=listing.id, starts_at=members[0].starts_at)
+        deletion = delete(incident_alert).filter_by(fingerprint=fingerprint, starts_at=members[0].starts_at)
         self.connection.execute(deletion)
         self.connection.execute(insert(incident_alert), new_row)
-        return {members[0].incident}
 
     def _update_firing_rows(self, condition: ColumnElement[bool], **values: object) -> set[str]:
         incident_ids = set(self.connection.scalars(select(_COLUMNS.incident).where(_IS_FIRING, condition)))

@@ -9,14 +9,12 @@ from itertools import dropwhile, groupby
 
 from pydantic import JsonValue
 
-from interlock.agent.incidents.cut_groups import KEPT_LABELS
+from interlock.agent.incidents.cut_groups import KEPT_LABELS, UNLISTED_SUMMARY
 from interlock.agent.incidents.fix import Fix
 from interlock.agent.incidents.incident import Incident, IncidentAlert, IncidentEvent
 from interlock.agent.incidents.intake import END_NOTE, format_incident_title, format_joined_alerts
 from interlock.agent.incidents.rules import rank_severity
 from interlock.agent.incidents.store import MAX_LOADED_ALERTS
-
-_UNLISTED_SUMMARY = "The sender did not list all alerts of this group. Some of them may be yours."
 
 
 def narrow_incident(
@@ -63,7 +61,7 @@ def _mask_unlisted_alerts(unlisted_alert: IncidentAlert, own_alert: IncidentAler
         status=unlisted_alert.status,
         ends_at=unlisted_alert.ends_at,
         labels={name: value for name, value in own_alert.labels.items() if name in KEPT_LABELS},
-        annotations={"summary": _UNLISTED_SUMMARY, "description": unlisted_alert.annotations["description"]},
+        annotations={"summary": UNLISTED_SUMMARY, "description": unlisted_alert.annotations["description"]},
         payload={},
     )
 

@@ -183,6 +183,19 @@ def test_unlisted_alerts_are_a_teams_only_if_the_sender_groups_by_their_namespac
         assert client.get(PEOPLE["bo"], incident_id).state == "resolved"
 
 
+def test_a_cut_group_keeps_the_incident_of_each_namespace_firing(company):
+    client = IncidentClient(company.runtime)
+    foreign_alert, own_alert = build_alert("Oom", "vault"), build_alert("DevOom", "shop", severity="info")
+    cut = {"groupKey": "all", "groupLabels": {}, "truncatedAlerts": 23}
+    company.send_alerts(foreign_alert, own_alert, **cut)
+    [incident] = client.list(PEOPLE["bo"])
+    company.send_alerts(foreign_alert, own_alert | {"status": "resolved"}, status="firing", **cut)
+    assert client.get(PEOPLE["bo"], incident.id).state == "firing"
+    assert "Resolved" not in read_posts(company, "CDEV") and "vault" not in read_posts(company, "CDEV")
+    company.resolve_alerts(foreign_alert, notification_reason="all alerts resolved", **cut)
+    assert [incident.state for incident in client.list(PEOPLE["cy"])] == ["resolved"] * 2
+
+
 def test_a_storm_carries_no_alert_into_the_channel_of_another_group(company):
     own_id = company.send_alerts(build_alert("DevWebDown", "shop", node="n1"))
     assert company.send_alerts(build_alert("SafeDown", "vault", node="n1")) != own_id
