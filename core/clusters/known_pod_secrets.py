@@ -26,6 +26,7 @@ _SPEC_PATH_BY_RESOURCE = {
     "pods": ("spec",),
     "deployments.apps": ("spec", "template", "spec"),
     "statefulsets.apps": ("spec", "template", "spec"),
+    "jobs.batch": ("spec", "template", "spec"),
     "cronjobs.batch": ("spec", "jobTemplate", "spec", "template", "spec"),
 }
 """Pods, and the workloads that are often without one."""

@@ -30,6 +30,8 @@ _CODE_OR_ALGORITHM_PATTERN = re.compile(
 """Such as `ORA28001`, or words whose only digits end an acronym, as in `PBKDF2WithHmacSHA512`."""
 _NAME_WITH_STRUCTURE_PATTERN = re.compile(r"[\s/:(\[{]|\.[a-z]{2,}$")
 """A part of a sentence, a path, an expression, a host or a file's name."""
+_ERROR_CODE_PATTERN = re.compile(r"[A-Z]++(?:-\d++|(?:_[A-Z]++)++)")
+"""Such as `ORA-01017` or `NT_STATUS_ACCESS_DENIED`."""
 _IMPROVISED_SECRET_WORDS = frozenset({"my", "super", "very", "top", "secret", "insecure", "change", "this"})
 
 
@@ -65,6 +67,8 @@ def _may_be_password(name: str, value: str) -> bool:
 
 def is_telling_password(value: str) -> bool:
     """Return whether a value looks like a password, or is one word that mixes letters with digits or symbols."""
+    if _ERROR_CODE_PATTERN.fullmatch(value):
+        return False
     return guards.is_password_looking(value) or (
         guards.is_secret_looking(value) and not _NAME_WITH_STRUCTURE_PATTERN.search(value)
     )

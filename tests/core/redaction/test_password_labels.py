@@ -168,6 +168,7 @@ def test_text_without_a_secret_stays(text):
     "message",
     [
         "PasswordExpiredException: ORA28001",
+        "Password check failed: ORA-01017",
         "Password verification failed: AADSTS50126",
         "c.a.PasswordResetService: order12345 not found",
         "TokenService: 4bf92f3577b34da6a3ce929d0e0e4737 refresh failed",

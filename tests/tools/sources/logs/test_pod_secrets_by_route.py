@@ -24,7 +24,7 @@ PASSWORDS = {
     "late": "Zq7lateLm42x",
 }
 NAMES = {"TLS_SECRET": "wildcard-tls-2026", "PASSWORD_RESET_QUEUE": "resets01", "DB_PASSWORD": "orders-db"}
-LINE = " ".join(["ERROR refused", *list(PASSWORDS.values())[:3], "near", *NAMES.values()])
+LINE = " ".join(["ERROR refused", *list(PASSWORDS.values())[:3], "Zq7jobLm42x", "near", *NAMES.values()])
 NOTE = "secrets of the pods in cluster staging"
 ROUTES = [
     ("log_search", {}),
@@ -65,6 +65,8 @@ def world(tmp_path):
         deploy_with_password(prod, "web", log=LINE)
         deploy_with_password(prod, "cart")
         deploy_with_password(prod, "idle", replicas=0)
+        job_container = {"name": "dump", "env": [{"name": "PGPASSWORD", "value": "Zq7jobLm42x"}]}
+        prod.put("Job", "shop", "dump", spec={"template": {"spec": {"containers": [job_container]}}})
         prod.deploy("data", "pg", log=LINE)
         prod.deploy("dev", "toy", env=[{"name": name, "value": value} for name, value in NAMES.items()])
         pod = {"kind": "Pod", "name": "pg-r1-p0", "namespace": "data"}
