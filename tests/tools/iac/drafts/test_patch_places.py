@@ -95,3 +95,42 @@ def test_an_edit_never_lands_in_a_twin_block(tmp_path, path, secret_place):
 def test_an_edit_without_a_twin_keeps_three_lines_of_context():
     text = "".join(f"limit_{number}: 2\n" for number in range(20))
     assert "@@ -7,7 +7,7 @@" in build_patch("values.yaml", text, text.replace("_9: 2", "_9: 0"))
+
+
+@pytest.mark.parametrize("secret", [{}, {"password": SECRET}])
+@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("path", LAYOUTS)
+def test_a_key_that_only_one_block_has_is_no_anchor(tmp_path, path, name, secret):
+    first, last = ({f"{letter}{number}": 1 for number in range(25)} for letter in "ab")
+    ahead = secret | first | {"release": 8, "max_size": 5} | last
+    blocks = dict.fromkeys(NAMES, secret | first | {"release": 7} | last) | {name: ahead}
+    new_text = format_file(path, change_setting(blocks, name, "max_size", 0))
+    patch = build_patch(path, format_file(path, blocks), new_text)
+    if patch is None:
+        assert (name, bool(secret)) == ("prod", True)
+        return
+    assert apply_patch(tmp_path / path, format_file(path, blocks), patch) == new_text
+    later_text = format_file(path, change_setting(dict.fromkeys(NAMES, ahead), name, "release", 9))
+    assert apply_patch(tmp_path / path, later_text, patch) == later_text
+
+
+POD = "kind: Deployment\nmetadata:\n  name: web\nspec:\n  containers:\n"
+CONTAINER = (
+    "  - name: %s\n    env:\n    - name: DB_PASSWORD\n      value: %s\n    limits:\n      memory: %s\n"
+)
+DATABASE = 'resource "aws_db_instance" "%s" {\n  password = %s\n  port = 5432\n  instance_class = "%s"\n}\n'
+FILES_WITH_PASSWORDS = {
+    "alone.yaml": POD + CONTAINER % ("web", SECRET, "OLD") + "      cpu: 1\n",
+    "sidecar.yaml": POD + CONTAINER % ("web", SECRET, "OLD") + CONTAINER % ("proxy", SECRET, "1Gi"),
+    "values.yaml": f"api:\n  password: {SECRET}\n  image:\n    tag: OLD\nworker:\n  image:\n    tag: v1\n",
+    "main.tf": DATABASE % ("a", SECRET, "OLD") + DATABASE % ("b", SECRET, "large"),
+}
+
+
+@pytest.mark.parametrize("path", FILES_WITH_PASSWORDS)
+def test_a_password_between_the_name_and_the_edit_leaves_a_patch(tmp_path, path):
+    old_text = FILES_WITH_PASSWORDS[path]
+    new_text = old_text.replace("OLD", "NEW")
+    patch = build_patch(path, old_text, new_text)
+    assert SECRET not in patch
+    assert apply_patch(tmp_path / path, old_text, patch) == new_text

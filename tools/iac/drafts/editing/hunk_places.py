@@ -1,53 +1,88 @@
 """Chooses how much context a patch needs, so that each hunk fits only its own block.
 
 Threat: Git moves a hunk to the nearest place where it fits. After a nearby edit, that can be another environment.
-Mechanism: if the edited key occurs twice, the context reaches back to a line that names the block and occurs once,
-or to the start of the file. Settings and comments name no block, because a colleague can copy them to its twin.
+Mechanism: the context reaches back to the top-level line that names the block, to a document's `metadata`, or to the
+start of the file. Settings and inner blocks name nothing, because a colleague can copy them to a twin.
+If a hidden line stands in between, the visible lines around the edit must hold a name that occurs once,
+or have no twin today.
 """
 
 from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Callable, Iterator
-from itertools import takewhile
+from collections.abc import Iterator, Sequence, Set
 
-from interlock.tools.iac.drafts.editing.lines import split_lines
+from interlock.tools.iac.drafts.editing.lines import LineChange
 
-_HUNK_PATTERN = re.compile(r"^@@ -(\d+),.*\n((?:[ +\\-].*\n)*)", re.MULTILINE)
-_NAME_PATTERN = re.compile(r"""\s*+(?:-\s|["']?name\b)""")
-"""A `name`, and the first line of a list's entry, say which block follows."""
-_SETTING_PATTERN = re.compile(r"""\s*+[\w."'/-]++\s*+[:=](?=\s*+[^\s{\[#&])""")
-_NEAR_CONTEXTS = (3, 5, 8, 13, 21)
+_NAME_PATTERN = re.compile(r"""\s*+(?:-\s++)?["']?name\b""")
+_SETTING_PATTERN = re.compile(r"""[\s-]*+[\w."'/-]++\s*+[:=](?=\s*+[^\s{\[#&])""")
+_TEXT_PATTERN = re.compile(r"\s*+(?!#|//|;).*\w")
+_CONTEXTS = (3, 5, 8, 13, 21, 1)
+_MAX_TRAILING_LINES = 100
 _MIN_CONTEXT_LINES = 2
 
 
-def iter_safe_contexts(format_hunks: Callable[[int], str], old_lines: list[str]) -> Iterator[int]:
-    """Yield the numbers of context lines that tell every hunk's place, the best first."""
-    key_counts = Counter(map(_remove_value, old_lines))
-    far_contexts = (_NEAR_CONTEXTS[-1] << step for step in range(1, len(old_lines).bit_length() - 2))
-    for context in (*_NEAR_CONTEXTS, 1, *far_contexts):
-        hunks = _HUNK_PATTERN.findall(format_hunks(context))
-        # Git does not move a hunk from the start of a file.
-        if all(int(number) <= 1 or _has_clear_place(split_lines(body), key_counts) for number, body in hunks):
-            yield context
+def iter_safe_contexts(
+    lines: list[str], changes: Sequence[LineChange], hidden_indexes: Set[int]
+) -> Iterator[tuple[int, int]]:
+    """Yield the numbers of leading and trailing lines that tell every hunk's place, the best first."""
+    outline = _Outline(lines)
+    lead = trail = 0
+    for change in changes:
+        start = outline.find_block_start(change)
+        end = change.end
+        if hidden_before := [index for index in hidden_indexes if start <= index < change.start]:
+            start = max(hidden_before) + 1
+            stops = (*hidden_indexes, *(index + 1 for index in outline.name_indexes))
+            end = min(len(lines), end + _MAX_TRAILING_LINES, *(index for index in stops if index >= end))
+            context_count = change.start - start + end - change.end
+            if context_count < _MIN_CONTEXT_LINES or not outline.has_one_place(start, end):
+                return
+        lead = max(lead, change.start - start)
+        trail = max(trail, end - change.end)
+    yield from ((max(lead, context), max(trail, context)) for context in _CONTEXTS)
 
 
-def _has_clear_place(hunk_lines: list[str], key_counts: Counter[str]) -> bool:
-    if sum(line.startswith(" ") for line in hunk_lines) < _MIN_CONTEXT_LINES:
-        return False
-    leading_lines = [line[1:] for line in takewhile(lambda line: line.startswith(" "), hunk_lines)]
-    edited_lines = [line[1:] for line in hunk_lines if line.startswith("-")] or leading_lines[-1:]
-    edit_indent = _measure_indent(hunk_lines[len(leading_lines)][1:])
-    naming_lines = [line for line in leading_lines if _can_name_block(line, edit_indent)]
-    return any(key_counts[_remove_value(line)] == 1 for line in (*edited_lines, *naming_lines))
+class _Outline:
+    """The keys of a file's lines, and the top-level lines that name a block."""
 
+    def __init__(self, lines: list[str]) -> None:
+        self._lines = lines
+        self._keys = [_remove_value(line) for line in lines]
+        self._key_counts = Counter(self._keys)
+        indents = {
+            index: _measure_indent(line) for index, line in enumerate(lines) if _TEXT_PATTERN.match(line)
+        }
+        top_indent = min(indents.values(), default=0)
+        self._top_indexes = [index for index, indent in indents.items() if indent == top_indent]
+        self._has_documents = "kind" in self._key_counts or "---" in self._keys[min(indents, default=0) :]
+        self.name_indexes = [index for index in self._top_indexes if self._can_name_block(index)]
 
-def _can_name_block(line: str, edit_indent: int) -> bool:
-    if _NAME_PATTERN.match(line):
-        return _measure_indent(line) <= edit_indent
-    is_text = any(map(str.isalnum, line)) and not line.lstrip().startswith(("#", "//", ";"))
-    return is_text and not _SETTING_PATTERN.match(line) and _measure_indent(line) < max(edit_indent, 1)
+    def find_block_start(self, change: LineChange) -> int:
+        """Return the index of the first line that a hunk needs. Git does not move a hunk from the start of a file."""
+        top_indexes = [index for index in self._top_indexes if index <= change.start]
+        if self._has_documents:
+            # An edit inside `metadata` can come before the name.
+            return max((index for index in top_indexes[:-1] if self._keys[index] == "metadata:"), default=0)
+        is_flat = all(_SETTING_PATTERN.match(self._lines[index]) for index in top_indexes)
+        if is_flat and change.start in top_indexes and self._key_counts[self._keys[change.start]] == 1:
+            return change.start
+        return max((index for index in self.name_indexes if index < change.end), default=0)
+
+    def has_one_place(self, start: int, end: int) -> bool:
+        """Return whether these lines hold a name that occurs once, or most of their keys occur nowhere else."""
+        keys = self._keys[start:end]
+        counts = Counter(keys)
+        own_keys = [key for key in keys if counts[key] == self._key_counts[key]]
+        has_name = any(start <= index < end for index in self.name_indexes)
+        return has_name or any(map(_NAME_PATTERN.match, own_keys)) or 2 * len(own_keys) > len(keys)
+
+    def _can_name_block(self, index: int) -> bool:
+        line = self._lines[index].lstrip()
+        if self._has_documents or self._key_counts[self._keys[index]] > 1:
+            return False
+        return bool(_NAME_PATTERN.match(line)) if line.startswith("- ") else not _SETTING_PATTERN.match(line)
 
 
 def _remove_value(line: str) -> str:

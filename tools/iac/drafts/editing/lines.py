@@ -50,21 +50,21 @@ def format_unified_diff(old_text: str, new_text: str, context: int = 3) -> str:
     """Return a unified diff from its first `@@` line."""
     old_lines = split_lines(old_text)
     new_lines = split_lines(new_text)
-    return format_hunks(old_lines, new_lines, list_line_changes(old_lines, new_lines), context)
+    return format_hunks(old_lines, new_lines, list_line_changes(old_lines, new_lines), (context, context))
 
 
 def format_hunks(
     old_lines: list[str],
     new_lines: list[str],
     changes: Sequence[LineChange],
-    context: int,
+    context: tuple[int, int],
     hidden_indexes: Set[int] = frozenset(),
 ) -> str:
-    """Write the changes as a unified diff. Its context ends at the old lines with `hidden_indexes`."""
+    """Write the changes as a unified diff. Its leading and trailing context end at `hidden_indexes`."""
     groups: list[list[LineChange]] = []
     for change in changes:
         gap = range(groups[-1][-1].end if groups else 0, change.start)
-        if not groups or len(gap) > 2 * context or not hidden_indexes.isdisjoint(gap):
+        if not groups or len(gap) > sum(context) or not hidden_indexes.isdisjoint(gap):
             groups.append([])
         groups[-1].append(change)
     return "".join(
@@ -104,14 +104,14 @@ def _iter_hunk_lines(
     old_lines: list[str],
     new_lines: list[str],
     changes: list[LineChange],
-    context: int,
+    context: tuple[int, int],
     hidden_indexes: Set[int],
 ) -> Iterator[str]:
     def count_open_lines(indexes: range) -> int:
-        return len(list(takewhile(lambda index: index not in hidden_indexes, indexes[:context])))
+        return len(list(takewhile(lambda index: index not in hidden_indexes, indexes)))
 
-    lead = count_open_lines(range(changes[0].start - 1, -1, -1))
-    trail = count_open_lines(range(changes[-1].end, len(old_lines)))
+    lead = count_open_lines(range(changes[0].start - 1, -1, -1)[: context[0]])
+    trail = count_open_lines(range(changes[-1].end, len(old_lines))[: context[1]])
     # Git applies a hunk without later context only at the end of a file. It counts an empty line without a line
     # feed as context, and compares it with nothing (see `apply_one_fragment` in its apply.c).
     padding = int(changes[-1].end in hidden_indexes)

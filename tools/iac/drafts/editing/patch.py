@@ -75,7 +75,7 @@ def _format_visible_hunks(change: ChangedFile, redact: RedactText, *, has_secret
             return ""
     format_with_context = partial(format_hunks, old_lines, new_lines, changes)
     hunks = ""
-    for context in iter_safe_contexts(partial(format_with_context, hidden_indexes=hidden_indexes), old_lines):
+    for context in iter_safe_contexts(old_lines, changes, hidden_indexes):
         hunks = format_with_context(context, hidden_indexes)
         if has_secret and redact(hunks) == hunks.replace("\r\n", "\n"):
             return hunks
