@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 TERRAFORM_SUFFIXES = (*CODE_FILE_SUFFIXES, *VARIABLE_FILE_SUFFIXES, ".hcl")
 _MARKS = ("sensitive", "ephemeral")
-_ARGUMENT_HINTS = (b"_wo", b"password", b"secret", b"encrypted", b"SecureString")
+_ARGUMENT_HINTS = (b"_wo", b"password", b"secret", b"encrypted", b"masked", b"SecureString")
 EVERY_MODULE = "*"
 _UNKNOWN_MODULE = "?"
 _LITERAL_TYPES = ("string_lit", "quoted_template", "heredoc_template", "numeric_lit")
@@ -94,6 +94,9 @@ class SensitiveNames(Marks):
                     is_whole = _REFERENCE_PATTERN.fullmatch(read_node_text(expression))
                     if is_whole or (is_marked and self._follows_parts):
                         self.names.update(product(modules, _iter_references(expression)))
+                    elif not is_marked:
+                        parts = filter(_REFERENCE_PATTERN.fullmatch, _iter_whole_parts(expression))
+                        self.names.update(product(modules, parts))
 
     def _read_relevant_files(self) -> None:
         relevant_files = {
@@ -159,23 +162,53 @@ def _iter_marked_names(file: Block) -> Iterator[str]:
             yield name
 
 
-def _iter_argument_names(block: Block) -> Iterator[str]:
+def _iter_argument_names(block: Block, parent: Block | None = None) -> Iterator[str]:
     """Yield the variables and locals that a block takes whole as a password or as the content of a secret."""
     settings = (f"{key} = {read_node_text(entry.expression)}" for key, entry in block.attributes.items())
-    is_flagged = is_secret_block(block.kind) or any(map(SECRET_FLAG_PATTERN.fullmatch, settings))
+    loop = parent if parent and parent.kind == "dynamic" else block
+    kind, iterator = (block.kind, "each") if loop is block else (loop.name, loop.name)
+    is_flagged = is_secret_block(kind) or any(map(SECRET_FLAG_PATTERN.fullmatch, settings))
     resource_type = block.name.partition(".")[0] if block.kind == "resource" else ""
     for argument, entry in block.attributes.items():
         text = read_node_text(entry.expression)
         names = [name for key, name in _ENTRY_PATTERN.findall(text) if is_password_label(key)]
         is_content = is_secret_argument(resource_type, argument) or (is_flagged and argument == "value")
         if is_content or is_password_label(argument):
-            if text == "each.value" and (collection := block.attributes.get("for_each")):
-                yield from filter(_REFERENCE_PATTERN.fullmatch, [read_node_text(collection.expression)])
-            names += filter(_REFERENCE_PATTERN.fullmatch, [text.removesuffix("[each.key]")])
+            parts = [part.removesuffix(f"[{iterator}.key]") for part in _iter_whole_parts(entry.expression)]
+            if f"{iterator}.value" in parts and (collection := loop.attributes.get("for_each")):
+                yield from filter(_REFERENCE_PATTERN.fullmatch, _iter_whole_parts(collection.expression))
+            names += filter(_REFERENCE_PATTERN.fullmatch, parts)
         # The redactor knows the others by their names.
         yield from (name for name in names if rate_secret_likelihood(name) is not SecretLikelihood.SURE)
     for nested_block in block.blocks:
-        yield from _iter_argument_names(nested_block)
+        yield from _iter_argument_names(nested_block, block)
+
+
+def _iter_whole_parts(expression: Node) -> Iterator[str]:
+    """Yield the text of each part that an expression hands on whole.
+
+    These are a collection's values, a condition's results, and the arguments of `merge` or of a function that takes
+    only one. An object that is encoded into one text also holds settings, and a file's name is no secret.
+    """
+    pending_nodes = [expression]
+    while pending_nodes:
+        node = pending_nodes.pop()
+        children = [child for child in node.named_children if child.type != "comment"]
+        if node.type == "function_call":
+            function = read_node_text(children[0])
+            arguments = children[-1].named_children
+            is_document = function.endswith("encode") and "{" in read_node_text(node)
+            if function == "merge" or (
+                len(arguments) == 1 and not is_document and not function.startswith("file")
+            ):
+                pending_nodes += arguments
+        elif node.type in ("object_elem", "conditional"):
+            pending_nodes += children[1:]
+        elif node.type in ("collection_value", "object", "tuple"):
+            pending_nodes += children
+        elif node.type == "expression":
+            yield read_node_text(node)
+            pending_nodes += children if len(children) == 1 else ()
 
 
 def _list_json_marked_names(content: bytes) -> list[str]:

@@ -16,6 +16,7 @@ from interlock.core.redaction.names import WRITE_ONLY_SUFFIX, SecretLikelihood, 
 
 _BLOCK_PATTERN = re.compile(
     r'resource[ ]{1,9}"(?P<type>\w{1,200})"[ ]{1,9}"[\w-]{1,200}"[ ]{0,9}\{'
+    r'|dynamic[ ]{1,9}"(?P<iterator>\w{1,200})"[ ]{0,9}\{'
     r"|\bset_(?:sensitive|wo)[ =]{0,40}[\[{]|(?P<write_only>_wo[ ]{1,80}=)(?!=)"
 )
 _TOKEN_PATTERN = re.compile(
@@ -27,8 +28,10 @@ _REFERENCE_START_PATTERN = re.compile(r"(?:file(?:base64)?\(|\w\[)\Z")
 _CONTENT_PATTERN = re.compile(
     r"(?:\w*_)?(?:value|data|content|payload|string|(?:plain)?text)(?:_json|_base64)?"
 )
-SECRET_FLAG_PATTERN = re.compile(r'(?:secret|sensitive|encrypted) *+= *+true\b|type *+= *+"SecureString"')
-_EACH_VALUE_PATTERN = re.compile(r"(?<![\w-])(\w++) *+= *+each\.value(?![\w.\[])")
+SECRET_FLAG_PATTERN = re.compile(
+    r'(?:secret|sensitive|encrypted|masked) *+= *+true\b|type *+= *+"SecureString"'
+)
+_EACH_VALUE_PATTERN = re.compile(r"(?<![\w-])(\w++) *+= *+(?:\w++\()*+(\w++)\.value(?![\w.\[])")
 _Span = tuple[int, int]
 
 
@@ -65,10 +68,12 @@ def find_terraform_secret_literals(text: str) -> Iterator[tuple[int, int, str]]:
     while block := _BLOCK_PATTERN.search(text, position):
         position = block.end()
         is_parameter = block["type"] == "aws_ssm_parameter"
-        if block["type"] and not (is_parameter or _stores_secret(block["type"])):
+        kind = block["type"] or block["iterator"]
+        if kind and not (is_parameter or _stores_secret(kind)):
             continue
         spans, position = _read_secret_arguments(text, position, is_in_argument=bool(block["write_only"]))
-        if any(map(_is_content, _EACH_VALUE_PATTERN.findall(text, block.end(), position))):
+        uses = _EACH_VALUE_PATTERN.findall(text, block.end(), position)
+        if any(_is_content(name) and iterator == (block["iterator"] or "each") for name, iterator in uses):
             spans, _ = _read_secret_arguments(text, block.end(), with_for_each=True)
         if not is_parameter or re.search(r'"SecureString"|_wo\b', text[block.end() : position]):
             yield from ((start, end, "secret-data") for start, end in spans if start < end)

@@ -30,7 +30,20 @@ APP = BACKEND + 'resource "azurerm_container_app" "orders" {\n  name = "orders"\
 FLAGGED = BACKEND + 'resource "tfe_variable" "orders" {\n  name = "orders"\n  value = %s\n  %s = true\n}\n'
 CALL = BACKEND + 'module "orders" {\n  source = "../../modules/store"\n  name = "orders"\n  value = %s\n}\n'
 STORE_MODULE = {"modules/store/main.tf": 'variable "name" {}\nvariable "value" {}\n' + STORE % "var.value"}
+LOGIN = "locals {\n  login = %s\n}\n"
+DYNAMIC = (
+    APP % 'dynamic "secret" {\n for_each = %s\n content {\n name = secret.key\n value = secret.value%s\n}\n}'
+)
 STORED_FORMS = {
+    "map entry": BACKEND
+    + 'resource "kubernetes_secret" "orders" {\n  data = { conn = local.login }\n}\n'
+    + LOGIN,
+    "trimmed": STORE % "trimspace(local.login)" + LOGIN,
+    "trimmed by a local": STORE % "local.login_text" + LOGIN % "%s\n  login_text = chomp(local.login)",
+    "each merged": EACH % 'merge(local.login, { mail = "none" })' + LOGIN % "{ smtp = %s }",
+    "dynamic literal": DYNAMIC % ("{ queue = %s }", ""),
+    "dynamic entries": DYNAMIC % ("{ queue = { value = %s } }", ".value"),
+    "dynamic local": DYNAMIC % ("local.login", "") + LOGIN % "{ queue = %s }",
     "each local": EACH % "local.logins" + "locals {\n  logins = { smtp = %s }\n}\n",
     "each literal": EACH % "{ smtp = %s }",
     "encoded": STORE % "jsonencode({ password = local.login })" + "locals {\n  login = %s\n}\n",
@@ -38,7 +51,7 @@ STORED_FORMS = {
     "secret block with a local": APP % "secret {\n value = local.login\n}" + "locals {\n  login = %s\n}\n",
     "flagged local": FLAGGED % ("local.login", "sensitive") + "locals {\n  login = %s\n}\n",
     "module call": CALL,
-    **{f"flagged {flag}": FLAGGED % ("%s", flag) for flag in ("secret", "sensitive", "encrypted")},
+    **{f"flagged {flag}": FLAGGED % ("%s", flag) for flag in ("secret", "sensitive", "encrypted", "masked")},
 }
 
 
@@ -142,6 +155,27 @@ def test_a_computed_value_of_a_stored_secret_is_not_listed(calls, tmp_path):
     values = read_result(open_history(calls, tmp_path / "infra", history, "a", "second"), *PRESENT_CALLS[3])
     assert "azurerm_key_vault_secret.orders" in values
     assert "SECOND" not in values
+
+
+@pytest.mark.parametrize("form", STORED_FORMS)
+def test_a_stored_secret_is_hidden_and_its_name_is_not(calls, tmp_path, form):
+    files = STORE_MODULE | {MAIN: STORED_FORMS[form] % '"Xk3vabc"'}
+    text = read_result(open_history(calls, tmp_path / "infra", [files]), *PRESENT_CALLS[0])
+    assert "Xk3v" not in text
+    assert "orders" in text
+
+
+def test_what_only_builds_or_picks_a_secret_stays_readable(calls, tmp_path):
+    values = [
+        'trimspace("db.${local.region}")',
+        'format("%s/db", local.region)',
+        "jsonencode({ region = local.region })",
+        "lookup(var.logins, local.region)",
+        "chomp(file(local.region))",
+    ]
+    files = {f"envs/prod/store{number}.tf": STORE % value for number, value in enumerate(values)}
+    files[MAIN] = 'locals {\n  region = "eu-west-1"\n}\n'
+    assert "eu-west-1" in read_result(open_history(calls, tmp_path / "infra", [files]), *PRESENT_CALLS[0])
 
 
 RULE = """resource "aws_security_group_rule" "ssh" {
