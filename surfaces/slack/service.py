@@ -24,6 +24,7 @@ from interlock.core.policy.active_policy import build_scim_directory
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.answerer import Answerer
 from interlock.surfaces.slack.api import SlackApi
+from interlock.surfaces.slack.bot_identity import identify_bot
 from interlock.surfaces.slack.button_presses import ButtonPressHandler
 from interlock.surfaces.slack.changes import SlackChangeNotifier
 from interlock.surfaces.slack.channels import SlackChannels
@@ -95,10 +96,10 @@ class SlackService:
 def open_slack_service(
     runtime: Runtime, watch_clock: Clock | None = None, *, queue: WorkQueue | None = None
 ) -> SlackService:
-    """Fetch the bot's identity from Slack and assemble the service.
+    """Identify the bot and assemble the service.
 
     `watch_clock` decides when watches are due; the default is the system clock. Raises BadInput if a token is
-    missing or refused. Raises Unreachable if Slack does not answer.
+    missing or refused. Raises Unreachable if Slack has never answered for this token.
     """
     settings = runtime.settings.get_section(SlackSettings)
     if settings.app_token is None and settings.signing_secret is None:
@@ -107,7 +108,7 @@ def open_slack_service(
             hint="`interlock manual connect/slack` says which",
         )
     api = SlackApi(settings, runtime.store)
-    bot_identity = api.call_method(api.retrying_client.auth_test)
+    bot_identity = identify_bot(settings, runtime.store)
     bot_user_id, store, clock = bot_identity.get_text("user_id"), runtime.store, SystemClock()
     people = build_slack_user_resolver(runtime, api, bot_identity.get_text("team_id"))
     poster = SlackPoster(runtime, api, clock)
