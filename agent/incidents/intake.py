@@ -2,7 +2,7 @@
 nothing.
 
 An alert is identified by its fingerprint and start time, so a repeated, duplicated or late delivery changes
-nothing. A resolution that arrives before its alert is stored for a day without an incident. One process
+no incident. A resolution that arrives before its alert is stored for a day without an incident. One process
 writes at a time, for all deliveries that wait in it. Each changed incident gets its background jobs.
 """
 
@@ -182,6 +182,7 @@ class _Batch:
         self._new_alert_rows: list[dict[str, JsonValue]] = []
         self._group_listings: list[GroupListing] = []
         self._seen_fingerprints: set[str] = set()
+        self._repeated_incidents: set[str] = set()
         self._delivery_counts = Counter[str]()
         self._delivery_incidents: list[str] = []
 
@@ -259,6 +260,7 @@ class _Batch:
             starts_at <= known_alert.starts_at if starts_at else known_alert.status == "firing"
         ):
             self._delivery_counts["repeated"] += 1
+            self._repeated_incidents.add(known_alert.incident)
         else:
             early_resolution = self._early_resolutions.get(fingerprint)
             if early_resolution:
@@ -288,6 +290,15 @@ class _Batch:
             old_row = self._connection.execute(select(incident).where(incident.c.id == incident_id)).one()
             for kind, due_at in self._update_incident_and_plan_jobs(old_row, incident_update).items():
                 jobs.schedule_job(self._connection, f"{kind}:{incident_id}", due_at)
+        self._schedule_missing_posts(jobs)
+
+    def _schedule_missing_posts(self, jobs: JobQueue) -> None:
+        """A repeated alert tries again to post an incident that its channel refused."""
+        for chunk in iter_chunks(sorted(self._repeated_incidents)):
+            firing_query = select(incident).filter_by(state="firing", care="triage")
+            for row in self._connection.execute(firing_query.where(incident.c.id.in_(chunk))).all():
+                if row.channel and row.message is None:
+                    jobs.schedule_job(self._connection, f"{POST_JOB_KIND}:{row.id}", self._now)
 
     def _process_resolved_alert(self, alert: Alert, known_alert: Row[Any] | None, starts_at: str) -> None:
         ends_at = format_stored_time(alert.ends_at or self._now)
