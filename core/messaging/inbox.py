@@ -343,6 +343,12 @@ class Inbox:
         with self._store.read() as connection:
             return [_convert_row_to_delivery(row, self._clock.now()) for row in connection.execute(query)]
 
+    def list_later_keys(self, delivery: Delivery, kind: str) -> list[str]:
+        """Return the keys of this kind that arrived after the delivery, finished or not."""
+        query = select(inbox.c.key).where(inbox.c.id > delivery.id, inbox.c.kind == kind)
+        with self._store.read() as connection:
+            return list(connection.scalars(query))
+
     def rewrite_delivery(self, delivery: Delivery, *, absorbed: Delivery | None = None) -> None:
         """Store a leased delivery's new lane and body, and finish `absorbed` in the same transaction.
 

@@ -164,7 +164,7 @@ class Answerer:
         self._measure_question = measure_question
         self._interruptions = interruptions
         self._replies = ReplyFilter(runtime, threads, reader, poster)
-        self._stopper = RequestStopper(runtime, poster, channels)
+        self._stopper = RequestStopper(runtime, poster, channels, inbox)
         self._discussions = discussions
         self._runtime, self._poster, self._threads = runtime, poster, threads
         self._people, self._channels = people, channels
@@ -187,7 +187,9 @@ class Answerer:
             self._rewrite_question(question, JsonView(delivery.body))
         elif delivery.kind == APP_MESSAGE_KIND:
             self._refuse_app_message(question, str(delivery.body["bot_id"]))
-        elif delivery.body.get("edits") and delivery.kind != STOP_KIND:
+        elif delivery.kind == STOP_KIND:
+            self._answer_stop(self._stop_earlier_work(delivery, question), question)
+        elif delivery.body.get("edits"):
             self._answer_edit(delivery, question)
         else:
             self._answer_message(delivery, question)
@@ -255,33 +257,29 @@ class Answerer:
         return has_model_text or not self._runtime.has_language_model
 
     def _answer_message(self, delivery: Delivery, question: ThreadQuestion) -> None:
-        is_stop = delivery.kind == STOP_KIND
-        has_stopped_run = is_stop and self._stop_earlier_work(delivery, question)
-        if question.via == "direct" and not (is_stop or question.is_reply or self._has_started(question)):
+        if question.via == "direct" and not (question.is_reply or self._has_started(question)):
             self._interruptions.move_to_running_thread(
                 delivery, question.thread.channel, self._is_private_thread
             )
         if question.via == VIA_REPLY and not self._threads.find_conversation_id(question.thread):
             return  # nobody has asked the bot anything in this thread
-        if not (admission := self.admit_question(question, is_stop=is_stop)):
+        if not (admission := self.admit_question(question)):
             ThreadProgress(self._poster, question.thread, question.key).delete_status_message()
             return
         question, person = admission
-        if is_stop:
-            self._answer_stop(delivery, question, person, has_stopped_run=has_stopped_run)
-        elif question.via == VIA_REPLY and not self._should_answer_reply(delivery, question, person):
+        if question.via == VIA_REPLY and not self._should_answer_reply(delivery, question, person):
             return
-        elif question.text or question.attached or question.is_reply:
+        if question.text or question.attached or question.is_reply:
             self._answer_in_thread(delivery, question, person)
         else:
             self._send_ephemeral_reply(question, EMPTY_QUESTION_MESSAGE)
 
-    def _stop_earlier_work(self, delivery: Delivery, stop: ThreadQuestion) -> bool:
+    def _stop_earlier_work(self, delivery: Delivery, stop: ThreadQuestion) -> Delivery:
         """Remember that a question was stopped, because it may have ended before this delivery's next attempt."""
         if self._interruptions.stop_earlier_work(delivery, self._list_joint_threads(stop.place)):
-            self._inbox.rewrite_delivery(replace(delivery, body={**delivery.body, "has_stopped_run": True}))
-            return True
-        return bool(delivery.body.get("has_stopped_run"))
+            delivery = replace(delivery, body={**delivery.body, "has_stopped_run": True})
+            self._inbox.rewrite_delivery(delivery)
+        return delivery
 
     def admit_question(
         self, question: ThreadQuestion, *, is_stop: bool = False
@@ -291,8 +289,9 @@ class Answerer:
             return None  # this reply was already answered, and was then edited to mention the bot
         try:
             person = self._people.resolve_person(question.user)
-            if not is_stop:
-                self._require_right_to_ask(person.principal)
+            if is_stop:  # it counts where it was said, even if nobody can ask there any more
+                return question, person
+            self._require_right_to_ask(person.principal)
             return self._resolve_answer_thread(question, person), person
         except PolicyDenied as denial:
             if not question.is_plain_reply:
@@ -321,7 +320,8 @@ class Answerer:
         thread = self._get_or_start_thread(question)
         text = f"Stopped by {self._people.get_display_name(stopped_by)}. Ask again to go on."
         if stopped_by == question.user:  # the run may have made a request while it was being stopped
-            self._stopper.withdraw_requests(thread, self._people.resolve_person(stopped_by).principal)
+            principal = self._people.resolve_person(stopped_by).principal
+            self._stopper.withdraw_requests(delivery, thread, principal)
         self._poster.post_content_once(
             thread, build_text_message(text, bold=False), key=f"{question.key}:answer"
         )
@@ -347,20 +347,28 @@ class Answerer:
             self._poster.post_content_once(direct_thread, content, key=key)
         ThreadProgress(self._poster, question.thread, question.key).delete_status_message()
 
-    def _answer_stop(
-        self, delivery: Delivery, stop: ThreadQuestion, person: SlackPerson, *, has_stopped_run: bool
-    ) -> None:
-        self._stopper.withdraw_requests(stop.place, person.principal)
-        has_requests = self._stopper.report_requests(
-            stop.place, person.principal, user=stop.user, key=stop.key
-        )
-        if has_stopped_run:
+    def _answer_stop(self, delivery: Delivery, stop: ThreadQuestion) -> None:
+        if stop.via == VIA_REPLY and not self._threads.find_conversation_id(stop.thread):
+            return
+        if not (admission := self.admit_question(stop, is_stop=True)):
+            return
+        _, person = admission
+        has_requests = self._stop_requests(delivery, stop.place, person)
+        if stop.via == "command" and not has_requests:  # a command's answer may be in a direct message
+            with suppress(PolicyDenied):
+                stop = self._resolve_answer_thread(stop, person)
+            has_requests = stop.via == "direct" and self._stop_requests(delivery, stop.place, person)
+        if delivery.body.get("has_stopped_run"):
             return
         watches = WatchStore(self._runtime.store, SystemClock()).list_watches_by_owner(person.principal.id)
         if stop.is_reply and self._runtime.has_language_model and watches:
             self._interruptions.queue_as_question(delivery, stop.thread)  # it may mean a watch
         elif not (has_requests or stop.is_plain_reply):
             self._send_ephemeral_reply(stop, NOTHING_TO_STOP_MESSAGE)
+
+    def _stop_requests(self, stop: Delivery, place: Thread, person: SlackPerson) -> bool:
+        self._stopper.apply_stop(stop, place, person.principal)
+        return self._stopper.report_requests(stop, place, person.principal)
 
     def _list_joint_threads(self, thread: Thread) -> list[Thread]:
         """Return the thread and the others that hold its conversation."""

@@ -86,7 +86,7 @@ class ButtonPressHandler:
         self._stop_delivery = stop_delivery
         self._discussions = discussions
         self._inbox = inbox
-        self._stopper = RequestStopper(runtime, poster, channels)
+        self._stopper = RequestStopper(runtime, poster, channels, inbox)
 
     def handle_press(self, delivery: Delivery) -> None:
         """Run the action of the pressed button.
@@ -113,7 +113,7 @@ class ButtonPressHandler:
         elif notice := self._run_action_once(delivery, thread, person):
             self._post_notice(thread, user, notice)
         elif action == STOP_ACTION:
-            self._stopper.report_requests(thread, person.principal, user=user, key=delivery.key)
+            self._stopper.report_requests(delivery, thread, person.principal)
 
     def _run_action_once(self, delivery: Delivery, thread: Thread, person: SlackPerson) -> str:
         """Return the notice for the person. The press keeps it, so that a retry repeats only its post."""
@@ -129,7 +129,7 @@ class ButtonPressHandler:
         offer_index = action.removeprefix(OFFER_ACTION_PREFIX)
         if action == STOP_ACTION:
             self._stop_delivery(value, user)
-            self._stopper.withdraw_requests(thread, person.principal)
+            self._stopper.apply_stop(delivery, thread, person.principal)
         elif action == STOP_WATCH_ACTION:
             return handle_stop_watch_press(self._runtime, person.principal, value)
         elif action.startswith(NOTE_ACTION_PREFIX) and value.isdecimal():

@@ -28,7 +28,6 @@ from interlock.surfaces.slack.deliveries import (
     REWRITE_KIND,
     STOP_KIND,
     TYPED_VIAS,
-    format_request_lane,
     format_thread_lane,
 )
 from interlock.surfaces.slack.thread_question import ThreadQuestion
@@ -85,20 +84,10 @@ class Interruptions:
                 raise Stopped
 
     def stop_earlier_work(self, stop_message: Delivery, threads: Sequence[Thread]) -> bool:
-        """Stop the author's earlier questions in threads or a whole channel. Return whether there was one.
-
-        A button press cannot be stopped, so a copy of the stop follows it in its lane and withdraws its request.
-        """
-        if stop_message.body.get("follows_press"):
-            return False
-        questions = []
-        for thread in threads:
-            questions += self._list_earlier_questions(stop_message, thread)
-            for press in self._list_messages_of_author(stop_message, format_request_lane(thread.channel, "")):
-                if press.id < stop_message.id:
-                    body = {**stop_message.body, "follows_press": True}
-                    later_stop = NewDelivery(f"{stop_message.key}:{press.id}", STOP_KIND, body, press.lane)
-                    self._inbox.store_new_deliveries([later_stop])
+        """Stop the author's earlier questions in threads or a whole channel. Return whether there was one."""
+        questions = [
+            question for thread in threads for question in self._list_earlier_questions(stop_message, thread)
+        ]
         for question in questions:
             self._inbox.request_delivery_stop(question.key, str(question.body["user"]))
         return bool(questions)

@@ -3,6 +3,7 @@
 from datetime import timedelta
 
 import pytest
+from pydantic import SecretStr
 from sqlalchemy import update
 
 from interlock.agent.question.watches import Subscriber, Watch
@@ -12,7 +13,10 @@ from interlock.core.messaging.inbox import NewDelivery
 from interlock.core.messaging.leased_jobs import MAX_CRASHES
 from interlock.core.messaging.work_kinds import MAX_ATTEMPTS
 from interlock.core.store.tables import inbox, job, posted
+from interlock.surfaces.slack.bot_identity import identify_bot
 from interlock.surfaces.slack.channels import MAX_READERS
+from interlock.surfaces.slack.settings import SlackSettings
+from tests.fakes.slack_rules import shown
 from tests.surfaces.slack.scripted_threads import READ_WEB, Script, build_note_request, execute_change
 from tests.surfaces.slack.stepped_service import open_stepped_service
 
@@ -53,12 +57,7 @@ def test_a_stop_that_waits_for_slack_keeps_its_change_from_running(service, way)
     root = request_change(service)
     service.restart()  # No account is cached.
     refuse_calls(service)
-    if way == "word":
-        service.say("ana", "stop", thread=root)
-    else:
-        button = {"type": "button", "text": {"text": "Stop"}, "action_id": "stop", "value": "slack:COPS:1"}
-        status = {"ts": "1", "channel": "COPS", "thread_ts": root, "blocks": [{"elements": [button]}]}
-        service.slack.press("UANA", status, "Stop")
+    STOP_BY_WAY[way](service, root)
     service.run_rounds(2 * MAX_ATTEMPTS)
     execute_change(service.team, service.team.list_changes()[0])
     assert service.team.list_changes()[0].state == "APPROVED"
@@ -172,3 +171,93 @@ def test_a_watch_that_kills_its_replicas_ends_and_its_owner_is_told(service, own
     assert service.settle()
     assert (watches.get(watch.id) is None) == bool(owner)
     assert [watch.id in post for post in service.list_posts("DUANA")] == [True] * bool(owner)
+
+
+def press_stop_button(service, root):
+    button = {"type": "button", "text": {"text": "Stop"}, "action_id": "stop", "value": "slack:COPS:1"}
+    status = {"ts": "1", "channel": "COPS", "thread_ts": root, "blocks": [{"elements": [button]}]}
+    service.slack.press("UANA", status, "Stop")
+
+
+STOP_BY_WAY = {
+    "word": lambda service, root: service.say("ana", "stop", thread=root),
+    "reply": lambda service, root: service.slack.say("UANA", "COPS", "stop", thread=root),
+    "command": lambda service, _: service.slack.command("UANA", "COPS", "/interlock", "stop"),
+    "button": press_stop_button,
+}
+
+
+def list_reports(service):
+    texts = [*service.list_posts(), *map(shown, service.slack.answers)]
+    return [text for text in texts if "is withdrawn" in text]
+
+
+@pytest.mark.parametrize("way", STOP_BY_WAY)
+@pytest.mark.parametrize("kind", ["groups", "channels"])
+def test_a_stop_withdraws_where_it_was_said_after_the_bot_is_removed(service, way, kind):
+    service.slack.add_channel("COPS", "UANA", "UBO", "U0BOT", kind=kind)
+    root = request_change(service)
+    refuse_calls(service)
+    STOP_BY_WAY[way](service, root)
+    service.run_rounds(2)
+    service.slack.channels["COPS"]["members"].remove("U0BOT")
+    end_outage(service)
+    assert service.team.list_changes()[0].state == "REVOKED"
+    assert len(list_reports(service)) == 1
+
+
+@pytest.mark.parametrize("way", STOP_BY_WAY)
+def test_a_stop_withdraws_the_waiting_presses_before_it_and_reports_once(service, way):
+    root = service.say("ana", "note one", build_note_request("one"))
+    service.run_rounds(2)
+    refuse_calls(service, lambda method, _: method == "conversations.info")
+    for _ in range(2):
+        service.press("ana", "Request")
+        service.run_rounds(1)
+    STOP_BY_WAY[way](service, root)
+    service.run_rounds(2)
+    end_outage(service)
+    assert [change.state for change in service.team.list_changes()] == ["REVOKED"]
+    assert len(list_reports(service)) == 1
+
+
+@pytest.mark.parametrize("way", STOP_BY_WAY)
+def test_a_stop_leaves_what_was_pressed_after_it(service, way):
+    root = service.say("ana", "note one", build_note_request("one"))
+    service.run_rounds(2)
+    STOP_BY_WAY[way](service, root)
+    service.start_round()
+    slow_runs = [service.runs.pop() for _ in list(service.runs)]
+    service.press("ana", "Request")
+    service.start_round()
+    service.runs.extend(slow_runs)
+    assert service.settle()
+    assert [change.state for change in service.team.list_changes()] == ["PROPOSED"]
+    assert list_reports(service) == []
+
+
+def test_a_replica_that_starts_while_slack_is_away_knows_the_bot_of_its_own_token_only(service):
+    root = request_change(service)
+    refuse_calls(service)
+    service.restart()
+    service.say("ana", "stop", thread=root)
+    service.run_rounds(2)
+    settings = service.runtime.settings.get_section(SlackSettings)
+    with pytest.raises(ChatAway):
+        identify_bot(settings.model_copy(update={"bot_token": SecretStr("other")}), service.runtime.store)
+    end_outage(service)
+    assert service.team.list_changes()[0].state == "REVOKED"
+
+
+def test_a_repeated_alert_is_posted_once_the_bot_is_back_in_its_channel(service):
+    members = service.slack.channels["COPS"]["members"]
+    members.remove("U0BOT")
+    service.fire_alert("WebDown")
+    assert service.settle()
+    assert service.list_posts() == []
+    members.append("U0BOT")
+    for _ in range(2):
+        service.fire_alert("WebDown")
+        assert service.settle()
+    (post,) = service.list_posts()
+    assert CAUSE in post
