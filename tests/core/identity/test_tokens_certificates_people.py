@@ -34,7 +34,7 @@ def test_a_token_is_its_principal_and_is_kept_only_as_a_hash(tokens: Tokens, eit
     assert (who, found.scopes) == (Principal("svc:grafana", kind="service", surface="http"), ("read",))
     with either_store.read() as connection:
         rows = str(connection.execute(text("SELECT * FROM token")).all())
-    assert secret.rsplit("_", 1)[1] not in rows
+    assert secret.split("_", 2)[2] not in rows
     assert kept == found
 
 
