@@ -1,7 +1,7 @@
 """Follows a group whose sender lists only a part of its alerts, as Alertmanager does with `max_alerts`.
 
 One row stands for the unlisted alerts. It holds their count, and keeps its incident open until the group ends.
-An incident of another namespace gets such a row too, counted as one, because the unlisted alerts may be its own.
+An incident of another namespace or channel gets such a row too, counted as one, because the unlisted alerts may be its own.
 The group's end also ends the alerts that were listed earlier, because the sender may have cut their resolution.
 An end that the sender cannot confirm counts only after `SILENCE_HOURS` without news of the group.
 """
@@ -29,7 +29,7 @@ from interlock.agent.incidents.store import IncidentStore
 from interlock.core.clock import format_stored_time
 from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.messaging.leased_jobs import JobQueue
-from interlock.core.store.tables import incident_alert, job
+from interlock.core.store.tables import incident, incident_alert, job
 
 _COLUMNS = incident_alert.c
 _IS_FIRING = _COLUMNS.status == "firing"
@@ -124,9 +124,17 @@ class CutGroups:
         if members and not incident_ids:
             self._insert_unlisted_row(listing.id, members, annotations)
             incident_ids.add(members[0].incident)
-        namespaces = {read_namespace_label(row.labels) for row in members if row.incident in incident_ids}
+        is_member = incident.c.id.in_({row.incident for row in members})
+        channels = dict(
+            self.connection.execute(select(incident.c.id, incident.c.channel).where(is_member)).all()
+        )
+
+        def get_owner(row: Row[Any]) -> tuple[str, str | None]:
+            return read_namespace_label(row.labels), channels.get(row.incident)
+
+        owners = {get_owner(row) for row in members if row.incident in incident_ids}
         for member in members:
-            if member.incident not in incident_ids and read_namespace_label(member.labels) not in namespaces:
+            if member.incident not in incident_ids and get_owner(member) not in owners:
                 further_annotations = annotations | {UNLISTED: 1, "summary": UNLISTED_SUMMARY}
                 self._insert_unlisted_row(f"{listing.id}:{member.incident}", [member], further_annotations)
                 incident_ids.add(member.incident)

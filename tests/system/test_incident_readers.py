@@ -183,9 +183,11 @@ def test_unlisted_alerts_are_a_teams_only_if_the_sender_groups_by_their_namespac
         assert client.get(PEOPLE["bo"], incident_id).state == "resolved"
 
 
-def test_a_cut_group_keeps_the_incident_of_each_namespace_firing(company):
+@pytest.mark.parametrize("namespaces", [("vault", "shop"), ("", "")])
+def test_a_cut_group_keeps_the_incident_of_each_team_firing(company, namespaces):
     client = IncidentClient(company.runtime)
-    foreign_alert, own_alert = build_alert("Oom", "vault"), build_alert("DevOom", "shop", severity="info")
+    foreign_alert = build_alert("Oom", namespaces[0], service="pay")
+    own_alert = build_alert("DevOom", namespaces[1], service="cart", severity="info")
     cut = {"groupKey": "all", "groupLabels": {}, "truncatedAlerts": 23}
     company.send_alerts(foreign_alert, own_alert, **cut)
     [incident] = client.list(PEOPLE["bo"])

@@ -134,3 +134,13 @@ def test_a_password_between_the_name_and_the_edit_leaves_a_patch(tmp_path, path)
     patch = build_patch(path, old_text, new_text)
     assert SECRET not in patch
     assert apply_patch(tmp_path / path, old_text, patch) == new_text
+
+
+def test_an_inner_name_between_two_passwords_is_no_anchor(tmp_path):
+    def format_document(namespace, release, pool=""):
+        variables = {"DB_PASSWORD": SECRET, "RELEASE": release, "POOL": pool, "MQ_PASSWORD": SECRET}
+        entries = (f"  - name: {name}\n    value: {value}\n" for name, value in variables.items() if value)
+        return f"---\nkind: App\nmetadata:\n  namespace: {namespace}\nspec:\n  env:\n{''.join(entries)}"
+
+    old_text = format_document("staging", "r6", "77") + format_document("prod", "r5")
+    assert build_patch("apps.yaml", old_text, old_text.replace("77", "11")) is None

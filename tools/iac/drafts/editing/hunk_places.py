@@ -4,7 +4,7 @@ Threat: Git moves a hunk to the nearest place where it fits. After a nearby edit
 Mechanism: the context reaches back to the top-level line that names the block, to a document's `metadata`, or to the
 start of the file. Settings and inner blocks name nothing, because a colleague can copy them to a twin.
 If a hidden line stands in between, the visible lines around the edit must hold a name that occurs once,
-or have no twin today.
+or have no twin today. If that hidden line has a twin, they must hold the line that names the twin's block.
 """
 
 from __future__ import annotations
@@ -37,7 +37,8 @@ def iter_safe_contexts(
             stops = (*hidden_indexes, *(index + 1 for index in outline.name_indexes))
             end = min(len(lines), end + _MAX_TRAILING_LINES, *(index for index in stops if index >= end))
             context_count = change.start - start + end - change.end
-            if context_count < _MIN_CONTEXT_LINES or not outline.has_one_place(start, end):
+            twin_indexes = outline.list_twins(start - 1, hidden_indexes)
+            if context_count < _MIN_CONTEXT_LINES or not outline.has_one_place(start, end, twin_indexes):
                 return
         lead = max(lead, change.start - start)
         trail = max(trail, end - change.end)
@@ -70,13 +71,40 @@ class _Outline:
             return change.start
         return max((index for index in self.name_indexes if index < change.end), default=0)
 
-    def has_one_place(self, start: int, end: int) -> bool:
+    def list_twins(self, index: int, candidate_indexes: Set[int]) -> list[int]:
+        """Return the candidates that set the same as this line."""
+        setting = self._identify_setting(index)
+        return [other for other in candidate_indexes - {index} if self._identify_setting(other) == setting]
+
+    def has_one_place(self, start: int, end: int, twin_indexes: Sequence[int]) -> bool:
         """Return whether these lines hold a name that occurs once, or most of their keys occur nowhere else."""
+        if any(start <= index < end for index in self.name_indexes):
+            return True
+        if twin_indexes:  # All else can be copied to the twin.
+            unique_indexes = (
+                index for index in range(start, end) if self._key_counts[self._keys[index]] == 1
+            )
+            return any(self._names_twin(index, twin_indexes) for index in unique_indexes)
         keys = self._keys[start:end]
         counts = Counter(keys)
         own_keys = [key for key in keys if counts[key] == self._key_counts[key]]
-        has_name = any(start <= index < end for index in self.name_indexes)
-        return has_name or any(map(_NAME_PATTERN.match, own_keys)) or 2 * len(own_keys) > len(keys)
+        return any(map(_NAME_PATTERN.match, own_keys)) or 2 * len(own_keys) > len(keys)
+
+    def _identify_setting(self, index: int) -> tuple[str, str]:
+        """In an `env` list, the line before has the name."""
+        has_name = index > 0 and _NAME_PATTERN.match(self._lines[index - 1])
+        is_value = self._keys[index].strip() == "value"
+        return self._keys[index - 1] if has_name and is_value else "", self._keys[index]
+
+    def _names_twin(self, index: int, twin_indexes: Sequence[int]) -> bool:
+        top_index = max((top_index for top_index in self._top_indexes if top_index <= index), default=0)
+        names_document = self._keys[top_index] == "metadata:" and _NAME_PATTERN.match(self._lines[index])
+        return bool(names_document) or any(self._encloses_line(index, twin) for twin in twin_indexes)
+
+    def _encloses_line(self, header_index: int, index: int) -> bool:
+        indent = _measure_indent(self._lines[header_index])
+        inner_lines = filter(_TEXT_PATTERN.match, self._lines[header_index + 1 : index + 1])
+        return header_index < index and all(_measure_indent(line) > indent for line in inner_lines)
 
     def _can_name_block(self, index: int) -> bool:
         line = self._lines[index].lstrip()
