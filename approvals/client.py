@@ -141,7 +141,6 @@ class ChangeClient(ChangeViewer):
         co_requester_ids: Sequence[str] = (),
         automated: bool = False,
         break_glass: bool = False,
-        co_author_ids: Sequence[str] = (),
         alias_ids: Sequence[str] = (),
         change_id: str = "",
     ) -> Change:
@@ -150,11 +149,10 @@ class ChangeClient(ChangeViewer):
         If an equal change is open, the request joins it, and that change is returned.
 
         `action` names a catalogue action, and `args` are its arguments. `reason` is the requester's own
-        explanation. The outcome is reported in `conversation`. `co_requester_ids` lists everyone else who
-        contributed to that conversation; none of them may approve. `automated` means that no person asked;
+        explanation. The outcome is reported in `conversation`. `co_requester_ids` lists further
+        requesters; none of them may approve. `automated` means that no person asked;
         requests from services always count as automated. `break_glass` bypasses a freeze if the policy allows
-        that. `alias_ids` are the principal's own other ids. `co_author_ids` are those of the co-requesters who
-        typed this request; they may withdraw it too. `change_id` replaces a random id, and is accepted only once.
+        that. `alias_ids` are the principal's own other ids. `change_id` replaces a random id, and is accepted only once.
 
         Raises UnknownName or BadInput if the action or its arguments are invalid, or the reason is empty.
         Raises PolicyDenied if the policy refuses, changes are halted, or the requester has `MAX_OPEN_CHANGES`
@@ -192,7 +190,7 @@ class ChangeClient(ChangeViewer):
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         all_ids = [principal.id, *filter(None, (*alias_ids, *co_requester_ids))]
         requester_ids = dict.fromkeys(map(effective_policy.resolve_canonical_id, all_ids))
-        _, *other_author_ids = dict.fromkeys((requester_id, principal.id, *alias_ids, *co_author_ids))
+        _, *other_author_ids = dict.fromkeys((requester_id, principal.id, *alias_ids))
         own_aliases: tuple[str, ...] = ()
         if conversation and effective_policy.changes.night_rule:
             own_aliases = self._select_own_aliases(tuple(requester_ids), alias_ids)
@@ -326,7 +324,6 @@ class ChangeClient(ChangeViewer):
         *,
         reason: str,
         conversation: str = "",
-        co_requester_ids: Sequence[str] = (),
         alias_ids: Sequence[str] = (),
         request_id: str = "",
     ) -> Change:
@@ -348,7 +345,6 @@ class ChangeClient(ChangeViewer):
             undo_request.args,
             reason=reason,
             conversation=conversation,
-            co_requester_ids=co_requester_ids,
             alias_ids=alias_ids,
             change_id=request_id,
         )
@@ -356,9 +352,8 @@ class ChangeClient(ChangeViewer):
     def request_again(
         self, principal: Principal, change_id: str, *, alias_ids: Sequence[str] = (), request_id: str = ""
     ) -> Change:
-        """Request a stale change anew. It gets a new preview and new votes.
+        """Request a stale change anew. It gets a new preview, new votes and the principal as its only requester.
 
-        It keeps its requesters, except under `request_by_press`.
         Raises BadInput if it is not stale. Also raises the errors of `request_change`.
         """
         change = self.get(principal, change_id)
@@ -368,9 +363,6 @@ class ChangeClient(ChangeViewer):
             )
         row, _ = self._change_store.get(change.id)
         request = parse_stored_request(row.request)
-        self.require_spare_approver(principal, change, keeps_requesters=True)
-        if self.requires_press():
-            request = replace(request, requesters=(), aliases=(), co_authors=())
 
         def quote_reason(reason: str) -> str:
             return f"repeats {change.id}, whose preview is outdated. Its reason: {reason}"
@@ -384,8 +376,6 @@ class ChangeClient(ChangeViewer):
             if restricted_reason
             else quote_reason(request.reason),
             conversation=change.conversation,
-            co_requester_ids=(*request.requesters, *request.aliases),
-            co_author_ids=request.authors,
             alias_ids=alias_ids,
             automated=request.automated,
             change_id=request_id,
@@ -485,27 +475,14 @@ class ChangeClient(ChangeViewer):
         )
         return owned_allowed(effective_policy.changes, policy_case)
 
-    def can_bystanders_approve(self) -> bool:
-        """Return whether only those who ask count as requesters. Return False if the policy cannot be loaded."""
-        try:
-            return self._get_policy().changes.bystanders_may_approve
-        except InterlockError:
-            return False
-
-    def counts_requesters_per_change(self) -> bool:
-        """Return False also if the policy cannot be loaded."""
-        try:
-            changes = self._get_policy().changes
-        except InterlockError:
-            return False
-        return changes.requesters_per_change and not changes.request_by_press
-
-    def requires_press(self) -> bool:
-        """Return whether `request_by_press` is on. Return False if the policy cannot be loaded."""
-        try:
-            return self._get_policy().changes.request_by_press
-        except InterlockError:
-            return False
+    def require_press_rule(self) -> None:
+        """Raise PolicyDenied while the policy asks for a rule for requesters other than the press."""
+        if step := self._get_policy().changes.describe_press_step():
+            raise PolicyDenied(
+                "requests from chat are off, because the policy asks for a rule that no longer exists",
+                rule="request-by-press",
+                hint=f"an operator must {step}",
+            )
 
     def build_approval_page_url(self, change: Change) -> str:
         """Return the URL of the page where people decide on the change, or an empty string if no URL is

@@ -216,25 +216,14 @@ class ChangeViewer(ChangeReader):
         scope = ActionScope(change.action, cast("Risk", change.card.risk), change.cluster, change.namespace)
         return authorize(effective_policy.policy, principal, scope.build_authz_request("decide")).allowed
 
-    def require_spare_approver(self, principal: Principal, change: Change, *, keeps_requesters: bool) -> None:
-        """Raise PolicyDenied if joining or repeating the change would use up an approver whom it needs.
-
-        Without `keeps_requesters`, the repetition is the principal's own request, which bars only the authors.
-        """
-        if change.card is None or change.card.solo or (change.automated and not keeps_requesters):
+    def require_spare_approver(self, principal: Principal, change: Change) -> None:
+        """Raise PolicyDenied if joining an open change would use up an approver whom it needs."""
+        if change.card is None or change.card.solo or not change.is_open:
             return
         effective_policy = self._get_policy()
-        is_by_press = effective_policy.changes.request_by_press
-        if is_by_press and not change.is_open:
-            return  # The preview decides.
         person_id = effective_policy.resolve_canonical_id(principal.id)
-        night_rule = effective_policy.changes.night_rule
-        groups = {*principal.groups, *effective_policy.get_groups(person_id)}
-        if not keeps_requesters and night_rule and night_rule.group in groups:
-            return  # They may need no other approver.
         row, _ = self._change_store.get(change.id)
-        request = parse_stored_request(row.request)
-        barred_ids = request.requesters if keeps_requesters else request.authors
+        barred_ids = parse_stored_request(row.request).requesters
         can_read = partial(can_read_change, effective_policy, row=row)
 
         def has_shortage(*requester_ids: str) -> bool:
@@ -243,14 +232,10 @@ class ChangeViewer(ChangeReader):
 
         if has_shortage(*barred_ids) or not has_shortage(*barred_ids, person_id):
             return
-        hint = f"let a requester of {change.id} ask or press again, and approve that; or have another approver sign in"
-        if change.is_open:
-            hint = f"{change.id} asks for the same and is open: you can approve or deny it on its page"
-        duration = "" if is_by_press else " for a day"
         raise PolicyDenied(
-            f"whoever asks cannot approve{duration}, and too few known approvers would be left without you",
+            "whoever asks cannot approve, and too few known approvers would be left without you",
             rule="last-approver",
-            hint=hint,
+            hint=f"{change.id} asks for the same and is open: you can approve or deny it on its page",
         )
 
     def is_change_owner(self, principal: Principal, change: Change) -> bool:

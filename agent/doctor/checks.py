@@ -19,7 +19,7 @@ from interlock.agent.doctor.own_files import check_own_files
 from interlock.agent.doctor.pilot import check_pilot
 from interlock.agent.doctor.restrictions import check_restrictions
 from interlock.agent.doctor.sign_in import check_identity_provider
-from interlock.agent.doctor.starting_policy import check_night_rule, check_starting_policy
+from interlock.agent.doctor.starting_policy import check_night_rule, check_press_rule, check_starting_policy
 from interlock.agent.doctor.stored_results import (
     BROKEN_CHAIN_HINT,
     CHECKPOINT_HINT,
@@ -244,6 +244,7 @@ def _check_approvals_setup(runtime: SourceServices, *, is_demo: bool) -> Iterato
     else:
         yield Health("changes", "warn", "no cluster may be changed", "name one in approvals.clusters")
     yield from check_pilot(approvals_settings)
+    yield from check_press_rule(settings)
     yield from check_starting_policy(settings)
     yield from check_night_rule(settings)
     yield from check_forge_health(runtime)

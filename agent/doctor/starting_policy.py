@@ -1,4 +1,4 @@
-"""Shows a team which of the starting policy and the night rule are off. They are a choice, so nothing fails."""
+"""Shows a team who requests from chat, and which of the starting policy and the night rule are off."""
 
 from __future__ import annotations
 
@@ -10,6 +10,20 @@ from interlock.core.policy.bundle import load_policy_bundle
 from interlock.core.policy.change_rules import STARTING_SWITCHES
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.settings import Settings
+
+
+def check_press_rule(settings: Settings) -> Iterator[Health]:
+    """Yield who can approve a request from chat, or the step without which there is no such request."""
+    policy = settings.get_section(PolicySettings)
+    switches = load_policy_bundle(policy.bundle).header.changes if policy.bundle else policy.changes
+    if step := switches.describe_press_step():
+        yield Health(
+            "chat requests", "warn", "refused: the policy asks for a rule that no longer exists", step
+        )
+    elif policy.bundle or policy.access.approve:
+        yield Health(
+            "chat requests", "ok", "whoever presses is the requester; somebody who only talked can approve"
+        )
 
 
 def check_starting_policy(settings: Settings) -> Iterator[Health]:

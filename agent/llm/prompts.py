@@ -54,11 +54,8 @@ def build_system_prompt(
     can_request_changes: bool,
     allows_steps: bool = False,
     can_draft: bool = False,
-    requires_press: bool = False,
 ) -> str:
     """Return the instructions. They depend on the settings and the person, never on the question."""
-    changes = build_change_prompt(
-        can_request_changes=can_request_changes, allows_steps=allows_steps, requires_press=requires_press
-    )
+    changes = build_change_prompt(can_request_changes=can_request_changes, allows_steps=allows_steps)
     drafts = _DRAFT_PROMPT if can_draft else ""
     return _SYSTEM_PROMPT + drafts + changes

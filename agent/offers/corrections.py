@@ -1,6 +1,6 @@
 """Links a request to the earlier ones of its conversation that it corrects.
 
-A restart sets no field, so it withdraws nothing. Under `request_by_press`, a correction also ends the old button. A
+A restart sets no field, so it withdraws nothing. A correction also ends the old button. A
 new value does not replace a colleague's request that the asker joined from another conversation.
 """
 

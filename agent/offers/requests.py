@@ -1,19 +1,17 @@
-"""Submits the change requests of a conversation. Words and buttons take the same path, `submit_request`.
+"""Submits the change requests of a conversation. Each is the press of a button.
 
 Threat: a button press makes a change, or requests something different from its label.
 
 Mechanism: a press names a stored turn, the digest of its offers and an index into them. This module has access only
 to the change client. With a `change_id`, a repeated call finds what its first attempt requested.
 
-Guarantee: the person whose press makes the request, and everyone whose words shaped the offer, are
-requesters. Under `request_by_press`, words count for nothing. A colleague's later press joins the request, unless
-it needs their approval.
+Guarantee: the person whose press makes the request is its requester, and nobody's words make them one. A colleague's
+later press joins the request, unless it needs their approval.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from datetime import datetime
 from itertools import chain
 from typing import TYPE_CHECKING, Protocol
@@ -30,10 +28,8 @@ from interlock.agent.answers.offers import (
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
-from interlock.agent.offers.authors import list_offer_authors, list_wishing_ids
 from interlock.agent.offers.corrections import is_correction, is_offer_replaced, link_corrected_drafts
 from interlock.agent.question.model import read_stored_question
-from interlock.agent.question.speakers import is_service_id
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results, can_open_turn
 from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
@@ -41,12 +37,10 @@ from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX, generate_change_id
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
-from interlock.approvals.state.targets import RECORD_PERIOD
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, NotFound, NotServed, PolicyDenied
 from interlock.core.evidence.provenance import CallRecord
-from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.erasure import find_linked_principal_ids
 
 if TYPE_CHECKING:
@@ -58,20 +52,6 @@ if TYPE_CHECKING:
 
 class RequestServices(VisibilityServices, HasStore, HasConversations, HasApprovals, Protocol):
     """What requesting a change from a conversation needs."""
-
-
-@dataclass(frozen=True)
-class Submission:
-    """A requested change, the earlier requests that it replaced, and those that it could not replace."""
-
-    change: Change
-    is_new: bool
-    replaced_ids: Sequence[str] = ()
-    conflicting_ids: Sequence[str] = ()
-    started_ids: Sequence[str] = ()
-    """Those of `replaced_ids` that had started."""
-    is_substitute: bool = False
-    """Whether `change` is what an earlier attempt at the question requested, and differs from this request."""
 
 
 def request_offered_change(
@@ -94,6 +74,7 @@ def request_offered_change(
     are off.
     """
     client = _require_change_client(runtime)
+    client.require_press_rule()
     turn, offer = load_offer(runtime, principal, turn_reference, offer_index, alias_ids, audience=audience)
     pending_change = _find_identical_pending_change(runtime, principal, offer.action, offer.args)
     if (
@@ -104,40 +85,26 @@ def request_offered_change(
     ):
         return pending_change, False
     record = load_incident_record(runtime, principal, turn.conversation)
-    participant_ids = _list_conversation_participants(runtime, turn.conversation)
-    wishing_ids = list_wishing_ids(record.turns, offer)
-    if client.requires_press():
-        asker_ids = (turn.principal, principal.id, *alias_ids)
-        own_turns = [own_turn for own_turn in record.turns if own_turn.principal in asker_ids]
-        if is_offer_replaced(offer, [later for later in own_turns if later.number > turn.number]):
-            raise BadInput("a later answer replaced this offer", hint="press its button, or ask again")
-        participant_ids = ()
-        wishing_ids = frozenset()
-        with runtime.store.read() as connection:  # After a press on a page, their Slack messages hold it too.
-            alias_ids = (*alias_ids, *sorted(find_linked_principal_ids(connection, [principal.id])))
-    elif client.counts_requesters_per_change():
-        author_ids = list_offer_authors(runtime, turn, offer_index)
-        participant_ids = tuple(sorted(author_ids | wishing_ids))
-    elif client.can_bystanders_approve():  # A later question cannot have shaped the offer.
-        participant_ids = ThreadStore(runtime.store, SystemClock()).list_speakers_until(turn)
+    asker_ids = (turn.principal, principal.id, *alias_ids)
+    own_turns = [own_turn for own_turn in record.turns if own_turn.principal in asker_ids]
+    if is_offer_replaced(offer, [later for later in own_turns if later.number > turn.number]):
+        raise BadInput("a later answer replaced this offer", hint="press its button, or ask again")
+    with runtime.store.read() as connection:  # After a press on a page, their Slack messages hold it too.
+        alias_ids = (*alias_ids, *sorted(find_linked_principal_ids(connection, [principal.id])))
     if offer.is_fix is None and read_stored_question(turn).alert:  # A triage's offer should end its alert.
         offer = offer.model_copy(update={"is_fix": True})
     offered_at = parse_time(turn.at)
     earlier_offers = (entry for entry in record.iter_current_offers() if entry[1] < offered_at)
     symptom = find_offered_symptom(offer, chain([(offer, offered_at)], earlier_offers))
-    submission = submit_request(
+    return _submit_request(
         runtime,
         record,
         offer,
         read_calls=_list_offer_calls(turn),
         symptom=symptom,
-        co_requester_ids=participant_ids,
-        co_author_ids=sorted(wishing_ids),
         alias_ids=alias_ids,
         change_id=change_id,
-        first_attempt=_find_first_attempt(client, principal, change_id),
     )
-    return submission.change, submission.is_new
 
 
 def load_offer(
@@ -177,9 +144,7 @@ def _list_offer_calls(turn: Turn) -> list[CallRecord]:
     return [*read_call_records(turn.answer), *read_stored_question(turn).reason_calls]
 
 
-def find_offered_symptom(
-    request: Offer, offers: Iterable[tuple[Offer, datetime]], *, accepts_any_object: bool = False
-) -> SymptomToEnd | None:
+def find_offered_symptom(request: Offer, offers: Iterable[tuple[Offer, datetime]]) -> SymptomToEnd | None:
     """Return the symptom that a request should end. It is empty for no fix, and None for a fix that names none.
 
     A fix takes the symptom of the first offer for its object. A request that states no purpose has that of
@@ -187,7 +152,6 @@ def find_offered_symptom(
     """
     is_fix = request.is_fix
     targets = list_request_targets(request.action, request.args)
-    other_symptom = None
     for offer, offered_at in offers:
         if _get_cluster(offer) != _get_cluster(request):
             continue
@@ -197,38 +161,32 @@ def find_offered_symptom(
         shares_object = offer.args == request.args or targets & list_request_targets(offer.action, offer.args)
         if is_fix is None and shares_object and _list_actions(request) <= _list_actions(offer):
             is_fix = symptom.is_checkable or offer.is_fix
-        if is_fix and symptom.is_checkable:
-            if shares_object:
-                return symptom
-            other_symptom = other_symptom or symptom
-    if not is_fix:
-        return SymptomToEnd()
-    return other_symptom if accepts_any_object else None
+        if is_fix and symptom.is_checkable and shares_object:
+            return symptom
+    return None if is_fix else SymptomToEnd()
 
 
 def _list_actions(offer: Offer) -> set[str]:
     return {unwrap_pull_request_action(*step)[0] for step in list_request_steps(offer.action, offer.args)}
 
 
-def submit_request(
+def _submit_request(
     runtime: RequestServices,
     record: IncidentRecord,
     request: Offer,
     *,
     read_calls: Sequence[CallRecord],
     symptom: SymptomToEnd | None,
-    co_requester_ids: Sequence[str],
-    co_author_ids: Sequence[str] = (),
-    alias_ids: Sequence[str] = (),
-    change_id: str = "",
-    first_attempt: Change | None = None,
-) -> Submission:
+    alias_ids: Sequence[str],
+    change_id: str,
+) -> tuple[Change, bool]:
     """Request a change as the record's reader, and withdraw their open requests that it corrects.
 
-    Only those who may see the results of `read_calls` get its reason. `first_attempt` is not requested again.
+    Only those who may see the results of `read_calls` get its reason.
     Without `symptom`, the follow-up diagnoses the target. Raises the errors of `ChangeClient.request_change`.
     """
     client = _require_change_client(runtime)
+    first_attempt = _find_first_attempt(client, record.reader, change_id)
     change = first_attempt or _find_identical_pending_change(
         runtime, record.reader, request.action, request.args
     )
@@ -242,7 +200,7 @@ def submit_request(
             if _is_own_request(runtime, record.reader, earlier, record.conversation)
         ]
         args, old_drafts = link_corrected_drafts(args, own_changes, change)
-    if change is None or (not first_attempt and _should_join(runtime, change, record, co_requester_ids)):
+    if change is None or (not first_attempt and _should_join(runtime, change, record)):
         poll_for_stop()
         _require_spare_approver(client, record.reader, request.action, request.args)
         change = client.request_change(
@@ -251,8 +209,6 @@ def submit_request(
             args,
             reason=restrict_text(runtime, request.reason, record.reader, read_calls),
             conversation=record.conversation,
-            co_requester_ids=co_requester_ids,
-            co_author_ids=co_author_ids,
             alias_ids=alias_ids,
             change_id=change_id,
         )
@@ -262,19 +218,10 @@ def submit_request(
         start_change_follow_up(runtime.store, change.id, symptom)
     corrected_changes = [earlier for earlier in record.changes if is_correction(change, earlier)]
     corrected_changes += old_drafts
-    replaced_ids = []
     note = REPLACEMENT_NOTE_PREFIX + change.id if change.is_open else "a requester asked for another value"
     for earlier in corrected_changes:
-        if withdraw_own_request(
-            runtime, record.reader, earlier, record.conversation, note=note, stops_run=True
-        ):
-            replaced_ids.append(earlier.id)
-    conflicting_ids = [earlier.id for earlier in corrected_changes if earlier.id not in replaced_ids]
-    replaced_changes = map(client.get_redacted_change, replaced_ids)
-    started_ids = [
-        earlier.id for earlier in replaced_changes if earlier.state not in (*OPEN_STATES, "REVOKED")
-    ]
-    return Submission(change, is_new, replaced_ids, conflicting_ids, started_ids)
+        withdraw_own_request(runtime, record.reader, earlier, record.conversation, note=note, stops_run=True)
+    return change, is_new
 
 
 def withdraw_own_request(
@@ -311,6 +258,7 @@ def request_undo(
     Raises NotServed if changes are off, and the same errors as `ChangeClient.request_undo`.
     """
     client = _require_change_client(runtime)
+    client.require_press_rule()
     change_id = change_id or generate_change_id()
     if first_attempt := _find_first_attempt(client, principal, change_id):
         return _follow_new_request(runtime, first_attempt, change_id, SymptomToEnd())
@@ -327,17 +275,11 @@ def request_undo(
     follow_up = change.follow_up or FollowUp()
     if follow_up.is_symptom_gone or follow_up.is_last_check_clean or follow_up.stage in ("gone", "held"):
         reason += ". Warning: the symptom was gone after that change, so the fault may return."
-    participant_ids = _list_conversation_participants(runtime, change.conversation)
-    if client.requires_press():
-        participant_ids = ()
-    elif client.counts_requesters_per_change():  # Code computes an undo, from nobody's words.
-        participant_ids = tuple(filter(is_service_id, participant_ids))
     undo_change = client.request_undo(
         principal,
         earlier_id,
         reason=reason,
         conversation=change.conversation,
-        co_requester_ids=participant_ids,
         alias_ids=alias_ids,
         request_id=change_id,
     )
@@ -355,6 +297,7 @@ def request_stale_change_again(
 ) -> tuple[Change, bool]:
     """Return the new request and whether it is new. Raises the errors of `ChangeClient.request_again`."""
     client = _require_change_client(runtime)
+    client.require_press_rule()
     change_id = change_id or generate_change_id()
     _, symptom = FollowUpStore(runtime.store, SystemClock()).get(earlier_id)
     if first_attempt := _find_first_attempt(client, principal, change_id):
@@ -366,7 +309,7 @@ def request_stale_change_again(
     if pending_change:
         if not _can_join(client, principal, pending_change):
             return pending_change, False
-        client.require_spare_approver(principal, pending_change, keeps_requesters=True)
+        client.require_spare_approver(principal, pending_change)
     change = client.request_again(principal, earlier_id, alias_ids=alias_ids, request_id=change_id)
     return _follow_new_request(runtime, change, change_id, symptom)
 
@@ -394,13 +337,10 @@ def _can_join(client: ChangeClient, principal: Principal, change: Change) -> boo
 def _require_spare_approver(
     client: ChangeClient, principal: Principal, action: str, args: Mapping[str, JsonValue]
 ) -> None:
-    """Raise PolicyDenied if the newest equal proposal shows that this request needs the principal's approval."""
-    since = SystemClock().now() - RECORD_PERIOD
-    for change in client.list_visible_changes(principal):
-        is_recent = change.is_open or change.requested_at >= since
-        if change.card and is_recent and change.matches_request(action, args):
-            client.require_spare_approver(principal, change, keeps_requesters=change.is_open)
-            return
+    """Raise PolicyDenied if an equal proposal is open, and needs the principal's approval."""
+    for change in client.list_visible_changes(principal, states=OPEN_STATES):
+        if change.matches_request(action, args):
+            client.require_spare_approver(principal, change)
 
 
 def _is_own_request(
@@ -412,18 +352,16 @@ def _is_own_request(
     return began_here or change.requesters[0] in runtime.people.list_ids_of_person(principal.id)
 
 
-def _should_join(
-    runtime: RequestServices, change: Change, record: IncidentRecord, co_requester_ids: Sequence[str]
-) -> bool:
-    """Return whether an open change lacks this conversation, one of its people, or the asker as an author."""
+def _should_join(runtime: RequestServices, change: Change, record: IncidentRecord) -> bool:
+    """Return whether an open change lacks this conversation, or the presser as a requester and author."""
     requester_ids = {
         *change.requesters,
         *chain.from_iterable(map(runtime.people.list_ids_of_person, change.requesters)),
     }
-    has_everyone = requester_ids.issuperset((record.reader.id, *co_requester_ids))
+    is_requester = record.reader.id in requester_ids
     is_in_record = any(known.id == change.id for known in record.changes)
     is_author = _require_change_client(runtime).is_change_author(record.reader, change)
-    return change.is_open and not (has_everyone and is_in_record and is_author)
+    return change.is_open and not (is_requester and is_in_record and is_author)
 
 
 def _get_cluster(offer: Offer) -> JsonValue:
@@ -435,10 +373,6 @@ def _require_change_client(runtime: RequestServices) -> ChangeClient:
     if runtime.approvals is None:
         raise NotServed("changes are off", hint="set approvals.enabled")
     return runtime.approvals.change_client
-
-
-def _list_conversation_participants(runtime: RequestServices, conversation: str) -> tuple[str, ...]:
-    return ThreadStore(runtime.store, SystemClock()).list_speakers(conversation) if conversation else ()
 
 
 def _find_identical_pending_change(

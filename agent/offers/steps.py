@@ -10,7 +10,6 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
-from interlock.agent.interfaces import HasApprovals
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
 from interlock.core.store.conversations import Turn
@@ -18,10 +17,6 @@ from interlock.core.text.invisible_chars import escape_invisible_chars
 
 _MAX_MESSAGE_CHARACTERS = 600
 """Three offers of this length fit beside the longest answer in a Slack message."""
-
-
-def requires_press(runtime: HasApprovals) -> bool:
-    return runtime.approvals is not None and runtime.approvals.change_client.requires_press()
 
 
 def format_offer_steps(offer: Offer, draft: AnswerDraft | None = None) -> str:

@@ -42,7 +42,7 @@ def replace_question_text(
             if not (has_joined or is_own_text):
                 continue
             text = new_text.join(other_parts) if has_joined else new_text
-            columns = {"question_fields": fields | {"text": text, "is_rewritten": True}}
+            columns = {"question_fields": fields | {"text": text}}
             if held_subjects.isdisjoint([ALL_SUBJECTS, *question.asker_ids]):
                 columns["question"] = format_question_prompt(text, question.alert)
             connection.execute(update(turn).filter_by(id=number).values(columns))

@@ -13,7 +13,7 @@ from datetime import datetime
 from hashlib import sha256
 from typing import TYPE_CHECKING
 
-from pydantic import Field, JsonValue
+from pydantic import ConfigDict, Field, JsonValue
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.question.note_request import NoteRequest
@@ -42,15 +42,14 @@ class Question:
     the cluster to query; if it is empty, the text or the alert selects one, or else the default is used.
     `namespace` applies to a first question that names no object or namespace.
 
-    `fed_by` lists other ids of the user, and contributors who are no stored speakers of the conversation. None of them
-    may approve a change that is requested in it. `shared` marks a conversation in a chat thread that several
+    `fed_by` lists other ids of the user. `shared` marks a conversation in a chat thread that several
     people continue, each under their own identity. `channel` is the chat channel.
 
     `key` identifies the delivery that brought the question, and the answer is stored under it. `sources` are
     patterns for the paths or Git URLs of the knowledge to search; empty means all. `quotes` hold the
     attachments and the thread's messages, which are data and never the user's own words. `subscriber` says
     where the user can be notified later; without it no watch can be started. `can_request_changes` is false
-    for a question that Interlock asks itself: its answer can only offer a change.
+    for a question that Interlock asks itself: its answer can only offer a fix.
     """
 
     text: str
@@ -127,22 +126,16 @@ class Question:
 class StoredQuestion(StrictModel):
     """The redacted question of a stored turn. `cluster` is the one that a follow-up goes to, or ''."""
 
+    model_config = ConfigDict(extra="ignore")  # Earlier releases stored more fields.
+
     text: str
     alert: dict[str, JsonValue] | None
     cluster: str
     asker_ids: list[str] = Field(default_factory=list)
-    is_typed: bool = False
-    """Whether `text` holds the asker's own words, and not a question that Interlock asked in their name."""
     is_public: bool = False
     channel: str = Field(default="", exclude_if=lambda channel: not channel)
     is_for_members: bool = Field(default=False, exclude_if=lambda flag: not flag)
     """Whether the answer's call records restrict it to the members of `channel`."""
-    is_rewritten: bool = Field(default=False, exclude_if=lambda flag: not flag)
-    """Whether the asker has edited or deleted the message since its answer."""
-    unrelated_turns: dict[str, list[int]] = Field(default_factory=dict)
-    """By the index of an offer, a turn of each colleague who is not its requester."""
-    wanted_offers: list[int] = Field(default_factory=list)
-    """The indexes of the offers that the asker asked for."""
     reason_calls: list[CallRecord] = Field(default_factory=list, exclude_if=lambda calls: not calls)
     """All that the model had read when it offered a change. The change's reason gets their readers."""
 

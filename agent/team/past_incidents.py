@@ -177,7 +177,7 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         return "no fix that you may see was found"
 
     def _remove_spoken_findings(self, incident: Incident) -> Incident:
-        """Leave out the findings whose authors could approve a change that is requested here."""
+        """Leave out the findings that the words of people outside this conversation shaped."""
         triaged_by = self._client.settings.principal
         newest_turn = load_triage_turn(self._runtime, incident, triaged_by)
         if not (newest_turn and self._find_uncounted_authors([newest_turn])):  # it has all earlier authors

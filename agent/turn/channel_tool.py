@@ -1,7 +1,7 @@
 """The tool `channel_read`: what was said in the asker's channel.
 
-Threat: somebody's message in the channel becomes a change that they can then approve.
-Mechanism: after this tool the turn can neither request nor offer, and its answer is stored outside the thread's
+Threat: somebody's message in the channel becomes an offer, or reaches readers outside the channel.
+Mechanism: after this tool the turn can offer nothing, and its answer is stored outside the thread's
 conversation. Guarantee: no later turn of the thread gets the messages or their summary.
 """
 
@@ -21,7 +21,6 @@ from interlock.agent.question.quotes import Quote, format_unread_notices
 from interlock.agent.question.watches import WATCH_TOOL_NAME
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME, WithdrawChange
 from interlock.agent.turn.own_records import OWN_RECORDS_PROMPT, OWN_RECORDS_SUBJECT, collect_own_records
-from interlock.agent.turn.quoted_authors import record_quoted_authors
 from interlock.agent.turn.state import ActiveTurn
 from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.events import Event
@@ -44,7 +43,7 @@ def build_channel_tool(turn: ActiveTurn, read_channel: Callable[[], ChannelConte
         content = read_channel()
         turn.forbid_changes()
         turn.summary_conversation = content.answer_conversation
-        record_quoted_authors(turn, sorted(turn.quoted_author_ids))
+        turn.record_quoted_authors(sorted(turn.quoted_author_ids))
         turn.unread_notices += map(turn.runtime.redactor.clean_text, format_unread_notices(content.gaps))
         blocks = format_discussion_blocks(turn, content.messages, conversations=())
         return "\n\n".join([*blocks, _RECORDS_PROMPT])

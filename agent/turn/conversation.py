@@ -46,11 +46,6 @@ def answer_question(
     yield from change_events
     reply = yield from _stream_reply(turn, change_events)
     answer = build_final_answer(turn, reply)
-    if answer.offers and question.shared:
-        from interlock.agent.turn.requesters import count_offer_requesters
-
-        count_offer_requesters(turn, answer)
-        answer = answer.model_copy(update={"usage": turn.spend.get_usage()})
     poll_for_stop()
     answer = store_answer(turn, answer)
     # LangGraph leaves the turn in reference cycles, which only a rare full collection frees.

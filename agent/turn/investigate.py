@@ -43,7 +43,6 @@ from interlock.agent.turn.investigation_tool import build_investigation_tool
 from interlock.agent.turn.model_choice import build_call_context, build_fallback_model
 from interlock.agent.turn.model_tool_calls import call_tool_for_model
 from interlock.agent.turn.record_context import format_incident_record
-from interlock.agent.turn.requesters import create_requester_counter
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
@@ -62,8 +61,6 @@ def ask_language_models(
     if previous_evidence := load_earlier_evidence(turn.previous_turns, runtime, turn.question, turn.evidence):
         initial_context += f"\n\n{previous_evidence}"
     initial_context += turn.drafts.describe_earlier_draft()
-    if counter := create_requester_counter(turn, is_offer=False):
-        counter.requester.list_requester_ids = counter.list_requester_ids
     offering = build_tool_offering(runtime.sources, turn.tool_runner)
     composite_tools = [] if "diagnose" in offering.omitted_tools else [build_investigation_tool(turn)]
     if read_channel := turn.question.read_channel:
@@ -81,7 +78,6 @@ def ask_language_models(
         system_prompt=build_system_prompt(
             can_request_changes=bool(turn.change_requester),
             allows_steps=runtime.settings.get_section(ApprovalsSettings).steps,
-            requires_press=turn.requires_press,
             can_draft=DRAFT_TOOL not in offering.omitted_tools,
         )
         + CHART_PROMPT
@@ -101,7 +97,6 @@ def ask_language_models(
             model_output = event
         else:
             yield event
-            yield from turn.change_requester.iter_new_proposal_events() if turn.change_requester else ()
     turn.mode = fallbacks.name
     if fallbacks.quotes_provider:  # A refusal can repeat what the model read.
         turn.uncited_calls += list_uncited_calls(turn.list_focused_evidence(), turn.previous_turns)

@@ -1,4 +1,4 @@
-"""The tool `request_change` under `request_by_press`: a change that a person names becomes a button.
+"""The tool `request_change`: a change that a person names becomes a button.
 
 Threat: text persuades a model to request a change. Guarantee: this tool stores no request.
 """
@@ -34,7 +34,7 @@ from interlock.tools.typed_tool import TypedResult, TypedTool
 
 
 class OfferChange(TypedTool[RequestArgs, FixReport]):
-    """It keeps the name of the tool that it replaces, which policies and runbooks use."""
+    """Policies and runbooks know this tool as `request_change`."""
 
     name = CHANGE_TOOL_NAME
     title = "Offer a change"

@@ -123,7 +123,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         claims=reply.claims,
         evidence=cited_evidence,
         limits=limits,
-        requests=turn.change_requester.serialize_requested_changes() if turn.change_requester else [],
+        requests=[],
         usage=turn.spend.get_usage(),
         about=list(reply.subjects),
         parts=list(reply.parts),
@@ -219,7 +219,7 @@ def _present_draft(turn: ActiveTurn) -> tuple[AnswerDraft | None, list[Offer]]:
 
 def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Offer]) -> list[Offer]:
     """Put the changes that a person named first. An equal checked fix replaces one, because it has a symptom."""
-    offers = list_named_offers(turn.evidence) if turn.requires_press else []
+    offers = list_named_offers(turn.evidence)
     if offers and (turn.mode == BUILT_IN_MODEL or not turn.can_offer):
         turn.notices.append("This answer has no button. Ask for the change in a new message.")
         return []
@@ -246,8 +246,6 @@ def _select_fix_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list
     offers = draft_offers
     if turn.mode != BUILT_IN_MODEL:
         offers = build_checked_offers(turn.evidence, draft_offers)
-    for change in turn.change_requester.requested_changes if turn.change_requester else ():
-        offers = [offer for offer in offers if not change.matches_request(offer.action, offer.args)]
     return offers or build_change_offers(turn, reply)
 
 
@@ -335,10 +333,9 @@ def _require_reachable_cluster(turn: ActiveTurn) -> None:
 def build_change_offers(turn: ActiveTurn, reply: CheckedReply) -> list[Offer]:
     """Return the redacted offers for a reply: change requests that one button press submits.
 
-    There are none if changes are disabled, the model has already requested a change, or the question is
-    about several clusters.
+    There are none if changes are disabled, or the question is about several clusters.
     """
-    if turn.change_requester is None or turn.change_requester.requested_changes:
+    if turn.change_requester is None:
         return []
     if turn.route.fleet_call or turn.fleet_report or len(set(turn.investigated_clusters)) > 1:
         return []

@@ -116,12 +116,9 @@ def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:
         alert=turn.alert,
         cluster=cluster,
         asker_ids=[turn.question.principal.id, *turn.question.fed_by],
-        is_typed=turn.question.can_request_changes,
         is_public=turn.question.is_public,
         channel=turn.question.channel,
         is_for_members=has_place and asker.kind == "person",
-        unrelated_turns=turn.unrelated_turns,
-        wanted_offers=turn.wanted_offers,
     )
 
 

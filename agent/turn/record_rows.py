@@ -62,7 +62,6 @@ class RecordRow:
     calls: Sequence[CallRecord] = ()
     origins: Origins = field(default_factory=Origins)
     spoken_turns: Sequence[Turn] = ()
-    is_by_colleague: bool = False
     author_ids: Sequence[str] = ()
     """The requesters of a change that was not approved."""
 
@@ -169,8 +168,7 @@ class RecordView:
                 calls.append(self._readers_call)
             origins = OriginTracker(self.runtime, "")
             origins.add_turn_origins([turn])
-            is_by_colleague = turn.principal != self.readers[0].id
-            yield RecordRow(parse_time(turn.at), cells, calls, origins.get_origins(), [turn], is_by_colleague)
+            yield RecordRow(parse_time(turn.at), cells, calls, origins.get_origins(), [turn])
 
     def iter_usage(self) -> Iterator[RecordRow]:
         """Rows have no text, place or conversation, because an operator may not open what others asked."""

@@ -15,7 +15,6 @@ from typing import cast
 
 from interlock.agent.question.speakers import LEFT_OUT_TEXT, is_service_id
 from interlock.agent.source_contract.source import SourceServices
-from interlock.agent.turn.quoted_authors import record_quoted_authors
 from interlock.agent.turn.record_access import RecordAccess
 from interlock.agent.turn.record_rows import RECORD_KINDS, RecordRow
 from interlock.agent.turn.state import ActiveTurn
@@ -36,10 +35,6 @@ from interlock.tools.tool import Context
 _ID_COLUMNS = ("id", "conversation", "cluster")
 """Only these are compared before the redaction."""
 _SPOKEN_COLUMNS = frozenset({"question", "brief", "answer", "cause", "request", "details"})
-_NO_CHANGES_NOTE = "These are colleagues' words, so this answer can neither request nor offer a change."
-_AUTHORS_NOTE = mark_as_advice(
-    "The people behind these rows now count as requesters here. Request a change in a new conversation."
-)
 
 
 class RecordTable:
@@ -74,7 +69,7 @@ class RecordTable:
             if self._asker.surface == TRIAGE_SURFACE:
                 rows = [*map(_remove_spoken_cells, rows)]
             else:
-                record_use = partial(_count_authors, self._turn, rows)
+                record_use = partial(_record_authors, self._turn, rows)
         writer.add_rows(self._redact_cells(rows, scan.columns))
         return replace(self._describe_coverage(view.notes, is_empty=not rows), record_use=record_use)
 
@@ -116,18 +111,7 @@ def _remove_spoken_cells(row: RecordRow) -> RecordRow:
     return replace(row, cells={**row.cells, **replacements})
 
 
-def _count_authors(turn: ActiveTurn, rows: Sequence[RecordRow]) -> list[str]:
-    """Keep whoever steers a change from approving it. Return the notes that say so."""
+def _record_authors(turn: ActiveTurn, rows: Sequence[RecordRow]) -> None:
     spoken_turns = (spoken for row in rows for spoken in row.spoken_turns)
     requester_ids = (author_id for row in rows for author_id in row.author_ids)
-    author_ids = turn.find_uncounted_authors(spoken_turns, requester_ids)
-    record_quoted_authors(turn, author_ids)
-    if turn.requires_press:  # The authors stay on record, for erasure and in case the switch is turned off.
-        return []
-    notes = []
-    if any(row.is_by_colleague for row in rows):
-        turn.forbid_changes()
-        notes = [mark_as_advice(_NO_CHANGES_NOTE)]
-    return (
-        [_AUTHORS_NOTE] if author_ids and turn.change_requester and not turn.summary_conversation else notes
-    )
+    turn.record_quoted_authors(turn.find_uncounted_authors(spoken_turns, requester_ids))

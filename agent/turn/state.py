@@ -22,7 +22,6 @@ from interlock.agent.offers.action_list import describe_enabled_actions
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME, build_fix_tool
 from interlock.agent.offers.owners import GitOwnershipChecker
 from interlock.agent.offers.request_list import ListRequests
-from interlock.agent.offers.steps import requires_press
 from interlock.agent.question.model import Question, format_question_prompt
 from interlock.agent.question.quotes import (
     convert_quotes_to_evidence,
@@ -41,7 +40,6 @@ from interlock.agent.team.notes.session import NoteSession
 from interlock.agent.turn.change_request import (
     CHANGE_TOOL_NAME,
     WithdrawChange,
-    build_change_request_tool,
     create_change_requester,
 )
 from interlock.agent.turn.cluster_coverage import has_read_other_clusters
@@ -120,10 +118,7 @@ class ActiveTurn:
         self.evidence = EvidenceList()
         self.route = route
         self.target = self.route.target
-        self.change_requester = create_change_requester(
-            runtime, question, conversation, self.mode, self.evidence, list_read_calls=self.list_read_calls
-        )
-        self.requires_press = requires_press(runtime)
+        self.change_requester = create_change_requester(runtime, question, conversation, self.mode)
         clusters = runtime.clusters
         self.extra_tools = {**self._build_change_tools(), **build_model_tools(self)}
         if question.subscriber:
@@ -204,8 +199,6 @@ class ActiveTurn:
         self.step_marks: set[str] = set()
         self.finding = Finding()
         self.revises_finding = False
-        self.wanted_offers: list[int] = []
-        self.unrelated_turns: dict[str, list[int]] = {}
         self.named_series: dict[str, str] = {}
 
     def _add_backends(self) -> None:
@@ -230,17 +223,12 @@ class ActiveTurn:
         catalogue = describe_enabled_actions(settings)
         ownership = GitOwnershipChecker(self.runtime, requester.change_client)
         fix_tool = build_fix_tool(ownership, self.question.principal)
-        change_tool: Tool[Any]
-        if self.requires_press:
-            change_tool = build_change_offer_tool(requester, catalogue, fix_tool)
-            withdraw_corrected = partial(withdraw_corrected_requests, requester)
-            fix_tool = build_fix_tool(ownership, self.question.principal, withdraw_corrected)
-        else:
-            change_tool = build_change_request_tool(requester, catalogue, settings)
+        change_tool = build_change_offer_tool(requester, catalogue, fix_tool)
+        withdraw_corrected = partial(withdraw_corrected_requests, requester)
         return {
             CHANGE_TOOL_NAME: change_tool,
             WithdrawChange.name: WithdrawChange(requester),
-            FIX_TOOL_NAME: fix_tool,
+            FIX_TOOL_NAME: build_fix_tool(ownership, self.question.principal, withdraw_corrected),
             ListRequests.name: ListRequests(
                 self.runtime, requester.change_client, requester.principal, self.question.group_reader
             ),
@@ -306,7 +294,7 @@ class ActiveTurn:
                 fleet.release_snapshot(cluster)
 
     def forbid_changes(self) -> None:
-        """Let the rest of the turn neither request, withdraw nor offer a change."""
+        """Let the rest of the turn neither withdraw nor offer a change."""
         self.can_offer = False
         self.question = replace(self.question, can_request_changes=False)
         if self.change_requester:
@@ -363,6 +351,13 @@ class ActiveTurn:
             speaker_ids = threads.list_speakers(self.summary_conversation or self.conversation)
             author_ids -= {self.question.principal.id, *speaker_ids}
         return {author_id for author_id in author_ids if not is_service_id(author_id)}
+
+    def record_quoted_authors(self, author_ids: Iterable[str]) -> None:
+        """Make these people speakers where the answer will be stored, so that their erasure reaches it."""
+        threads = ThreadStore(self.runtime.store, SystemClock())
+        for author_id in author_ids:  # erasure takes the ids of one call for one person
+            threads.record_speaker(self.summary_conversation or self.conversation, [author_id])
+            self.quoted_author_ids.add(author_id)
 
     def limit_cluster_reads(self, max_seconds: float | None = None) -> None:
         """Let cluster reads run for `max_seconds`, by default the limit of work without a model."""

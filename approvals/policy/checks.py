@@ -11,7 +11,9 @@ the one exception for a requester.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import datetime, timedelta
+from itertools import product
 from typing import Literal
 
 from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
@@ -20,6 +22,7 @@ from interlock.approvals.state.proposal import Proposal
 from interlock.core.authorization import Act
 from interlock.core.errors import InterlockError, PolicyDenied, Unauthenticated, Unreachable
 from interlock.core.identity import PrincipalKind
+from interlock.core.policy.change_rules import REQUESTER_SWITCHES
 from interlock.core.policy.changes import (
     ApprovalRequirements,
     compute_terms_digest,
@@ -69,7 +72,13 @@ def has_same_terms(proposal: Proposal, effective_policy: EffectivePolicy) -> boo
         return False
     if proposal.policy == effective_policy.version:
         return True
-    return proposal.terms == compute_proposal_terms(proposal, effective_policy)
+    # A proposal names its requesters, so it outlives the switches that once chose them.
+    for values in product((False, True), repeat=len(REQUESTER_SWITCHES)):
+        switches = dict(zip(REQUESTER_SWITCHES, values, strict=True))
+        changes = effective_policy.changes.model_copy(update=switches)
+        if proposal.terms == compute_proposal_terms(proposal, replace(effective_policy, changes=changes)):
+            return True
+    return False
 
 
 def compute_proposal_terms(proposal: Proposal, effective_policy: EffectivePolicy) -> str:
@@ -200,7 +209,7 @@ def require_authorized_approver(
         and approver_id in effective_policy.collect_requester_ids(proposal)
     ):
         raise PolicyDenied(
-            f"{approver_id} asked for this, or fed the conversation that did",
+            f"{approver_id} asked for this",
             rule="own-request",
             hint="somebody else decides; you may cancel it",
         )

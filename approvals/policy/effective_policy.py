@@ -39,7 +39,7 @@ from interlock.core.identity.people import IdentityMap
 from interlock.core.policy import Policy
 from interlock.core.policy.access import USER_PREFIX, AccessPolicy
 from interlock.core.policy.active_policy import load_active_policy
-from interlock.core.policy.change_rules import ImpliedAction
+from interlock.core.policy.change_rules import REQUESTER_SWITCHES, ImpliedAction
 from interlock.core.policy.changes import ChangeAttributes, ChangePolicy, Risk, environments_of
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.policy.source_access import SourceAccess
@@ -350,7 +350,7 @@ class PolicyReloader:
             links = IdentityLinks(self._store, self._clock, self._people)
             return replace(
                 self._build_effective_policy(policy, None, policy.version, policy.get_directory_groups),
-                changes=ChangePolicy.model_validate(policy.switches.model_dump()),
+                changes=ChangePolicy.model_validate(dict(policy.switches)),
                 is_confirmed_by_provider=lambda id: id.startswith("oidc:"),
                 login_groups=frozenset(policy.access.approve),
                 decider_rules=tuple(policy.access.approve),
@@ -362,10 +362,9 @@ class PolicyReloader:
         switches = self._settings.get_section(PolicySettings).changes
         approval_days = switches.approval_days
         version = f"solo-{approval_days}d" if approval_days else "solo"
-        if switches.request_by_press:
-            version += "-press"
         solo_policy = self._build_effective_policy(SoloPolicy(), None, version, lambda _: frozenset())
-        changes = ChangePolicy(approval_days=approval_days, request_by_press=switches.request_by_press)
+        requester_switches = {name: getattr(switches, name) for name in REQUESTER_SWITCHES}
+        changes = ChangePolicy(approval_days=approval_days, **requester_switches)
         return replace(solo_policy, changes=changes)
 
     def _build_effective_policy(

@@ -7,7 +7,6 @@ each decision itself.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
 
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, build_action_scope
@@ -15,7 +14,6 @@ from interlock.approvals.policy.owners import is_owner
 from interlock.approvals.state.proposal import Proposal
 from interlock.approvals.state.remaining_approvers import RemainingApprovers
 from interlock.core.identity import Principal
-from interlock.core.identity.last_signins import SIGNIN_TTL
 from interlock.core.policy.changes import need
 from interlock.core.text.wording import format_count
 
@@ -46,23 +44,8 @@ def find_remaining_approvers(
             break
     problem = "" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups)
     shortage = ""
-    if problem and effective_policy.changes.request_by_press:
+    if problem:
         shortage = f"Too few approvers have signed in yet: {problem}. Have another approver sign in."
-    elif problem and proposal.earlier_authors:
-        shortage = (
-            f"Too few approvers are left: {problem}. Whoever requested an equal change in the last day cannot approve."
-            " Have another approver sign in: asking again does not lift that bar."
-        )
-    elif problem and _count_requesting_approvers(people, proposal, effective_policy) > 1:
-        shortage = (
-            f"Too few approvers are left: {problem}. Those whose words shaped it count as requesters."
-            " Have another approver sign in, or cancel this and let one person ask in a new thread."
-        )
-    elif problem:
-        shortage = (
-            f"Too few approvers have signed in yet: {problem}. It knows the people whom the settings name,"
-            f" or who signed in within {SIGNIN_TTL.days} days."
-        )
     return RemainingApprovers(
         known_ids=tuple(sorted(approver_ids[:MAX_NAMED_APPROVERS])),
         may_have_more=may_have_more or len(approver_ids) > MAX_NAMED_APPROVERS,
@@ -127,15 +110,6 @@ def _iter_approvers(
         if is_allowed and not policy.lacks_address(person.id):
             excluded_ids |= policy.collect_linked_ids(person.id)
             yield person
-
-
-def _count_requesting_approvers(
-    people: Sequence[Principal], proposal: Proposal, effective_policy: EffectivePolicy
-) -> int:
-    requester_ids = effective_policy.collect_linked_ids(*proposal.requesters)
-    requesters = [person for person in people if person.id in requester_ids]
-    approvers = _iter_eligible_people(requesters, replace(proposal, requesters=()), (), effective_policy)
-    return len(list(approvers))
 
 
 def _describe_shortage(needed_count: int, approver_count: int, missing_groups: set[str]) -> str:

@@ -1,8 +1,8 @@
-"""Finds the people who requested an equal change within the last day.
+"""Finds the people whose request for an equal change was denied within the last day.
 
-Threat: a person's request ends, a colleague files it again, and that person approves their own wish.
+Threat: a person's request is denied, a colleague files it again, and that person approves their own wish.
 Mechanism: the new proposal signs their ids. Only authors count, so the bar does not spread from request to request.
-Under `request_by_press`, only a denied request counts. A barred person can still deny or request the change.
+A barred person can still deny or request the change.
 
 Solo mode and a requester's own approval under the night rule are not affected.
 """
@@ -39,9 +39,9 @@ INCIDENTAL_ARGS = {"parameters", "seen_at", "seen_target", "bound_to"}
 
 
 def list_earlier_authors(
-    change_store: ChangeStore, request: ChangeRequest, proposal: Proposal, *, only_denied: bool
+    change_store: ChangeStore, request: ChangeRequest, proposal: Proposal
 ) -> tuple[str, ...]:
-    """Return the authors of requests with an equal step or an equal difference."""
+    """Return the authors of denied requests with an equal step or an equal difference."""
     if proposal.solo:
         return ()
     steps = _list_comparable_steps(request, proposal.made_at)
@@ -50,9 +50,9 @@ def list_earlier_authors(
         change.c.cluster == proposal.target.cluster,
         change.c.namespace.in_(namespaces),
         change.c.requested_at >= format_stored_time(proposal.made_at - RECORD_PERIOD),
+        change.c.state == "DENIED",
+        change.c.digest != "",  # A request that the preview refused is DENIED too, but has no digest.
     )
-    if only_denied:  # A request that the preview refused is DENIED too, but has no digest.
-        query = query.where(change.c.state == "DENIED", change.c.digest != "")
     with change_store.store.read() as connection:
         rows = connection.execute(query).all()
     known_ids = set(proposal.requesters)

@@ -1,4 +1,4 @@
-"""Refuses a request that bars an approver whom it needs, under `request_by_press`.
+"""Refuses a request that bars an approver whom it needs.
 
 Interlock knows only the people who are listed or have signed in. If they are too few whoever asks, or it knows
 only the requester, the request waits for somebody to sign in.
@@ -44,7 +44,7 @@ class TooFewApprovers(InterlockError):
 
 def require_enough_approvers(request: ChangeRequest, proposal: Proposal, policy: EffectivePolicy) -> None:
     """Raise TooFewApprovers, or Unreachable if the policy cannot decide."""
-    if proposal.solo or not policy.changes.request_by_press:
+    if proposal.solo:
         return
     can_read = partial(policy.can_read_sources, stored_rules=request.sources)
 

@@ -161,9 +161,7 @@ class ProposalBuilder:
         proposal = replace(
             proposal,
             expires_at=now + lifetime,
-            earlier_authors=list_earlier_authors(
-                self._change_store, request, proposal, only_denied=effective_policy.changes.request_by_press
-            ),
+            earlier_authors=list_earlier_authors(self._change_store, request, proposal),
         )
         proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
         if freeze := frozen(effective_policy.changes, attributes, now):

@@ -1,8 +1,7 @@
 """Stores the conversation of each chat thread, the people who wrote in it, and the messages that Interlock
 posted.
 
-Threat: a person who contributed to a conversation approves a change that came from it, or a message is posted
-twice after a crash.
+Threat: a person's erasure misses a conversation that holds their words, or a message is posted twice after a crash.
 Mechanism: every speaker is recorded under each of their ids before their message is used. Every outgoing
 message has a key, which is stored before the message is sent.
 """

@@ -276,6 +276,11 @@ class Defaults(StrictModel):
     pods: NonNegativeLimit = BUILT_IN_POD_CAP
 
 
+_OLDER_SWITCHES = ("bystanders_may_approve", "requesters_per_change")
+REQUESTER_SWITCHES = (*_OLDER_SWITCHES, "request_by_press")
+"""These choose no rule. Stored bundles hold them, and the digests of waiting proposals cover them."""
+
+
 class ChangeSwitches(StrictModel):
     """Rules that let a small team finish a change with fewer people. With a bundle, set them in its `changes`."""
 
@@ -296,20 +301,18 @@ class ChangeSwitches(StrictModel):
     bystanders_may_approve: bool = Field(
         default=False,
         exclude_if=operator.not_,
-        description="A person who only comments in a Slack thread does not become a requester, and so can "
-        "still approve. In return, the model does not receive that comment.",
+        description="Remove it. While it is `true`, requests from chat are refused.",
     )
     requesters_per_change: bool = Field(
         default=False,
         exclude_if=operator.not_,
-        description="A person who asked something else in a Slack thread can still approve a change, if Interlock "
-        "builds the same change again without their words. That takes up to three more model calls.",
+        description="Remove it. While it is `true`, requests from chat are refused.",
     )
-    request_by_press: bool = Field(
-        default=False,
+    request_by_press: bool | None = Field(
+        default=None,
         exclude_if=operator.not_,
-        description="The model only offers changes. Whoever presses an offer's button is its requester, and "
-        "nobody is barred for talking. It replaces `bystanders_may_approve` and `requesters_per_change`.",
+        description="A request from chat is always a press, so `true` changes nothing. While it is `false`, "
+        "requests from chat are refused.",
     )
     urgent_fixes: bool = Field(
         default=False,
@@ -332,11 +335,22 @@ class ChangeSwitches(StrictModel):
         """Return the names of the switches that are on."""
         return [name for name in ChangeSwitches.model_fields if getattr(self, name)]
 
+    def describe_press_step(self) -> str:
+        """Return the edit after which a press can request a change, or '' if none is needed."""
+        entries = [f"`{name}`" for name in _OLDER_SWITCHES if getattr(self, name)]
+        if self.request_by_press is False:
+            entries.append("`request_by_press: false`")
+        if not entries:
+            return ""
+        return (
+            f"remove {' and '.join(entries)} from `changes` in the settings, the Helm values or the policy bundle. "
+            "Whoever presses is then the requester, and somebody who only talked can approve"
+        )
+
 
 STARTING_SWITCHES = {
     "one_approver_for_routine": True,
     "rate_by_effect": True,
-    "request_by_press": True,
     "urgent_fixes": True,
 }
 """What `interlock init` writes for a new team."""

@@ -16,6 +16,7 @@ from typing import TypeVar
 
 from interlock.core.policy.bundle import PolicyManifest
 from interlock.core.policy.change_rules import (
+    REQUESTER_SWITCHES,
     ApprovalRule,
     Cap,
     ChangePolicy,
@@ -50,10 +51,8 @@ def iter_change_rule_loosenings(old: PolicyManifest, new: PolicyManifest) -> Ite
     for name in sorted({*new_changes.gitops_owned} - {*old_changes.gitops_owned}):
         yield f"objects that GitOps owns may be changed in environment {name}"
     for name in new_changes.list_enabled_switches():
-        if name not in old_changes.list_enabled_switches():
+        if name not in (*old_changes.list_enabled_switches(), *REQUESTER_SWITCHES):
             yield f"the switch {name} is turned on"
-    if old_changes.request_by_press and not new_changes.request_by_press:  # A model can then request.
-        yield "the switch request_by_press is turned off"
     if (
         old_changes.urgent_fixes
         and old_changes.default_pod_cap is not None

@@ -15,7 +15,7 @@ import click
 
 from interlock.agent.answers.answer import Answer, parse_stored_answer
 from interlock.agent.answers.offers import Offer, parse_answer_offers
-from interlock.agent.offers.steps import format_offer_steps, requires_press
+from interlock.agent.offers.steps import format_offer_steps
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.surfaces.change_json import format_request_command
 
@@ -47,7 +47,7 @@ def prompt_for_offered_change(runtime: Runtime, answer: Mapping[str, JsonValue])
             )
             click.echo(escape_invisible_chars(f"{offer.label}: {command}", multiline=False))
         return
-    if (offer_index := _prompt_for_offer_index(runtime, parse_stored_answer(answer))) is not None:
+    if (offer_index := _prompt_for_offer_index(parse_stored_answer(answer))) is not None:
         request_and_print_offer(runtime, turns[-1].reference, offer_index)
 
 
@@ -107,18 +107,16 @@ def is_foreground_terminal() -> bool:
         return False
 
 
-def list_step_lines(runtime: Runtime, answer: Answer, offer: Offer) -> list[str]:
+def list_step_lines(answer: Answer, offer: Offer) -> list[str]:
     """Return the lines below an offer's key."""
-    if not requires_press(runtime):
-        return []
     return [f"    {line}" for line in format_offer_steps(offer, answer.draft).split("\n")]
 
 
-def _prompt_for_offer_index(runtime: Runtime, answer: Answer) -> int | None:
+def _prompt_for_offer_index(answer: Answer) -> int | None:
     keys = [str(number) for number in range(1, len(answer.offers) + 1)]
     lines = []
     for key, offer in zip(keys, answer.offers, strict=True):
-        lines += [f"[{key}] {offer.label}", *list_step_lines(runtime, answer, offer)]
+        lines += [f"[{key}] {offer.label}", *list_step_lines(answer, offer)]
     lines.append(f"Press {' or '.join(keys)} to request it for approval. Any other key requests nothing.")
     pressed_key = prompt_for_key(lines)
     return keys.index(pressed_key) if pressed_key in keys else None

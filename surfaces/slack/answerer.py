@@ -485,7 +485,7 @@ class Answerer:
         else:
             is_summary = turn.conversation != conversation
             # Only in a single thread is no other question of the conversation running.
-            if is_summary and not turn.answer.get("requests") and len(self._list_joint_threads(thread)) == 1:
+            if is_summary and len(self._list_joint_threads(thread)) == 1:
                 self._threads.restore_speakers(conversation, earlier_speaker_ids)
             self._post_answer(question, person, thread, turn, is_summary=is_summary)
         self._finish_question(delivery, question, progress, is_read=self._is_read(turn))
@@ -498,10 +498,6 @@ class Answerer:
         if held_ids := self._settle_holds(delivery, is_read=is_read):
             self._send_ephemeral_reply(question, STILL_HELD_MESSAGE.format(changes=", ".join(held_ids)))
 
-    def _can_bystanders_approve(self) -> bool:
-        approvals = self._runtime.approvals
-        return approvals is not None and approvals.change_client.can_bystanders_approve()
-
     def _read_discussion(self, question: ThreadQuestion) -> Discussion:
         thread = question.place
         asked_at = parse_message_time(question.message) if question.message else SystemClock().now()
@@ -512,8 +508,7 @@ class Answerer:
     ) -> ChannelContent:
         """Give the summary a conversation of its own.
 
-        In the thread's, everybody who wrote in the channel would become a requester and could approve nothing. An
-        incident's page would also show the summary outside the channel.
+        In the thread's, an incident's page would show the summary outside the channel.
         """
         discussion = read_discussion()
         answer_conversation = generate_conversation_id()
@@ -536,14 +531,12 @@ class Answerer:
         is_public = thread_question.via != "direct" and self._channels.was_public_channel(thread.channel)
         place_calls = () if is_public else (build_place_call(self._runtime, thread.channel, requester.id),)
         group_reader = self._channels.find_group_reader(thread.channel)
-        requester_ids = self._threads.list_speakers(conversation) if self._can_bystanders_approve() else None
         linked_pieces, linked_conversations = self._read_linked_threads(thread_question, requester)
         thread_context = self._reader.read_question_context(
             (*thread_question.attached, *linked_pieces),
             thread,
             thread_question.message,
             thread_question.text,
-            only_replies_of=requester_ids,
         )
         for author_ids in thread_context.author_ids:
             self._threads.record_speaker(conversation, author_ids)

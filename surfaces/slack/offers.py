@@ -1,4 +1,4 @@
-"""The buttons that request an answer's offers. Under `request_by_press`, a button requests only what it shows whole."""
+"""The buttons that request an answer's offers. A button requests only what it shows whole."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from interlock.agent.answers.offers import parse_answer_offers
 from interlock.agent.offers.requests import load_offer, request_offered_change
-from interlock.agent.offers.steps import format_offer_path, format_offer_steps, needs_own_page, requires_press
+from interlock.agent.offers.steps import format_offer_path, format_offer_steps, needs_own_page
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.core.errors import BadInput
@@ -35,11 +35,10 @@ def build_offer_buttons(runtime: Runtime, turn: Turn, skipped_indexes: Sequence[
             primary=not index,
             is_secondary=index > 0,
         )
-        is_by_press = requires_press(runtime)
-        if is_by_press and needs_own_page(offer):
+        if needs_own_page(offer):
             label = _format_label(f"Review: {offer.label}")
             button = replace(button, label=label, url=_build_page_url(runtime, turn, index))
-        elif is_by_press:
+        else:
             button = replace(button, steps=format_offer_steps(offer), is_secondary=False)
         buttons.append(button)
     return buttons
@@ -56,16 +55,11 @@ def request_shown_offer(
     change_id: str,
 ) -> tuple[Change, bool]:
     """Slack also reports the press of a link, so refuse an offer that only its page shows."""
-    if requires_press(runtime):
-        turn, offer = load_offer(
-            runtime, principal, turn_reference, offer_index, alias_ids, audience=audience
-        )
-        if needs_own_page(offer):
-            url = _build_page_url(runtime, turn, offer_index)
-            hint = url or "Ask in the browser or a terminal, or have serve.public_url set."
-            raise BadInput("read and confirm this change on its page", hint=hint)
-    else:
-        audience = ()
+    turn, offer = load_offer(runtime, principal, turn_reference, offer_index, alias_ids, audience=audience)
+    if needs_own_page(offer):
+        url = _build_page_url(runtime, turn, offer_index)
+        hint = url or "Ask in the browser or a terminal, or have serve.public_url set."
+        raise BadInput("read and confirm this change on its page", hint=hint)
     return request_offered_change(
         runtime, principal, turn_reference, offer_index, alias_ids, audience=audience, change_id=change_id
     )

@@ -1,7 +1,4 @@
-"""Finds the Slack threads that a question links to. Only their ids are used; no address is opened.
-
-Without `request_by_press`, the authors of a linked thread become requesters.
-"""
+"""Finds the Slack threads that a question links to. Only their ids are used; no address is opened."""
 
 from __future__ import annotations
 

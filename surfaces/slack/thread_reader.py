@@ -1,20 +1,18 @@
 """Reads the context of a question: the earlier messages of its thread and the files in them.
 
-Threat: a person steers a request through text in the thread and then approves it. A file's URL sends our
-token to another host.
+Threat: a person's words outlive their erasure. A file's URL sends our token to another host.
 
-Mechanism: a person's text is used only if Slack identifies the author, who then counts as a requester. Where
-bystanders may approve, their replies are withheld instead. Files are downloaded only from Slack's own host.
+Mechanism: a person's text is used only if Slack identifies the author, who then counts as a speaker. Files are
+downloaded only from Slack's own host.
 
 Guarantee: content that Slack refuses or that exceeds a limit is reported, and the question is still answered.
-The authors of the thread's first message and of a forwarded, linked or triaged message are no bystanders. A message
-that an app sends with a person's token is that person's.
+A message that an app sends with a person's token is that person's.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from hashlib import sha256
@@ -26,7 +24,6 @@ from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_stream import decode_text_with_warning
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.text.wording import format_count
 from interlock.surfaces.slack.api import NotPosted, SlackApi
 from interlock.surfaces.slack.content import (
     Piece,
@@ -46,7 +43,6 @@ _MAX_SNIPPET_BYTES = 1 << 20
 _MAX_LAST_MESSAGES = 6
 _MAX_MENTIONS = 10
 FILES_SCOPE = "files:read"
-BYSTANDER_REASON = "by people who did not ask me, so that they can still approve"
 
 
 @dataclass(frozen=True)
@@ -73,17 +69,15 @@ class ThreadReader:
         thread: Thread,
         question_ts: str,
         question_text: str = "",
-        *,
-        only_replies_of: Collection[str] | None = None,
     ) -> ThreadContext:
         """Return the attachments and the thread's messages before `question_ts` as quotes.
 
         The thread's first message and its last `MAX_REPLIES` replies are read. A thread without a root has no
-        earlier messages. With the ids `only_replies_of`, other people's replies are only counted.
+        earlier messages.
         """
         pieces: list[tuple[Origin, Piece]] = [("question", attachment) for attachment in attachments]
         pieces += (
-            self._iter_earlier_thread_content(thread, question_ts, only_replies_of)
+            self._iter_earlier_thread_content(thread, question_ts)
             if thread.root and thread.root != question_ts
             else ()
         )
@@ -118,7 +112,7 @@ class ThreadReader:
 
     def read_linked_thread(self, thread: Thread) -> list[Piece]:
         """Return another thread's messages as attachments. The caller must check who may read them."""
-        contents = self._iter_earlier_thread_content(thread, "", None)
+        contents = self._iter_earlier_thread_content(thread, "")
         return [
             piece.model_copy(update={"source": f"linked thread, {piece.source}"}) for _, piece in contents
         ]
@@ -190,7 +184,7 @@ class ThreadReader:
             raise BadInput("Slack did not hand it out") from None
 
     def _iter_earlier_thread_content(
-        self, thread: Thread, question_ts: str, only_replies_of: Collection[str] | None
+        self, thread: Thread, question_ts: str
     ) -> Iterator[tuple[Origin, Piece]]:
         messages: list[JsonView] = []
         try:
@@ -217,32 +211,8 @@ class ThreadReader:
                 "thread",
                 Piece(source=f"{omitted_count} older replies", unread=f"I read the last {MAX_REPLIES}"),
             )
-        last_replies = replies[-MAX_REPLIES:]
-        read_replies = last_replies
-        if only_replies_of is not None:
-            read_replies = self._omit_bystander_replies(last_replies, only_replies_of)
-        if withheld_count := len(last_replies) - len(read_replies):
-            yield "thread", Piece(source=format_count(withheld_count, "message"), unread=BYSTANDER_REASON)
-        for reply in read_replies:
+        for reply in replies[-MAX_REPLIES:]:
             yield from (("thread", piece) for piece in extract_message_pieces(reply, "reply"))
-
-    def _omit_bystander_replies(
-        self, replies: Sequence[JsonView], requester_ids: Collection[str]
-    ) -> list[JsonView]:
-        """Keep the replies of apps and of requesters. A reply goes whole, with its files and forwarded messages."""
-        users = {reply.get_text("user") for reply in replies}
-        ids_by_user = self._people.resolve_ids_by_user(users - {""})
-        requesting_users = {
-            user for user, ids in ids_by_user.items() if not set(ids).isdisjoint(requester_ids)
-        }
-        # An app's post has no user, or a bot. With a person's token, it is that person's.
-        app_users = {"", *(user for user, ids in ids_by_user.items() if not ids)}
-        return [
-            reply
-            for reply in replies
-            if reply.get_text("user") in requesting_users
-            or (is_posted_by_app(reply) and reply.get_text("user") in app_users)
-        ]
 
     def _download_file_as_quote(self, origin: Origin, file: Piece, *, is_within_file_limit: bool) -> Quote:
         """Return a quote of a short text, or else of an upload that the turn reads.

@@ -262,7 +262,7 @@ class ChatSession:
                 click.echo(
                     "\n".join(wrap_line(f"{key}  Request: {offer.label}", indent=" " * 8, colour="green"))
                 )
-                for line in list_step_lines(self._runtime, answer, offer):
+                for line in list_step_lines(answer, offer):
                     click.echo(line)
             print_wrapped("Nothing changes until the request is approved.", dim=True)
 

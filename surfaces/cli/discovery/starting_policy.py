@@ -8,10 +8,9 @@ from dataclasses import dataclass
 from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView
-from interlock.core.policy.change_rules import STARTING_SWITCHES
+from interlock.core.policy.change_rules import REQUESTER_SWITCHES, STARTING_SWITCHES
 
 _FIRST_VERSION_WITH_ADMISSION_POLICIES = (1, 30)
-_REPLACED_SWITCHES = ("bystanders_may_approve", "requesters_per_change")
 
 
 @dataclass(frozen=True)
@@ -51,7 +50,8 @@ def _describe_existing_policy(old_values: JsonView) -> StartingPolicy:
     switches: dict[str, JsonValue] = {
         name: bool(old_values.get_bool("changes", name)) for name in STARTING_SWITCHES
     }
-    switches |= {name: True for name in _REPLACED_SWITCHES if old_values.get_bool("changes", name)}
+    old_switches = old_values.get_child("changes").raw
+    switches |= {name: old_switches[name] for name in REQUESTER_SWITCHES if name in old_switches}
     approvals: dict[str, JsonValue] = {"steps": bool(old_values.get_bool("approvals", "steps"))}
     edits_note = "edits: as in the old values"
     if not old_values.get_value("approvals", "edits"):

@@ -15,9 +15,7 @@ from evals.scripted import Says, ScriptedModel
 from interlock.agent.advice.prompts import ADVICE_PROMPT
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
-from interlock.agent.turn.fresh_context import FRESH_CONTEXT_PROMPT
 from interlock.agent.turn.pictures import TRANSCRIPTION_PROMPT
-from interlock.agent.turn.wishes import WISHES_PROMPT
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
@@ -52,8 +50,6 @@ class Script:
     calls: tuple = ()
     choose_reply: Callable | None = None
     """Replaces `answer` and `calls`, and gets the messages."""
-    fresh_reply: str = ""
-    is_wish: bool = False
     is_remark: bool = False
     is_held: bool = False
     calls_before_hold: bool = False
@@ -66,7 +62,6 @@ class ThreadModel:
     scripts: dict[str, Script] = field(default_factory=dict)
     prompts: list[str] = field(default_factory=list)
     judgement_prompts: list[str] = field(default_factory=list)
-    fresh_prompts: list[str] = field(default_factory=list)
     can_judge: bool = True
     advise: Callable | None = None
     waiting: threading.Event = field(default_factory=threading.Event)
@@ -82,14 +77,8 @@ class ThreadModel:
                 raise RuntimeError("the provider is down")
             script = self._find_script(prompt.partition("The newest message")[2])
             return Says("SILENT" if script.is_remark else "ANSWER")
-        if messages[0].text.startswith(FRESH_CONTEXT_PROMPT):
-            self.fresh_prompts.append(prompt)
-            return Says(self._build_fresh_reply(prompt))
         if messages[0].text == TRANSCRIPTION_PROMPT:
             return Says("A chart: memory doubles at 09:10.")
-        if messages[0].text == WISHES_PROMPT:
-            numbered_texts = enumerate(re.split(r"Message \d+", prompt)[1:], start=1)
-            return Says(str([number for number, text in numbered_texts if self._find_script(text).is_wish]))
         if not tools:
             return Says("1 holds")
         return self._follow_script(messages, prompt)
@@ -108,17 +97,6 @@ class ThreadModel:
             return Says(calls=tuple(map(tuple, script.calls)))
         display_ids = re.findall(r"\[(E\d+)\] \w+", prompt) or [""]
         return Says(script.answer.replace("LAST", display_ids[-1]))
-
-    def _build_fresh_reply(self, prompt):
-        """Choose the last value that the context names, or else the newest message's own request."""
-        script = self._find_script(prompt.partition("The newest message")[2])
-        calls = script.calls
-        if values := re.findall(r"value-\d+", prompt):
-            calls = [build_note_request(values[-1])]
-        elif "value-" in str(calls):
-            calls = []
-        steps = [{"action": args["action"], "args": args["args"]} for _, args in calls if "action" in args]
-        return script.fresh_reply or json.dumps({"changes": [{"steps": [step]} for step in steps]})
 
     def _find_script(self, question):
         return next((script for text, script in reversed(self.scripts.items()) if text in question), Script())
@@ -191,7 +169,6 @@ def open_team(
     hear_replies=True,
     has_model=True,
     extra_policy="",
-    per_change=False,
     advise=None,
     switches=None,
     quorum=None,
@@ -212,7 +189,7 @@ def open_team(
     }
     triage_policy = """@id("triage") permit(principal is Interlock::Service,
         action in [Interlock::Action::"read", Interlock::Action::"send"], resource);"""
-    switches = switches or {"bystanders_may_approve": True, "requesters_per_change": per_change}
+    switches = switches or {}
     policy = bundle(
         folder / "policy",
         changes="\n".join(f"  {name}: {json.dumps(value)}" for name, value in switches.items()),

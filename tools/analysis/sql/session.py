@@ -87,7 +87,7 @@ class QuerySession:
             context.redaction.redactor.take_copy_hider()  # a result that hid a copy would confirm a guess
             if answer is None or answer.row_count:  # An error can quote rows too.
                 for record_use in self._use_recorders:
-                    self._notes += record_use()
+                    record_use()
         if self._use_recorders and not answer.row_count:
             answer = replace(answer, notes=[])  # They name values that the rows have.
         has_no_input = not self._reads

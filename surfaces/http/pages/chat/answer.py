@@ -50,7 +50,6 @@ class TurnView:
     links: LinkSettings = field(default_factory=LinkSettings)
     names: DisplayNames = field(default_factory=DisplayNames)
     changes: Sequence[Change] = ()
-    shows_offer_steps: bool = False
     live_url: str = ""
     """The address that serves the turn's changes again, or '' if the page does not update them."""
 
@@ -165,8 +164,6 @@ def render_offer_button(turn_view: TurnView, index: int) -> Html:
     offer = turn_view.answer.offers[index]
     value = f"{index}-{turn_view.turn.digest}"
     button = render_tag("button", f"Request: {offer.label}", type="submit", name="offer", value=value)
-    if not turn_view.shows_offer_steps:
-        return button
     return render_tag("pre", format_offer_steps(offer, turn_view.answer.draft)) + button
 
 

@@ -20,7 +20,6 @@ from pydantic import JsonValue
 from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.answers.answer import Shown
-from interlock.agent.offers.steps import requires_press
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
@@ -145,7 +144,6 @@ class ChatContext:
             self.questions.link_hosts,
             load_data=load_data,
             links=self.links,
-            shows_offer_steps=bool(turn.answer.get("offers")) and requires_press(self.runtime),
         )
 
     def attach_changes(self, turns: Sequence[TurnView], reader: Principal) -> list[TurnView]:

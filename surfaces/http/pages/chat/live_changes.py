@@ -73,14 +73,12 @@ def render_live_changes(turn_view: TurnView, source_url: str, offers_path: str) 
 
 
 def _list_remaining_offers(turn_view: TurnView) -> list[int]:
-    """Fixes are alternatives. Under `request_by_press`, a person may have asked for several changes."""
+    """A person may have asked for several changes, so one press leaves the other buttons."""
     changes = [
         change
         for change in turn_view.changes
         if is_in_progress(change) or (change.state == "SUCCEEDED" and not change.should_offer_undo)
     ]
-    if changes and not turn_view.shows_offer_steps:
-        return []
     return [
         index
         for index, offer in enumerate(turn_view.answer.offers)

@@ -90,7 +90,7 @@ class OfferRoutes:
         reference = stored_turn.reference if stored_turn else ""
         turn, _ = load_offer(runtime, caller.principal, reference, index, (caller.identity.alias,))
         turn_view = self._context.build_turn_view(turn, caller.principal)
-        if turn.conversation != name or not turn_view.shows_offer_steps:
+        if turn.conversation != name:
             raise NotFound("this answer is no longer stored", hint="ask again")
         return turn_view
 

@@ -22,7 +22,7 @@ class Coverage:
     notes: list[str] = field(default_factory=list)
     matched_batches: Sequence[bytes] = ()
     """The packed lines that the reader has chosen or counted by a text of the query."""
-    record_use: Callable[[], list[str]] | None = None
+    record_use: Callable[[], None] | None = None
     """Is called unless the result is empty, and returns more notes. An empty result then quotes no row."""
 
 
