@@ -161,7 +161,7 @@ def test_an_author_is_a_requester_exactly_if_the_model_got_their_unconfirmed_wor
             team.root = ""
             team.model.prompts.clear()
             team.say("ana", "@interlock look at web", calls=[read])
-            team.say("ana", "@interlock do that", calls=[build_note_request(f"v{number}")], is_wish=True)
+            team.say("ana", "@interlock do that", calls=[build_note_request(f"v{number}")])
             (change,) = (change for change in team.list_changes() if f"v{number}" in str(change.args))
             assert ("zebra" in str(team.model.prompts)) == ("person:cy" in change.requesters) == is_quoted
             assert is_quoted or "web is ours" in str(team.model.prompts)

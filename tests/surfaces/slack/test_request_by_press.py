@@ -67,7 +67,7 @@ def talk_at_random(team, draw):
     for name in draw.sample(NAMES, len(NAMES)):
         team.root = draw.choice([team.root, team.root, ""])
         text = f"@interlock {draw.choice(TEXTS)}, says {name}"
-        team.say(name, text, calls=draw.sample(calls, 3), is_wish=True)
+        team.say(name, text, calls=draw.sample(calls, 3))
         team.say(draw.choice(NAMES), f"I want value-1 too, {name}", is_remark=True)
 
 
@@ -85,7 +85,7 @@ def test_talk_never_bars_an_approver(start_team, seed):
     team = start_team(BY_PRESS | {"requesters_per_change": bool(seed % 2)}, quorum=2)
     talk_at_random(team, draw)
     presser, *approvers = draw.sample(NAMES, len(NAMES))
-    team.say(approvers[0], "@interlock set value-2", calls=[build_note_fix("value-2")], is_wish=True)
+    team.say(approvers[0], "@interlock set value-2", calls=[build_note_fix("value-2")])
     press_newest_offer(team, presser)
     change = team.list_changes()[0]
     with pytest.raises(PolicyDenied, match="asked for this"):
@@ -93,7 +93,6 @@ def test_talk_never_bars_an_approver(start_team, seed):
     for name in approvers:
         approve_change(team, change, f"person:{name}")
     assert team.list_changes()[0].state == "APPROVED"
-    assert team.model.fresh_prompts == []
 
 
 def play_random_thread(folder, switches, seed):
@@ -120,7 +119,7 @@ def test_a_thread_goes_the_same_way_with_the_key_absent_and_true(tmp_path, seed)
 
 
 def request_note(team, name, note):
-    team.say(name, f"@interlock please set {note}", calls=[build_note_request(note)], is_wish=True)
+    team.say(name, f"@interlock please set {note}", calls=[build_note_request(note)])
     if read_last_answer(team).get("offers"):
         press_newest_offer(team, name)
     return team.list_changes()[0]
@@ -146,7 +145,7 @@ def test_whoever_explained_a_fix_approves_it_and_its_undo_is_a_button(start_team
     team = start_team()
     team.model.scripts[""] = Script(answer="web has 2 replicas [LAST].", calls=[READ_WEB])
     fire_alert(team, "WebDown")
-    team.say("cy", "@interlock value-1 fixes it, NEVER bounce queue", is_wish=True)
+    team.say("cy", "@interlock value-1 fixes it, NEVER bounce queue")
     team.say("ana", "@interlock ugh again. same as before pls", calls=[build_note_request("value-1")])
     press_newest_offer(team, "ana")
     execute_change(team, team.list_changes()[0])

@@ -64,7 +64,7 @@ class QuerySession:
         self._reads: list[TableRead] = []
         self._notes: list[str] = []
         self._scopes: list[str] = []
-        self._use_recorders: list[Callable[[], list[str]]] = []
+        self._use_recorders: list[Callable[[], None]] = []
         self._written_values: dict[str, str] = {}
         self._readers = _OTHER_READERS
         self._held_places = ExitStack()
