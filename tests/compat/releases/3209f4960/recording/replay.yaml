@@ -1,0 +1,2 @@
+now: 2027-01-05T03:44:55Z
+cluster: cluster
