@@ -21,7 +21,6 @@ from interlock.agent.backends.wiring import open_knowledge_base, open_store_or_p
 from interlock.agent.clusters.connections import open_cluster, open_clusters
 from interlock.agent.clusters.history import ClusterHistories
 from interlock.agent.composition.own_secrets import collect_own_secrets
-from interlock.agent.composition.released_constructor import add_parts_constructor
 from interlock.agent.composition.services import Services
 from interlock.agent.health import Health
 from interlock.agent.question.model import Question
@@ -53,7 +52,6 @@ if TYPE_CHECKING:
 __all__ = ["Alert", "Health", "Question", "Runtime", "open_cluster", "open_runtime"]
 
 
-@add_parts_constructor
 @dataclass(frozen=True, eq=False, repr=False)
 class Runtime(Services):
     """An open Interlock instance that can answer any number of questions.
@@ -166,11 +164,6 @@ class Runtime(Services):
         none.
         """
         return self.conversations.list_latest_conversation_turns(principal or self.principal)
-
-    @property
-    def parts(self) -> Runtime:
-        """The runtime itself, for programs that read `runtime.parts.store` or call `Runtime(runtime.parts)`."""
-        return self
 
     @property
     def max_waiting_questions(self) -> int:

@@ -192,9 +192,6 @@ class ChangeViewer(ChangeReader):
             change = change.hide_decision_reasons()
         return self.hide_foreign_ids(replace(change, card=shared_view.card), readers)
 
-    add_request_target = select_shared_view
-    """The name that version 0.5.0 released."""
-
     def is_eligible_approver(self, principal: Principal, change: Change) -> bool:
         """Return whether the principal should be asked to decide on the change.
 

@@ -21,7 +21,7 @@ PIP_INSTALL = ("-m", "pip", "--disable-pip-version-check", "install", "-q")
 
 def embedder() -> list[str]:
     """The local embedding model. Without it search works by words, and the suite says so."""
-    subprocess.run([sys.executable, "-m", "interlock.index.embedding.build"], check=False)
+    subprocess.run([Path(sys.executable).with_name("interlock"), "index", "fetch-model"], check=False)
     return []
 
 

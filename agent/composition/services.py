@@ -57,7 +57,6 @@ if TYPE_CHECKING:
     from interlock.index.code.snapshots import CodeSnapshot
     from interlock.replay.demo.cluster import DemoCluster
     from interlock.tools.analysis.sql.tables.table import Table
-    from interlock.tools.sources.logs.sources import LogSources
     from interlock.tools.sources.platforms.sources import Platforms
     from interlock.tools.tool import Context
 
@@ -281,14 +280,6 @@ class Services:
 
         platforms = next(filter(None, (source.find_backend(Platforms) for source in self.sources)), None)
         return platforms.open_for_operator() if platforms else None
-
-    @cached_property
-    def log_sources(self) -> LogSources | None:
-        """The configured log stores. None on a replay or if there are none. Released as a member of `Runtime`."""
-        from interlock.tools.sources.logs.sources import LogSources
-
-        stores = next(filter(None, (source.find_backend(LogSources) for source in self.sources)), None)
-        return stores.open_for_operator() if stores else None
 
 
 def _open_approval_components(services: Services) -> Approvals | None:

@@ -126,6 +126,11 @@ class PreflightValidator:
             if has_claim_record(self.change_store.audit, row.digest, proposal.record):
                 raise ProposalInvalid("the audit log says that this was executed before", "revoke")
             self._require_change_not_ended(row.digest, proposal)
+            if proposal.writes is None:
+                raise ProposalInvalid(
+                    "it was proposed before an upgrade of Interlock, and nothing was changed; request it again",
+                    "stale",
+                )
             validated = self._resolve_action_and_connection(proposal, effective_policy)
             # A capped change is tried again and again, so it must reach neither the cluster nor Alertmanager.
             # The claim counts again.
@@ -137,7 +142,7 @@ class PreflightValidator:
             self._require_no_repetition(validated)
             record = read_recent_record(self.change_store, row.id, validated.operations)
             preview = _check_access_and_target_state(validated, record)
-            write_digests = self._require_signed_writes(proposal, preview)
+            self._require_signed_writes(proposal, preview)
             # The night rule must also hold for the change as it is assessed now.
             reassessed_proposal = replace(proposal, night_effect=judge_night_effect(preview))
             # A dry run may take half a minute. Meanwhile a rule or a role may have changed, or the proposal
@@ -145,12 +150,7 @@ class PreflightValidator:
             effective_policy = self._validate_against_current_policy(
                 row, reassessed_proposal, decisions, reads_alerts=True
             )
-            return replace(
-                validated,
-                effective_policy=effective_policy,
-                write_digests=write_digests,
-                lock_use_counts=use_counts,
-            )
+            return replace(validated, effective_policy=effective_policy, lock_use_counts=use_counts)
         except Unreachable as error:
             raise NoAnswer(error.message) from None
 
@@ -220,16 +220,11 @@ class PreflightValidator:
             ):
                 raise ProposalInvalid(f"{entry.proposal.id} did the same after this was proposed", "stale")
 
-    def _require_signed_writes(self, proposal: Proposal, preview: Preview) -> tuple[Digest, ...]:
-        """Return the digests of the preview's writes. Raises ProposalInvalid if others were signed.
-
-        A proposal of an earlier version signs no writes. It is bound to those of this preview, which has the
-        signed diff and preconditions.
-        """
+    def _require_signed_writes(self, proposal: Proposal, preview: Preview) -> None:
+        """Raise ProposalInvalid if other writes were signed than those of the preview."""
         digests = tuple(self.signer.compute_write_digest(proposal.nonce, write) for write in preview.writes)
-        if proposal.writes is not None and digests != proposal.writes:
+        if digests != proposal.writes:
             raise ProposalInvalid("the same change would send something else now", "stale")
-        return digests
 
     def _validate_against_current_policy(
         self, row: ChangeRow, proposal: Proposal, decisions: Sequence[Decision], *, reads_alerts: bool
@@ -351,8 +346,7 @@ def _check_access_and_target_state(validated: ValidatedProposal, record: Sequenc
     except NotSent as error:
         raise NoAnswer(error.message) from None
     changed_fields = proposal.preconditions.list_changed_fields(preview.preconditions)
-    # A proposal of an earlier version may have signed the same state in another format.
-    if changed_fields and action.convert_to_signed_format(observed, proposal.preconditions) is observed:
+    if changed_fields:
         raise ProposalInvalid(
             f"{proposal.target} is not what was approved: {', '.join(changed_fields)} moved", "stale"
         )

@@ -509,10 +509,6 @@ class Action(ABC, Generic[ArgsT]):
         """Return the digests of the proposals that this change corrects."""
         return ()
 
-    def convert_to_signed_format(self, observed: ObservedState, signed: Preconditions) -> ObservedState:
-        """Return the state in the format of an earlier version, if that version signed exactly this state."""
-        return observed
-
     def warnings(self, args: ArgsT, observed: ObservedState) -> tuple[str, ...]:
         """Return additional warnings to show to the approver."""
         return ()

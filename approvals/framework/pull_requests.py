@@ -171,13 +171,6 @@ class PullRequestAction(StepsAction[ArgsT]):
         return Preconditions(observed.object.uid, None, compute_json_digest(signed_fields))
 
     @override
-    def convert_to_signed_format(self, observed: ObservedState, signed: Preconditions) -> ObservedState:
-        # Earlier versions signed the commit. Their proposals hold while the base stands still.
-        pinned_plan = replace(extract_pull_request_plan(observed), inputs="")
-        pinned_state = wrap_plan_as_observed_state(pinned_plan, observed.object, observed.related_objects)
-        return pinned_state if self.build_preconditions(pinned_state) == signed else observed
-
-    @override
     def preview_with_dry_run(
         self, args: ArgsT, context: ActionContext, previewer: Previewer, *, allow_owned: bool = False
     ) -> Preview:

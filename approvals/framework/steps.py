@@ -158,7 +158,6 @@ class StepsAction(Action[ArgsT]):
         planned_steps = journal.load_plan()
         if planned_steps is None:
             observed, _ = self._read_state_and_check_owner(args, run.context, allow_owned=allow_owned)
-            observed = self.convert_to_signed_format(observed, preconditions)
             require_unchanged_preconditions(
                 self.resolve_target(args), preconditions, self.build_preconditions(observed)
             )

@@ -6,7 +6,6 @@ The Python API is described in docs/reference/python.md. It loads on first use, 
 from importlib import import_module
 
 from interlock.core.vendor_calls import disable_vendor_calls
-from interlock.former import install
 
 __version__ = "0.7.0"
 
@@ -24,4 +23,3 @@ def __getattr__(name: str) -> object:
 
 
 disable_vendor_calls()
-install()

@@ -92,9 +92,6 @@ class SlackChannels:
             return members is not None and set(members) <= set(self._iter_member_ids(source))
         return False
 
-    def is_public_channel(self, channel: str) -> bool:
-        return self._fetch_channel_info(channel).raw.get("is_private") is False
-
     def was_public_channel(self, channel: str) -> bool:
         """Return what the last lookup showed, such as that of a question's admission. It costs no call of Slack."""
         return self._is_public_by_channel.get(channel, False)

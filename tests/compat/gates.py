@@ -18,8 +18,6 @@ import yaml
 from interlock.surfaces.cli.main import run_cli
 from tests.support.planted_changes import CHANGES, commit_change
 
-GATES_FILE = Path(__file__).with_name("gates.yaml")
-
 
 def run_gates(change_name: str, gates: Iterable[str], home: Path) -> dict[str, int]:
     """Return the exit code for each value of `--fail-on`."""
@@ -39,8 +37,8 @@ def record_gates(commit: str) -> None:
     for name in CHANGES:
         with tempfile.TemporaryDirectory() as home:
             codes_by_change[name] = run_gates(name, ("stop", "review"), Path(home))
-    releases = yaml.safe_load(GATES_FILE.read_text()) if GATES_FILE.exists() else {}
-    GATES_FILE.write_text(yaml.safe_dump(releases | {commit: codes_by_change}, default_flow_style=None))
+    path = Path(__file__).parent / "releases" / commit / "gates.yaml"
+    path.write_text(yaml.safe_dump(codes_by_change, default_flow_style=None))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """Runs the command lines of a manual on fixtures. With a release's own Python, it records their exit codes.
 
-See README.md. This module imports only what every release from 9d8add9e on has.
+See README.md. This module imports only what the latest release has too.
 """
 
 from __future__ import annotations

@@ -42,7 +42,14 @@ KUBE, ISSUER = "http://kube.test", "http://id.test"
 HERE = Path(__file__).resolve().parent
 TEMPORARY_FIELDS = {"cap_delay"}
 """Present only while a cap counts the executions that the release stored. `test_surface.py` holds these names."""
-RELEASES = ("35b23e1", "10d21f2b", "82ca05ea", "140b97ea", "9d8add9e", "e134f64b", "493dcdc05", "83c85b85e")
+RELEASES = (
+    "35b23e1", "10d21f2b", "82ca05ea", "140b97ea", "9d8add9e", "e134f64b", "493dcdc05", "83c85b85e", "3209f4960",
+)  # fmt: skip
+"""What any of these stored must open."""
+WITHOUT_SIGNED_WRITES = RELEASES[: RELEASES.index("493dcdc05")]
+"""Their open proposals end as stale."""
+LATEST_RELEASE = RELEASES[-1]
+"""Its documented interfaces must keep working."""
 COMMANDS: Mapping[str, str] = yaml.safe_load((HERE / "commands.yaml").read_text())
 REQUESTS: Mapping[str, list[Any]] = yaml.safe_load((HERE / "requests.yaml").read_text())
 TEXT = "login with password=hunter2-hunter2 and card 4111 1111 1111 1111\n"
@@ -55,9 +62,9 @@ def fixtures(release: str) -> Path:
 
 
 @cache
-def listed(release: str, name: str) -> dict[str, Any]:
-    """The `surface` or the `signatures` of a release."""
-    text = (fixtures(release) / f"{name}.yaml").read_text()
+def load_promises(name: str) -> dict[str, Any]:
+    """Return the `surface`, the `recipes` or the `gates` of the latest release."""
+    text = (fixtures(LATEST_RELEASE) / f"{name}.yaml").read_text()
     return dict(yaml.load(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)))
 
 
@@ -92,7 +99,7 @@ class Release:
         self.program = program
         self.folder = folder
         self.environment = {
-            **OPT_OUT_VARIABLES,  # releases up to 9d8add9e do not set them
+            **OPT_OUT_VARIABLES,
             "PATH": os.environ["PATH"],
             "HOME": str(folder),
             "LOGNAME": "ana",

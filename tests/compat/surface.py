@@ -6,12 +6,11 @@
 from __future__ import annotations
 
 import json
-import pkgutil
 import re
 import sys
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
-from importlib import import_module
+from inspect import isfunction, signature
 from pathlib import Path
 from typing import Any, TypedDict
 
@@ -21,6 +20,7 @@ import yaml
 from sqlalchemy import inspect
 
 import interlock
+from interlock import plugin
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.registry import load_all_actions
 from interlock.core.identity import Principal
@@ -66,19 +66,20 @@ def surface() -> Surface:
             "environment": {name: _named([]) for name in _environment()},
             "json": dict(_documented()),
             "tables": dict(_tables(Path(folder))),
+            "python": dict(_describe_python_names()),
         }
 
 
-def python() -> dict[str, Named]:
-    """The names that modules offer in their `__all__`."""
-    found: dict[str, Named] = {}
-    for module in pkgutil.walk_packages(interlock.__path__, f"{interlock.__name__}."):
-        if ".migrations" in module.name or module.name.endswith("__main__"):
-            continue
-        names = getattr(import_module(module.name), "__all__", ())
-        if names:
-            found[module.name] = _named(names)
-    return found
+def _describe_python_names() -> Iterator[tuple[str, Named]]:
+    """Yield the names that the manual lets a program use, each function with its arguments."""
+    values = {f"interlock.plugin:{name}": getattr(plugin, name) for name in plugin.__all__}
+    values |= {f"interlock:{name}": getattr(interlock, name) for name in ("connect", "InterlockError")}
+    for name in ("ask", "call_tool", "search", "as_retriever"):
+        values[f"interlock:Client.{name}"] = getattr(interlock.Client, name)
+    for name, value in values.items():
+        parameters = signature(value).parameters.values() if isfunction(value) else ()
+        required_names = [parameter.name for parameter in parameters if parameter.default is parameter.empty]
+        yield name, _named([parameter.name for parameter in parameters], required_names)
 
 
 def _named(has: Sequence[str], needs: Sequence[str] = ()) -> Named:
@@ -232,5 +233,4 @@ def _tables(folder: Path) -> Iterator[tuple[str, Named]]:
 
 
 if __name__ == "__main__":
-    read = {**surface(), "python": python()}
-    yaml.safe_dump(read, sys.stdout, sort_keys=True, width=118, default_flow_style=None)
+    yaml.safe_dump(surface(), sys.stdout, sort_keys=True, width=118, default_flow_style=None)

@@ -1,4 +1,4 @@
-"""Every field that a command's JSON had is there still, with the same type, and so is the exit code."""
+"""Every field that the latest release's JSON had keeps its type, and each command its exit code. Texts may change."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ import pytest
 
 from interlock.core.store import open_default_sqlite_store
 from tests.compat.conftest import Upgraded, read_release_database
-from tests.compat.release import COMMANDS, RELEASES, TEMPORARY_FIELDS, TEXT, replies
+from tests.compat.release import COMMANDS, LATEST_RELEASE, TEMPORARY_FIELDS, TEXT, replies
 
 pytestmark = pytest.mark.system
 
@@ -33,6 +33,11 @@ def migrate_release_database(release: str) -> bytes:
         database_file.write_bytes(read_release_database(release))
         open_default_sqlite_store(Path(folder)).close()
         return database_file.read_bytes()
+
+
+@pytest.fixture
+def release() -> str:
+    return LATEST_RELEASE
 
 
 @pytest.fixture
@@ -72,7 +77,6 @@ def lost(then: dict[str, set[str]], now: dict[str, set[str]]) -> Iterator[str]:
             yield f"{path} is gone"
 
 
-@pytest.mark.matrix("release", always={"release": RELEASES[-1]})
 @pytest.mark.parametrize("name", COMMANDS)
 def test_the_fields_of_an_answer_keep_their_names_and_types(
     name: str, upgraded: Upgraded, monkeypatch: pytest.MonkeyPatch
@@ -88,7 +92,6 @@ def test_the_fields_of_an_answer_keep_their_names_and_types(
     assert not [*lost(fields(then["out"]), fields(now))]
 
 
-@pytest.mark.matrix("release", always={"release": RELEASES[-1]})
 def test_the_service_answers_with_the_same_codes_fields_and_types(upgraded: Upgraded) -> None:
     then = json.loads((upgraded.fixtures / "replies.json").read_text())
     with upgraded.served() as client:

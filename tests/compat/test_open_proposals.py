@@ -8,9 +8,18 @@ import json
 import pytest
 
 from tests.compat.open_proposals import DATABASE_NAME, IDS_NAME, open_gates
-from tests.compat.release import RELEASES, fixtures
+from tests.compat.release import LATEST_RELEASE, RELEASES, WITHOUT_SIGNED_WRITES, fixtures
 
 pytestmark = pytest.mark.parametrize("release", RELEASES[RELEASES.index("9d8add9e") :])
+
+
+def list_allowed_endings(release):
+    """Return each state in which an approved proposal may end, and whether something was written."""
+    if release in WITHOUT_SIGNED_WRITES:
+        return [("STALE", False)]
+    if release == LATEST_RELEASE:
+        return [("SUCCEEDED", True)]
+    return [("SUCCEEDED", True), ("STALE", False)]
 
 
 @pytest.fixture
@@ -26,24 +35,23 @@ def gates(release, tmp_path):
 
 
 @pytest.mark.parametrize("name", ["named action", "edit", "steps", "task"])
-def test_an_approved_change_of_a_cluster_runs_or_is_stale(gates, change_ids, name):
+def test_an_approved_change_of_a_cluster_runs_or_is_stale(gates, change_ids, name, release):
     gate, _, _ = gates
     state = gate.executor.execute_change(change_ids[name])
-    assert (state, bool(gate.board.written)) in (("SUCCEEDED", True), ("STALE", False))
+    assert (state, bool(gate.board.written)) in list_allowed_endings(release)
 
 
 @pytest.mark.parametrize("name", ["pull request", "draft"])
-def test_an_approved_change_of_a_repository_runs_or_is_stale(gates, change_ids, name):
+def test_an_approved_change_of_a_repository_runs_or_is_stale(gates, change_ids, name, release):
     _, git_gate, forge = gates
     state = git_gate.executor.execute_change(change_ids[name])
-    assert (state, bool(forge.writes)) in (("SUCCEEDED", True), ("STALE", False))
+    assert (state, bool(forge.writes)) in list_allowed_endings(release)
 
 
-def test_an_undecided_proposal_can_be_approved_and_runs(gates, change_ids):
+def test_an_undecided_proposal_can_be_approved(gates, change_ids, release):
     gate, _, _ = gates
-    assert (
-        gate.run_change(gate.change_client.get_redacted_change(change_ids["undecided"])).state == "SUCCEEDED"
-    )
+    change = gate.run_change(gate.change_client.get_redacted_change(change_ids["undecided"]))
+    assert change.state == ("STALE" if release in WITHOUT_SIGNED_WRITES else "SUCCEEDED")
 
 
 @pytest.mark.parametrize("name", ["executed patch", "executed creation"])

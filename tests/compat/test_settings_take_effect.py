@@ -20,7 +20,7 @@ from interlock.core.errors import Unauthenticated
 from interlock.core.http.outbound import OutboundClient
 from interlock.core.identity.oidc import Issuer
 from interlock.core.identity.settings import OidcSettings
-from tests.compat.release import RELEASES, listed
+from tests.compat.release import load_promises
 from tests.fakes.embedding_server import KEY, serving_embeddings
 from tests.fakes.identity_provider import running_provider
 from tests.support.command_line import interlock  # noqa: F401  a fixture
@@ -45,11 +45,10 @@ def attributes(repo_root: Path) -> set[str]:
     return attributes
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_the_product_reads_every_released_key(release: str, attributes: set[str]) -> None:
+def test_the_product_reads_every_released_key(attributes: set[str]) -> None:
     unread = [
         f"{section}.{key}"
-        for section, keys in listed(release, "surface")["settings"].items()
+        for section, keys in load_promises("surface")["settings"].items()
         for key in keys["has"]
         if re.fullmatch(r"[a-z_]+", name := key.rpartition(".")[2]) and name not in attributes
     ]

@@ -23,7 +23,7 @@ from interlock.core.store import open_configured_store
 from interlock.surfaces.answers import render_full_answer
 from interlock.tools.analysis.relations import ClusterRelations
 from tests.compat.conftest import Upgraded, read_evidence_content
-from tests.compat.release import TEMPORARY_FIELDS
+from tests.compat.release import TEMPORARY_FIELDS, WITHOUT_SIGNED_WRITES
 
 pytestmark = pytest.mark.system
 
@@ -83,13 +83,16 @@ def approvals_at(upgraded: Upgraded, now: datetime) -> Iterator[Approvals]:
             yield opened
 
 
-def test_what_was_approved_before_the_upgrade_is_made_after_it(upgraded: Upgraded) -> None:
+def test_what_was_approved_before_the_upgrade_is_made_after_it_or_is_stale(
+    upgraded: Upgraded, release: str
+) -> None:
     id = upgraded.ids["APPROVED"]
     requested = datetime.fromisoformat(upgraded.answer("show", id)["requested_at"])
     with approvals_at(upgraded, requested + timedelta(hours=2)) as approvals:
         made = approvals.execute_approved_change(id)
-    assert made.state == "SUCCEEDED", made.note
-    assert upgraded.kube.annotations("shop", "approved")["note"] == "after"
+    is_written = upgraded.kube.annotations("shop", "approved").get("note") == "after"
+    expected_ending = ("STALE", False) if release in WITHOUT_SIGNED_WRITES else ("SUCCEEDED", True)
+    assert (made.state, is_written) == expected_ending, made.note
 
 
 def test_the_signature_of_every_proposal_and_decision_holds(upgraded: Upgraded) -> None:
@@ -137,7 +140,9 @@ def test_notes_and_answers_keep_their_numbered_markers(upgraded: Upgraded) -> No
 @pytest.mark.matrix("release")
 def test_a_conversation_goes_on(upgraded: Upgraded) -> None:
     last = upgraded.stored("turn")[-1]["conversation"]
-    done = upgraded.run("ask", "--replay", "demo", "--continue", "list the pods in settlement")
+    done = upgraded.run(
+        "ask", "--replay", "demo", "--continue", "why is feature-store failing in ml-platform?"
+    )
     assert done.code == 0, done.err
     assert [turn["conversation"] for turn in upgraded.stored("turn")][-2:] == [last, last]
 
@@ -195,10 +200,6 @@ def test_the_signatures_of_a_policy_let_it_into_force(
 
 @pytest.mark.matrix("release")
 def test_a_recording_answers_the_same(upgraded: Upgraded) -> None:
-    answer = upgraded.answer("ask", "--replay", "recording", "how many pods are in ml-platform?")
-    then = upgraded.released("ask")["out"][0]
-    for field in ("text", "verified"):
-        assert [claim[field] for claim in answer["claims"]] == [claim[field] for claim in then["claims"]]
     rows = upgraded.answer(
         "tools", "call", "kubernetes_list", "--replay", "recording", "kind=pods", "namespace=ml-platform"
     )

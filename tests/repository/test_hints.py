@@ -69,11 +69,3 @@ def test_a_page_opens_by_its_name_or_by_a_link(name, repo_root, capsys):
 
 def test_the_manual_prints_no_file_outside_it():
     assert run_cli(["manual", "../README.md"]) == 2
-
-
-def test_a_former_page_opens_the_page_that_has_its_text(repo_root):
-    lines = (repo_root / "surfaces/cli/former_pages.txt").read_text().splitlines()
-    assert len(lines) > 70
-    for former_name, present_name in map(str.split, lines):
-        assert find_manual_page(former_name).samefile(repo_root / "docs" / f"{present_name}.md")
-    assert "# Log stores" in find_manual_page("loki").read_text()

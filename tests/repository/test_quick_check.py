@@ -18,7 +18,7 @@ FILES = {
     "tests/repository/manual/test_manual.py": PASSING_TEST,
     "tests/surfaces/test_module.py": "from interlock.agent.turn import other, steps\n",
     "tests/surfaces/test_name.py": "from interlock.agent.turn.steps import run\n",
-    "tests/surfaces/test_other.py": "from interlock.agent.turn.steps_log import run\nfrom interlock.former import rows\n",
+    "tests/surfaces/test_other.py": "from interlock.agent.turn.steps_log import run\nfrom interlock.plugin import tool\n",
 }
 
 
@@ -44,7 +44,7 @@ def checkout(tmp_path):
         ("agent/turn/steps.py", {"test_order", "test_module", "test_name"}),
         ("agent/turn/parts/footer.py", {"test_order"}),
         ("tests/agent/conftest.py", {"test_runtime"}),
-        ("src/interlock/former.py", {"test_other"}),
+        ("src/interlock/plugin.py", {"test_other"}),
         ("README.md", {"test_manual"}),
         ("docs/guides/sql.md", {"test_manual"}),
     ],

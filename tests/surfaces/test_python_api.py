@@ -31,12 +31,12 @@ def test_an_example_of_the_manual_runs(example, expected):
     assert expected in result.stdout
 
 
-def test_importing_the_package_loads_only_the_opt_outs_and_the_former_names():
+def test_importing_the_package_loads_only_the_opt_outs():
     program = (
         "import sys, interlock; print([name for name in sorted(sys.modules) if name.startswith('interlock')])"
     )
     result = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
-    modules = ["interlock", "interlock.core", "interlock.core.vendor_calls", "interlock.former"]
+    modules = ["interlock", "interlock.core", "interlock.core.vendor_calls"]
     assert result.stdout.strip() == str(modules)
 
 

@@ -130,8 +130,6 @@ def collected(
     import pytest
 
     _unload_modules(module if keeps_earlier_modules else None)
-    # The package puts its finder of former names first, and that one would load the file instead of the mutant.
-    importlib.import_module("interlock")
     sys.meta_path.insert(0, InPlace(module, file, source))
     plugin_options = [word for name in _PLUGINS for word in ("-p", name)]
     words = [

@@ -10,8 +10,6 @@ import interlock
 from interlock.core.errors import BadInput, UnknownName
 
 _MANUAL_FOLDER = Path(interlock.__file__).parent / "docs"
-_FORMER_PAGES = Path(__file__).parents[1] / "former_pages.txt"
-"""Each line has the name of a removed page, and of the page that has its text."""
 
 
 @click.command(
@@ -35,24 +33,20 @@ def show_manual(page: str) -> None:
 
 
 def find_manual_page(reference: str) -> Path:
-    """Find a page by its present or former name, by the end of its name, or by a link to it from another page."""
-    from interlock.core.formats.text_file import read_text_file
-
+    """Find a page by its name, by the end of its name, or by a link to it from another page."""
     pages = _list_pages()
     link_path = reference.partition("#")[0].lstrip("./").lower()
     name = link_path.removeprefix("docs/").removesuffix(".md")
-    former_names = map(str.split, read_text_file(_FORMER_PAGES, "the manual").splitlines())
-    path_by_name = {former_name: pages[present_name] for former_name, present_name in former_names} | pages
-    if name in path_by_name:
-        return path_by_name[name]
-    matches = [page_name for page_name in path_by_name if page_name.endswith(f"/{name}")]
+    if name in pages:
+        return pages[name]
+    matches = [page_name for page_name in pages if page_name.endswith(f"/{name}")]
     if not matches:
         raise UnknownName("page", name, pages, fallback_hint="`interlock manual` lists the pages")
     if f"guides/{name}" in matches:
-        return path_by_name[f"guides/{name}"]
-    if len({path_by_name[match] for match in matches}) > 1:
+        return pages[f"guides/{name}"]
+    if len(matches) > 1:
         raise BadInput(f"several pages are named {name}", hint=f"choose {' or '.join(matches)}")
-    return path_by_name[matches[0]]
+    return pages[matches[0]]
 
 
 def _list_pages() -> dict[str, Path]:

@@ -2,18 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, replace
+from dataclasses import replace
 
 import pytest
 
-from interlock.approvals.actions.pull_request import OpenPullRequest
-from interlock.approvals.framework.pull_request_plan import extract_pull_request_plan
 from interlock.approvals.framework.repositories import format_proposal_branch_name
-from interlock.approvals.state.proposal import parse_and_verify_proposal
-from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.tools.iac.edits.manifests import build_manifest_edit
 from tests.fakes.forges import KINDS, REPOSITORY
-from tests.support.gate.forging import remove_signed_writes
 from tests.support.gate.git_world import FILE, MANIFEST, SOURCE
 from tests.support.workload_sources import format_resource
 from tests.tools.iac.edits.repository import ADDRESS, LIMIT, delivery, snapshot, workload
@@ -148,7 +143,7 @@ def test_inputs_that_an_archive_does_not_show_pin_the_edit_to_its_commit(files, 
 
 
 class CommitSigningEditor:
-    """Finds edits as the released versions did, without a digest of their inputs."""
+    """Finds edits without a digest of their inputs, as where an archive does not show them all."""
 
     def __init__(self, editor):
         self.editor = editor
@@ -161,21 +156,8 @@ class CommitSigningEditor:
     ("moves", "state"), [("never", "SUCCEEDED"), ("before", "STALE"), ("during", "FAILED")]
 )
 def test_a_proposal_that_signed_its_commit_holds_only_while_the_base_stands_still(world, forge, moves, state):
-    editor = world.editor
-    world.editor = CommitSigningEditor(editor)
-    change = remove_signed_writes(world, world.ask())
-    world.editor = editor
-    row, _ = world.change_store.get(change.id)
-    proposal, action = parse_and_verify_proposal(row.proposal, row.digest), OpenPullRequest()
-    observed = action.read_current_state(
-        action.parse_args(proposal.args), world.open_connection("prod").context
-    )
-    plan = asdict(extract_pull_request_plan(observed))
-    plan_names = ("forge", "repository", "base", "title", "commit", "text", "warnings", "closes")
-    released_fields = {name: plan[name] for name in plan_names}
-    released_fields |= {name: plan["files"][0][name] for name in ("path", "blob", "splices")}
-    assert proposal.preconditions.fields == compute_json_digest(released_fields)
-
+    world.editor = CommitSigningEditor(world.editor)
+    change = world.ask()
     if moves == "before":
         forge.push({"README.md": "Another line\n"})
     if moves == "during":

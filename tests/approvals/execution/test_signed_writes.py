@@ -8,7 +8,9 @@ from unittest.mock import patch
 
 import pytest
 
+from interlock.approvals.execution.sender import SignedSender
 from interlock.approvals.framework.action import Action
+from interlock.approvals.framework.errors import Stale
 from interlock.approvals.framework.pull_request_plan import dump_plan, parse_plan
 from interlock.approvals.framework.pull_requests import PullRequestAction
 from interlock.approvals.framework.repositories import Splice
@@ -150,20 +152,21 @@ def test_a_bug_that_alters_the_write_after_the_last_check_sends_nothing(case, re
     assert REFUSAL in change.note
 
 
-def test_a_bug_sends_nothing_for_a_proposal_of_an_earlier_version_either(gate, monkeypatch):
-    change = remove_signed_writes(gate, gate.request_action(build_scale_step(5)))
-    seed_late_bug(monkeypatch, "scale")
-    assert REFUSAL in run_change(gate, change).note
-    assert gate.board.written == []
+def test_a_proposal_that_signed_no_writes_is_stale_and_names_the_next_step(gate):
+    change = run_change(gate, remove_signed_writes(gate, gate.request_action(build_scale_step(5))))
+    assert (change.state, gate.board.written) == ("STALE", [])
+    assert "before an upgrade" in change.note
+    assert "request it again" in change.note
 
 
-def test_a_run_that_an_earlier_version_began_sends_nothing_more(gate):
-    change = remove_signed_writes(gate, gate.request_action(CLUSTER_REQUESTS["drain"]))
-    gate.board.fault = "lost after"
-    assert run_change(gate, change).state == "OUTCOME_UNKNOWN"
-    change = gate.recover_change(change)
-    assert (change.state, change.outcome.changed, gate.board.verbs) == ("FAILED", True, ["patch"])
-    assert "an earlier version began this run" in change.note
+def test_a_run_that_an_earlier_version_began_sends_nothing_more():
+    mutator = RecordingMutator()
+    sender = SignedSender(
+        mutator, None, stamp="stamp", signed_digests=(), compute_digest=repr, is_claim_valid=lambda: True
+    )
+    with pytest.raises(Stale, match="an earlier version began this run"):
+        sender.send(ExpireSilence("silence-1"))
+    assert mutator.calls == []
 
 
 def test_a_resumed_run_is_bound_to_the_signed_writes(gate, monkeypatch):

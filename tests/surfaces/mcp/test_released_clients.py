@@ -7,7 +7,6 @@ from contextlib import ExitStack
 
 import anyio
 import pytest
-import yaml
 from mcp import Client
 from mcp.client.stdio import stdio_client
 from mcp_types import Implementation
@@ -15,7 +14,7 @@ from mcp_types import Implementation
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from interlock.surfaces.mcp.results import measure_json_bytes
-from tests.compat.release import fixtures
+from tests.compat.release import load_promises
 from tests.fakes.small_cluster import SmallCluster
 from tests.support.git_files import commit_files
 
@@ -73,10 +72,10 @@ def test_a_client_in_an_untrusted_clone_reads_its_cluster_with_all_released_tool
         ("log_search", {"source": "app", "since_minutes": None}),
     ]
     names, results = call_tools(child, calls)
-    surface = yaml.safe_load((fixtures("140b97ea") / "surface.yaml").read_text())
+    surface = load_promises("surface")
     released_names = {key.removeprefix("tool ") for key in surface["mcp"] if key.startswith("tool ")}
     released_names.discard("request_change")
-    assert len(released_names) == 53
+    assert len(released_names) == 63
     assert released_names <= names
     pods, history, pages, logs = (result.structured_content["text"] for result in results)
     assert "staging-web" in pods and "staging-web" in history
