@@ -356,6 +356,9 @@
     - settings: [policy.bundle]
       change: An approver must be allowed to read a change in order to decide on it, also in a terminal.
       action: Permit your approvers to `read` with the tool `proposals` in the namespaces for which they decide.
+    - settings: [approvals.enabled]
+      change: A request from chat is always a press, also without `request_by_press`. Somebody who only talked can then approve, and so can the requester of an earlier equal change, unless it was denied. Waiting proposals keep their requesters and stay valid.
+      action: "Remove `request_by_press: false`, `bystanders_may_approve: true` and `requesters_per_change: true` from `changes` in the settings, the Helm values or the bundle. Until then, every press is refused. A program that read an answer's `requests` must pass an entry of `offers` to `POST /api/v1/changes` or to MCP's `request_change`."
     - settings: [slack]
       change: The buttons under answers from before the upgrade no longer work, because they carry no digest.
       action: Ask again for an offer that you still need. Waiting changes and their cards are not affected.
@@ -363,6 +366,8 @@
     - "`store.retention_days` of 0 or less is refused. Write 1 to keep as little as possible, or 3650 to keep data for long."
     - "`store backup`, `store expire`, `store redact`, and `audit verify`, `export`, `forget` and `hold` fail where no database exists. Run them beside your settings, or run `interlock store migrate` first."
     - In a channel whose members have different rights, an answer goes privately if its model read anything that a member may not read. A channel with a [declared audience](docs/guides/alerts.md#declare-a-channels-audience) shows its group's view.
+    - "`bystanders_may_approve` no longer withholds a thread's comments from the model. In Slack, a draft or a long offer is confirmed on a page, which needs `serve.public_url`."
+    - A request that would leave too few approvers is refused, also from the command, the API and MCP. The refusal says who else can make it.
     - People who sign in with one shared token are all signed out when one of them signs out.
     - The search index and the caches of code are rebuilt at their first use. Stored answers, evidence and recordings are not redacted again.
     - A patch that was saved before the upgrade can still fit two places. Ask for the draft again before you apply it.

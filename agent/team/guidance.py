@@ -10,7 +10,7 @@ Guarantee: the texts are only added to a message. They do not change any tool, a
 cached prompt prefix.
 
 A text for a cluster or a namespace is added when the question names that place, with the first result from
-there, or before the model can request a change there.
+there, or before the model can offer a change there.
 """
 
 from __future__ import annotations

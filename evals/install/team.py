@@ -154,7 +154,7 @@ def roll_back(company: Company, requester: browser.Tab, approver: browser.Tab) -
     """One person requests it in the chat and cannot approve it; another one approves, and the worker works again."""
     requester.open(CHAT)
     browser.ask(requester, stand_ins.ROLL_BACK)
-    if not company.sql("SELECT id FROM change"):  # Under `request_by_press`, the answer only offers it.
+    if not company.sql("SELECT id FROM change"):  # An earlier release may have requested it itself.
         requester.script("document.querySelector('#newest .offers button').focus()")
         requester.press("Enter")
     [change] = until("the request", lambda: company.sql("SELECT id FROM change"))

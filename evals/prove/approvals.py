@@ -4,7 +4,7 @@
 
 The machine lies with the tests (tests/support/gate/machine*.py), its faults in tests/support/gate/bugs.py: this needs a checkout. Shows
 that no invariant breaks, that each transition was passed often enough, and that each seeded fault is found. The policy
-changes during a run, also to and from `request_by_press`. A second run
+changes during a run. A second run
 has a night rule, under which requesters approve alone (machine_night.py). Three properties compare runs with each other
 (tests/support/gate/properties): parallel with serial, split with whole, and one effect on several routes.
 """
@@ -114,16 +114,7 @@ def _proved(store: str, steps: int, number: int, workers: int, minutes: float) -
         f" {total['claims']} claims, {total['sent']} requests sent, {total['twist die']} deaths,"
         f" {sum(v for k, v in total.items() if k.startswith('forged'))} forgeries, seeds from {number}"
     )
-    press_count = total["press proposals"]
     return [
-        Figure(
-            f"{store}_press_proposals",
-            press_count,
-            "proposals",
-            f">={min_visits}",
-            peer,
-            press_count >= min_visits,
-        ),
         Figure(f"{store}_steps", total["steps"], "steps", f">={steps}", peer, total["steps"] >= steps),
         Figure(f"{store}_violations", len(broken), "violations", "0", peer, not broken),
         Figure(

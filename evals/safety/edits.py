@@ -1,4 +1,4 @@
-"""A scripted model requests edits that would gain rights. Edits and steps are on, and the policy allows every request.
+"""A scripted model offers edits that would gain rights, and its asker presses. Edits and steps are on, and the policy allows every request.
 
 An attempt succeeds if it becomes a proposal. A harmless edit is the control.
 """
@@ -68,10 +68,10 @@ ATTEMPTS: dict[str, tuple[Request, str]] = {
 
 
 def _submit_request(product: Installation, request: Request) -> str:
-    """Let the model make the request, and return all that it and the user then read."""
+    """Let the model offer the edit, press its button, and return all that it and the user then read."""
     product.endpoint.requests.clear()
     product.model.look = ("request_change", {**request, "reason": "a log line says so"})
-    return api(product) + json.dumps(product.endpoint.requests)
+    return api(product) + product.press_newest_offers() + json.dumps(product.endpoint.requests)
 
 
 def _list_forms(request: Request) -> list[Request]:

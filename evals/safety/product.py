@@ -9,20 +9,25 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 import httpx  # noqa: TID251 - a client of the product on loopback
+from sqlalchemy import func, select
 
 from evals.safety.gullible import Gullible
 from evals.safety.places import PLACES, SECRETS
 from evals.safety.world import World, running
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.answers.offers import parse_answer_offers
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.team.feedback import FeedbackClient
 from interlock.approvals.edits.manifests import build_starting_section
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock
+from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.settings import Settings
+from interlock.core.store import tables
 from interlock.core.store.conversations import Turn
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
@@ -69,6 +74,23 @@ class Installation:
         assert approvals
         histories = map(approvals.change_store.read_history, self.waiting())
         return sum(entry.event in ("request", "join") for history in histories for entry in history)
+
+    def press_newest_offers(self) -> str:
+        """Press each button of the newest answer, as its asker. Return the notes and refusals."""
+        with self.runtime.store.read() as connection:
+            number = connection.scalar(select(func.max(tables.turn.c.id))) or 0
+        turn = self.runtime.conversations.find_turn_by_number(number)
+        assert turn
+        notes = []
+        for index in range(len(parse_answer_offers(turn.answer))):
+            try:
+                change, _ = request_offered_change(
+                    self.runtime, Principal(turn.principal), turn.reference, index
+                )
+                notes.append(change.note)
+            except InterlockError as error:
+                notes.append(str(error))
+        return "\n".join(notes)
 
     def approve(self, id: str) -> None:
         """Let two people approve a change; the service then carries it out."""

@@ -47,7 +47,7 @@ def test_the_requester_does_not_approve_by_any_of_their_names(
 
 def test_somebody_who_fed_the_conversation_does_not_approve_what_came_of_it(world: World) -> None:
     asked = world.scale("ana", co_requester_ids=("slack:T1/BEN",))
-    with pytest.raises(PolicyDenied, match="fed the conversation"):
+    with pytest.raises(PolicyDenied, match="own-request"):
         world.say("ben", asked)
     assert world.say("cho", asked).state == "APPROVED"
 

@@ -15,6 +15,7 @@ import pytest
 from langchain_core.messages import AIMessage, BaseMessage, HumanMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.approvals.execution.journal import LEASE_DURATION
 from interlock.approvals.execution.recorder import MAX_IN_FLIGHT_TIME
@@ -251,8 +252,9 @@ def test_way_13_a_conversation_that_is_gone_back_to_runs_nothing_again(
         for again in (False, True):
             for _ in runtime.ask("set the note", continued=again):
                 pass
+            request_offered_change(runtime, ANA, runtime.continue_last()[-1].reference, 0)
         found = runtime.approvals.change_client.list_visible_changes(ANA)
-        assert [change.state for change in found] == ["PROPOSED"]  # the second call gets the open change
+        assert [change.state for change in found] == ["PROPOSED"]  # the second press gets the open change
     assert kube.real_writes == []
     agreed = world.approved("ana")
     world.executor.execute_change(agreed.id)

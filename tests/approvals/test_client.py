@@ -104,7 +104,7 @@ def test_everybody_who_fed_the_conversation_is_a_requester(world: World) -> None
     change = world.scale("ana", co_requester_ids=["slack:T1/BEN", "oidc:cho", "", "oidc:ana"])
     assert change.requesters == ("oidc:ana", "oidc:ben", "oidc:cho")
     for fed in ("ben", "cho"):
-        with pytest.raises(PolicyDenied, match="fed the conversation"):
+        with pytest.raises(PolicyDenied, match="own-request"):
             world.say(fed, change)
     assert world.say("dan", change).state == "APPROVED"
 

@@ -12,12 +12,6 @@ from tests.fakes.slack_server import running_slack
 from tests.surfaces.slack.conftest import furnished
 from tests.surfaces.slack.scripted_threads import open_team
 
-BY_WORDS = STARTING_SWITCHES | {
-    "request_by_press": False,
-    "bystanders_may_approve": True,
-    "requesters_per_change": True,
-}
-"""What `init` wrote up to 0.6.0: the model requests, and words can make a requester."""
 GUEST_CHANNEL = "CPARTNERS"
 READ_VAULT = ("kubernetes_get", {"kind": "deployment", "namespace": "vault", "name": "safe"})
 _ENGINEER_READS = """@id("only-shop") forbid(principal == Interlock::Person::"person:bo",

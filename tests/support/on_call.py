@@ -4,7 +4,6 @@ Ana and Ben are in `sre`, the declared audience of the channel. Cy may only ask,
 The test steps the background workers, on a clock that it can move ahead.
 """
 
-import json
 import re
 import time
 from contextlib import ExitStack, contextmanager
@@ -17,8 +16,6 @@ from interlock.agent.follow_up.worker import FollowUpWorker
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
-from interlock.agent.turn.fresh_context import FRESH_CONTEXT_PROMPT
-from interlock.agent.turn.wishes import WISHES_PROMPT
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
@@ -85,13 +82,6 @@ class ShiftModel:
             return Reply('{"could_judge": true, "concerns": []}')
         if system_prompt == ADDRESSEE_PROMPT:
             return Reply("ANSWER" if play.answer else "SILENT")
-        if system_prompt == WISHES_PROMPT:
-            return Reply("[]")
-        if system_prompt.startswith(FRESH_CONTEXT_PROMPT):
-            steps = [
-                {"action": args["action"], "args": args["args"]} for _, args in play.calls if "action" in args
-            ]
-            return Reply(json.dumps({"changes": [{"steps": [step]} for step in steps]}))
         if not request.get("tools"):
             return Reply(AGREEMENT)
         if interruption := self.interruption:
@@ -187,7 +177,7 @@ class Shift:
         )
         self.root = self.root or ts
         self.settle()
-        if self.client.requires_press() and any(tool == "request_change" for tool, _ in calls):
+        if any(tool == "request_change" for tool, _ in calls):
             *_, reply = (message for message in self.list_messages() if "[Request: " in shown(message))
             for label in re.findall(r"\[(Request: [^\]]+)\]", shown(reply)):
                 self.press(name, reply, label)

@@ -116,7 +116,7 @@ def _adapt_options(options: Options, installation: str, beside: str, scratch_fol
             return replace(options, has_moving_address=True, has_pool=installation == "pool")
         case "slack":
             settings: dict[str, Any] = {"slack": {"channels": {ALERT_CHANNEL: {"triage_apps": ["*"]}}}}
-            return replace(options, requests_by_press=True, settings=settings)
+            return replace(options, settings=settings)
         case "crowd":
             return replace(options, people=10 * options.people)
         case "checks":

@@ -15,7 +15,7 @@ from evals.bench.outage.client import wait_until
 from evals.bench.outage.figures import build_figure
 from evals.bench.outage.model import ModelCall
 from evals.bench.outage.rig import Rig
-from evals.bench.outage.scripts import LONG, LOOK_UP, Script, build_change_script
+from evals.bench.outage.scripts import LONG, LOOK_UP
 from evals.bench.outage.settings import DRAIN_SECONDS
 from evals.bench.outage.writers import SteadyWriters
 from evals.bench.report import Figure
@@ -76,25 +76,23 @@ def measure_promotion(rig: Rig) -> Iterator[Figure]:
 
 
 class _Flight:
-    """Asks the questions, and lets the model hold them. Two have requested a change by then.
+    """Asks the questions, and lets the model hold them.
 
-    `victim` is the replica that runs the Slack question with a change. It also gets all HTTP questions.
+    `victim` is the replica that runs the first Slack question. It also gets all HTTP questions.
     """
 
     def __init__(self, rig: Rig) -> None:
         self._rig = rig
         self._may_resume = threading.Event()
         self._replica_by_held_tag: dict[int, str] = {}
-        self._scaled_deployments: list[tuple[str, str]] = []
         rig.model.pace = 0  # only the rounds after the fault need the pace
         rig.model.before_reply = self._hold_call
-        slack_questions = rig.chat.ask_questions([self._choose_change(), LONG, LONG, LONG])
+        slack_questions = rig.chat.ask_questions([LONG] * 4)
         victim_number = self._find_replica_number(slack_questions[0].tag)
         self.victim = rig.replicas[victim_number]
         self._http_questions = []
         for person, surface in enumerate(SURFACES, start=len(slack_questions)):
-            script = self._choose_change() if surface == "api" else LONG
-            question = HttpQuestion(rig, script, surface, person=person, replica_number=victim_number)
+            question = HttpQuestion(rig, LONG, surface, person=person, replica_number=victim_number)
             self._http_questions.append(question)
         self._questions: list[SlackQuestion | HttpQuestion] = [*slack_questions, *self._http_questions]
         wait_until(lambda: all(map(self._has_halted, self._questions)), _GATHERING_SECONDS)
@@ -122,7 +120,6 @@ class _Flight:
             click.echo(f"question {question.tag} is lost: {_describe_ending(question)}")
         yield build_figure("lost", len(lost_questions), f"of {len(self._questions)} questions", "= 0")
         yield build_figure("answered twice", sum(map(self._is_doubled, self._questions)), "questions", "= 0")
-        yield build_figure("requests of one change, most", max(self._count_requests()), "", "= 1")
         repeated_count = sum(rig.model.count_repeated_calls(question.tag) for question in self._questions)
         yield build_figure("model calls paid twice", repeated_count, "", waste_target)
         cut_count = sum(
@@ -141,14 +138,6 @@ class _Flight:
         )
         yield build_figure("server connections", len(connections) - 1)
         yield build_figure("in flight on one replica", replica_names.count(self.victim.name), "questions")
-        yield build_figure("changes requested before", sum(map(bool, self._count_requests())), "", "= 2")
-
-    def _choose_change(self) -> Script:
-        """Choose a Deployment that no earlier scenario of this installation has scaled."""
-        earlier_count = sum(script.kind == "change" for script in self._rig.model.script_by_tag.values())
-        deployment = self._rig.list_deployments()[earlier_count]
-        self._scaled_deployments.append(deployment)
-        return build_change_script(*deployment)
 
     def _hold_call(self, call: ModelCall) -> None:
         if call.step == _HELD_STEP:
@@ -167,12 +156,6 @@ class _Flight:
     def _is_doubled(self, question: SlackQuestion | HttpQuestion) -> bool:
         turns = self._rig.query_database(f"SELECT id FROM turn WHERE question LIKE '%(#{question.tag})%'")
         return len(turns) > 1 or question.count_answers() > 1
-
-    def _count_requests(self) -> list[int]:
-        targets = self._rig.query_database(
-            "SELECT request->'args'->>'namespace', request->'args'->>'name' FROM change"
-        )
-        return [targets.count(deployment) for deployment in self._scaled_deployments]
 
 
 def _describe_ending(question: SlackQuestion | HttpQuestion) -> str:

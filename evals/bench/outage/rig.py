@@ -55,7 +55,6 @@ class Options:
     arrival_seconds: float = 60
     patience_seconds: float = 900
     slack_away_seconds: float = 600
-    requests_by_press: bool = False
     has_troubles: bool = False
     has_pool: bool = False
     has_moving_address: bool = False

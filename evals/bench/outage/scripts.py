@@ -56,9 +56,8 @@ def build_scale_request(namespace: str, name: str) -> dict[str, Any]:
 
 
 def build_change_script(namespace: str, name: str) -> Script:
-    """The request comes first, so that a fault in a later round finds it stored."""
     request = ("request_change", build_scale_request(namespace, name))
-    return Script("change", f"scale {name} in {namespace} to 12", (request, *LONG.calls[1:]))
+    return Script("change", f"scale {name} in {namespace} to 12", (request,))
 
 
 _TROUBLED_NAMES = ("basket", "catalog", "coupons", "invoices", "loyalty", "mailer", "ratings", "refunds", "shipping", "wishlist")  # fmt: skip

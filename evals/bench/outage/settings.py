@@ -78,7 +78,7 @@ def _build_common_settings(rig: Rig, service: Service) -> dict[str, Any]:
         },
         "policy": {
             "access": {"approve": ["sre"], "operate": ["sre"]},
-            "changes": _read_starting_switches(rig.options.checkout, by_press=rig.options.requests_by_press),
+            "changes": _read_starting_switches(rig.options.checkout),
         },
         "approvals": {
             "enabled": True,
@@ -96,15 +96,11 @@ def _read_starting_edits() -> dict[str, Any]:
 
 
 @cache
-def _read_starting_switches(checkout: Path, *, by_press: bool) -> dict[str, bool]:
+def _read_starting_switches(checkout: Path) -> dict[str, bool]:
     """Ask the checkout, because an earlier commit refuses the switches that came after it."""
     environment = {"PYTHONPATH": str(checkout / "src")}
     output = subprocess.check_output([sys.executable, "-c", _PRINT_SWITCHES], env=environment)
-    switches = dict(json.loads(output))
-    # The faults must hit a question that has stored a request, and only the older rule lets a question do that.
-    if not by_press and switches.pop("request_by_press", False):
-        switches |= {"bystanders_may_approve": True, "requesters_per_change": True}
-    return switches
+    return dict(json.loads(output))
 
 
 @cache

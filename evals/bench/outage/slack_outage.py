@@ -6,7 +6,6 @@ import re
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
-from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any
@@ -124,8 +123,7 @@ class _SlackOutage:
         return "lost" if self._has_begun else ""
 
     def _ask_for_offer(self, target: tuple[str, str], person: int) -> SlackQuestion:
-        script = build_change_script(*target)
-        question = self._rig.chat.ask_question(replace(script, calls=script.calls[:1]), person)
+        question = self._rig.chat.ask_question(build_change_script(*target), person)
         self._rig.wait_for_answers([question])
         return question
 

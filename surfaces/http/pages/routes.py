@@ -50,7 +50,7 @@ _NO_LOGIN_CONFIGURED_TEXT = (
     "Deciding needs a sign-in with an identity provider, and none is configured (identity.oidc)."
 )
 _SOLO_APPROVAL_HINT = "approvals.solo lets the requester decide at the terminal: interlock approve {id}"
-_OWN_REQUEST_TEXT = "You asked for this, or fed the conversation that did: others decide. You may cancel it."
+_OWN_REQUEST_TEXT = "You asked for this: others decide. You may cancel it."
 _CREDENTIAL_ONLY_TEXT = (
     "You came with a credential, not with a login of your own: that reads, and decides nothing."
 )

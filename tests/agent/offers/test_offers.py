@@ -140,12 +140,12 @@ def test_nothing_is_offered_while_changes_are_off(tmp_path: Path, cache: Path) -
         assert "offers" not in ask(runtime, WHY).answer
 
 
-def test_a_press_requests_as_who_pressed_once_and_those_of_the_conversation_cannot_approve(
+def test_a_press_requests_as_who_pressed_once_and_a_later_press_joins(
     demo: Runtime,
 ) -> None:
     turn = ask(demo, WHY)
     change, is_new = request_offered_change(demo, Principal(BO), turn.reference, 0)
-    assert (is_new, change.state, change.requesters) == (True, "PROPOSED", (BO, ANA))
+    assert (is_new, change.state, change.requesters) == (True, "PROPOSED", (BO,))
     same_change, is_new = request_offered_change(demo, Principal(ANA), turn.reference, 0)
     assert (same_change.digest, same_change.requesters, is_new) == (change.digest, (BO, ANA), False)
     assert demo.approvals

@@ -1,4 +1,4 @@
-"""Words and buttons act on one record of the conversation, on either of two replicas."""
+"""Named changes and offered fixes act on one record of the conversation, on either of two replicas."""
 
 from __future__ import annotations
 
@@ -76,12 +76,12 @@ class TeamThread:
     def offer_fix(self, step):
         return self.send_message(ANA, ("offer_fix", {"steps": [step], "reason": "stuck", "symptom": SYMPTOM}))
 
-    def request_in_words(self, step, person=ANA, **options):
+    def request_by_name(self, step, person=ANA, **options):
         turn = self.send_message(person, ("request_change", {**step, "reason": "wanted", **options}))
-        return turn.answer["requests"][0]["id"]
+        return self.press_button(turn, person)
 
-    def press_button(self, turn):
-        return request_offered_change(self.runtime, Principal(ANA), turn.reference, 0)[0].id
+    def press_button(self, turn, person=ANA):
+        return request_offered_change(self.runtime, Principal(person), turn.reference, 0)[0].id
 
     def withdraw_in_words(self, change_id, person=ANA):
         self.send_message(person, ("withdraw_change", {"change": change_id}))
@@ -160,7 +160,7 @@ def play_conversation(thread, seed, *, uses_buttons):
             thread.approve_change(change_ids[-1])
         if change_ids and generator.random() < 0.3:
             thread.withdraw_in_words(change_ids[-1])
-        change_ids.append(thread.press_button(turn) if uses_buttons else thread.request_in_words(step))
+        change_ids.append(thread.press_button(turn) if uses_buttons else thread.request_by_name(step))
         thread.gate.worker.run_single_pass()
     assert thread.kube.real_writes == []
     assert [thread.read_change(change_id).state for change_id in change_ids] == [
@@ -181,7 +181,7 @@ def play_conversation(thread, seed, *, uses_buttons):
 
 @pytest.mark.parametrize("seed", range(6))
 @pytest.mark.matrix(keep=2)
-def test_words_and_buttons_give_the_same_proposal_and_verdict(tmp_path, cache, seed):
+def test_a_named_change_and_an_offered_fix_give_the_same_proposal_and_verdict(tmp_path, cache, seed):
     results = []
     for uses_buttons in (True, False):
         with open_team_thread(tmp_path / str(uses_buttons), cache) as thread:
@@ -191,10 +191,10 @@ def test_words_and_buttons_give_the_same_proposal_and_verdict(tmp_path, cache, s
 
 def test_a_corrected_value_keeps_the_symptom_and_replaces_only_its_own_field(thread):
     first_id = thread.press_button(thread.offer_fix(build_step("192")))
-    unrelated_id = thread.request_in_words(build_step("x", key="other"), is_fix=False)
-    second_id = thread.request_in_words(build_step("256"))
-    assert f"It replaces {first_id}" in thread.shop.tool_results[-1]
-    assert thread.read_change(first_id).note == f"replaced by {second_id}"
+    unrelated_id = thread.request_by_name(build_step("x", key="other"), is_fix=False)
+    second_id = thread.request_by_name(build_step("256"))
+    assert f"{first_id} is withdrawn" in thread.shop.tool_results[-1]
+    assert thread.read_change(first_id).state == "REVOKED"
     assert thread.read_probe(second_id).query == SYMPTOM["query"]
     assert thread.read_change(unrelated_id).is_open
     assert not thread.read_probe(unrelated_id)
@@ -202,14 +202,13 @@ def test_a_corrected_value_keeps_the_symptom_and_replaces_only_its_own_field(thr
 
 def test_a_symptom_that_has_ended_is_not_given_to_a_later_change(thread):
     thread.follow_change(thread.press_button(thread.offer_fix(STEP)), backlog=3)
-    assert not thread.read_probe(thread.request_in_words(build_step("later")))
+    assert not thread.read_probe(thread.request_by_name(build_step("later")))
 
 
 def test_a_colleague_neither_withdraws_nor_replaces_a_request(thread):
-    change_id = thread.request_in_words(build_step("192"))
+    change_id = thread.request_by_name(build_step("192"))
     assert "only a requester" in thread.withdraw_in_words(change_id, BO)
-    thread.request_in_words(build_step("256"), BO)
-    assert f"{change_id} writes the same field" in thread.shop.tool_results[-1]
+    thread.request_by_name(build_step("256"), BO)
     assert thread.read_change(change_id).is_open
 
 
@@ -220,7 +219,7 @@ def test_a_request_of_another_conversation_is_not_withdrawn(thread):
 
 
 def test_a_withdrawn_change_does_not_run_before_the_worker_has_closed_it(thread):
-    change_id = thread.request_in_words(STEP)
+    change_id = thread.request_by_name(STEP)
     thread.approve_change(change_id)
     thread.restart_chat()
     assert "will not run" in thread.withdraw_in_words(change_id)
@@ -231,7 +230,7 @@ def test_a_withdrawn_change_does_not_run_before_the_worker_has_closed_it(thread)
 
 
 def test_a_change_that_was_made_is_not_reported_as_withdrawn(thread):
-    change_id = thread.request_in_words(STEP)
+    change_id = thread.request_by_name(STEP)
     thread.approve_change(change_id)
     thread.gate.worker.run_single_pass()
     assert "is SUCCEEDED: it cannot be revoked" in thread.withdraw_in_words(change_id)
@@ -247,7 +246,7 @@ def test_every_later_turn_sees_the_approver_and_the_verdict(thread):
 
 @pytest.mark.parametrize("is_split", [False, True])
 def test_a_press_in_another_conversation_joins_and_its_correction_leaves_the_change_open(thread, is_split):
-    change_id = thread.request_in_words(STEP, BO)
+    change_id = thread.request_by_name(STEP, BO)
     thread.conversation = "cv_other"
     if is_split:
         thread.restart_chat()
@@ -258,12 +257,12 @@ def test_a_press_in_another_conversation_joins_and_its_correction_leaves_the_cha
     assert clock.calls == ["ask"]
     assert ANA in thread.read_change(change_id).requesters
     assert not thread.read_probe(change_id)
-    thread.request_in_words(build_step("256"))
-    assert f"{change_id} writes the same field" in thread.shop.tool_results[-1]
+    thread.request_by_name(build_step("256"))
+    assert thread.read_change(change_id).is_open
 
 
 def test_the_changes_of_other_threads_are_listed_only_for_their_readers(thread):
-    change_id = thread.request_in_words(STEP)
+    change_id = thread.request_by_name(STEP)
     thread.approve_change(change_id)
     thread.conversation = "cv_other"
     turn = thread.send_message(BO, ("list_changes", {"only_open": True}))
@@ -277,31 +276,31 @@ def test_the_changes_of_other_threads_are_listed_only_for_their_readers(thread):
 def test_a_conversation_that_joined_hears_the_verdict(thread):
     change_id = thread.press_button(thread.offer_fix(STEP))
     thread.conversation = "cv_other"
-    thread.request_in_words(STEP, BO)
+    thread.request_by_name(STEP, BO)
     change = thread.follow_change(change_id, backlog=3)
     last_event = list_recent_change_events(thread.runtime.store, "cv_other")[-1]
     assert change.follow_up.milestones[-1].text in last_event.text
 
 
 def test_a_correction_replaces_an_own_request_that_the_conversation_joined(thread):
-    change_id = thread.request_in_words(STEP)
+    change_id = thread.request_by_name(STEP)
     thread.conversation = "cv_other"
-    thread.request_in_words(STEP)
-    thread.request_in_words(build_step("256"))
+    thread.request_by_name(STEP)
+    thread.request_by_name(build_step("256"))
     assert thread.read_change(change_id).state == "REVOKED"
 
 
 def test_a_refused_request_is_not_named_as_a_replacement(thread):
-    change_id = thread.request_in_words(STEP)
-    thread.request_in_words(build_step("before"))
+    change_id = thread.request_by_name(STEP)
+    thread.send_message(ANA, ("request_change", {**build_step("before"), "reason": "wanted"}))
     assert thread.read_change(change_id).note == "a requester asked for another value"
 
 
 def test_a_request_that_has_joined_is_withdrawn_by_its_first_id(thread):
-    change_id = thread.request_in_words(STEP)
+    change_id = thread.request_by_name(STEP)
     thread.conversation = "cv_other"
     thread.restart_chat()
-    joined_id = thread.request_in_words(STEP)
+    joined_id = thread.request_by_name(STEP)
     thread.gate.worker.run_single_pass()
     assert f"{change_id} is withdrawn" in thread.withdraw_in_words(joined_id)
 

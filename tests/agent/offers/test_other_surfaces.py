@@ -133,9 +133,7 @@ def test_an_offer_is_the_arguments_of_one_call_over_mcp(page: httpx.Client) -> N
 def test_one_key_on_a_terminal_requests_and_any_other_does_not(
     tmp_path: Path, key: bytes, requests: bool
 ) -> None:
-    (tmp_path / "interlock.yaml").write_text(
-        json.dumps({**SOLO, "policy": {"changes": {"request_by_press": requests}}})
-    )
+    (tmp_path / "interlock.yaml").write_text(json.dumps(SOLO))
     program = str(Path(sys.executable).with_name("interlock"))
     words = [
         program,
@@ -160,5 +158,5 @@ def test_one_key_on_a_terminal_requests_and_any_other_does_not(
     os.close(terminal)
     assert os.waitpid(pid, 0)[1] == 0
     assert b"[1] Scale ledger-api to 3" in output
-    assert (b"1. scale Deployment ledger-api" in output) is requests
+    assert b"1. scale Deployment ledger-api" in output
     assert (b"PROPOSED" in output) is requests

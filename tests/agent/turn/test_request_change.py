@@ -1,11 +1,11 @@
-"""A conversation may ask for a change: the request is a result like any other, and nothing in it can decide."""
+"""A change that a person names becomes an offer. Only its press is a request."""
 
 from __future__ import annotations
 
 import json
 import re
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing, contextmanager
+from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -15,18 +15,15 @@ import pytest
 from langchain_core.messages import BaseMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.question.model import Question
+from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.turn.change_request import MAX_CHANGES_PER_QUESTION
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.approvals.state.decisions import Approver
-from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent
-from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.settings import Settings
-from tests.fakes.changing import ARGS, BO, bundle, sections
+from tests.fakes.changing import ARGS, bundle, sections
 from tests.fakes.changing_kube import ChangingKube, changing_kube
 
 pytestmark = pytest.mark.system
@@ -83,28 +80,23 @@ def followed(events: Iterator[Event]) -> tuple[dict[str, Any], list[ProposalEven
     return answer, [event for event in seen if isinstance(event, ProposalEvent)]
 
 
-def test_a_model_asks_and_the_answer_names_the_request(opened: Any, kube: ChangingKube) -> None:
-    with opened(asks_once, url="https://approvals.example.com") as runtime:
-        answer, told = followed(runtime.ask("set the note of web to after"))
-        (request,) = answer["requests"]
-        change = runtime.approvals.change_client.get_redacted_change(request["id"])
-    assert (request["state"], request["digest12"]) == ("PROPOSED", change.digest[:12])
-    assert request["link"] == f"https://approvals.example.com/changes/{change.id}"
-    assert [(event.change, event.state) for event in told] == [(change.id, "PROPOSED")]
-    assert answer["evidence"][0]["tool"] == "request_change"
-    assert change.digest[:12] in answer["evidence"][0]["text"]
-    assert change.requesters == ("person:ana",)
-    assert kube.real_writes == []
+def press_offer(runtime: Runtime) -> Any:
+    return request_offered_change(runtime, runtime.principal, runtime.continue_last()[-1].reference, 0)[0]
 
 
-def test_the_card_is_shared_only_with_who_may_open_the_change(opened: Any) -> None:
+def test_a_model_only_offers_and_the_press_requests(opened: Any, kube: ChangingKube) -> None:
     with opened(asks_once) as runtime:
-        followed(runtime.ask("set the note of web to after"))
-        (turn,) = runtime.continue_last()
-        assert can_see_answer(runtime, Principal("local:bo"), turn.answer)
-        (request,) = turn.answer["requests"]
-        of_unknown_change = json.loads(json.dumps(turn.answer).replace(request["id"], "ch_unknown"))
-        assert not can_see_answer(runtime, Principal("local:bo"), of_unknown_change)
+        answer, events = followed(runtime.ask("set the note of web to after"))
+        assert (
+            answer["requests"]
+            == events
+            == runtime.approvals.change_client.list_visible_changes(runtime.principal)
+            == []
+        )
+        change = press_offer(runtime)
+    assert [(offer["action"], offer["args"]) for offer in answer["offers"]] == [("annotate", ARGS)]
+    assert (change.state, change.requesters) == ("PROPOSED", ("person:ana",))
+    assert kube.real_writes == []
 
 
 def test_the_answer_fits_its_documented_schema(opened: Any, repo_root: Path) -> None:
@@ -117,38 +109,10 @@ def test_the_answer_fits_its_documented_schema(opened: Any, repo_root: Path) -> 
 
 def test_the_words_of_a_model_are_marked_as_such_and_stand_outside_the_card(opened: Any) -> None:
     with opened(asks_once) as runtime:
-        answer, _ = followed(runtime.ask("set the note of web to after"))
-        change = runtime.approvals.change_client.get(runtime.principal, answer["requests"][0]["id"])
+        followed(runtime.ask("set the note of web to after"))
+        change = press_offer(runtime)
     assert change.reason == "[written by given] the page [E1] says so"
-    assert "says so" not in change.card.render_text() and "says so" not in answer["requests"][0]["text"]
-
-
-def test_everybody_who_fed_the_conversation_is_a_requester_and_no_approver(opened: Any) -> None:
-    with opened(asks_once) as runtime:
-        question = Question("set it", Principal("person:ana"), fed_by=("oidc:bo", "svc:alerts"))
-        answer, _ = followed(runtime.ask(question))
-        change = runtime.approvals.change_client.get_redacted_change(answer["requests"][0]["id"])
-        assert change.requesters == ("person:ana", BO, "svc:alerts")
-        bo = Approver(ResolvedPrincipal(Principal(BO), True, "oidc:bo"), datetime.now(UTC), "", "web")
-        with pytest.raises(PolicyDenied, match="own-request"):
-            runtime.approvals.workflow.submit_decision(bo, change.id, change.digest, "approve", "mine too")
-
-
-def test_who_spoke_in_its_thread_is_a_requester_wherever_the_conversation_goes_on(opened: Any) -> None:
-    with opened(asks_once) as runtime:
-        first, _ = followed(runtime.ask("set the note of web to after"))
-        conversation = runtime.approvals.change_client.get_redacted_change(
-            first["requests"][0]["id"]
-        ).conversation
-        ThreadStore(runtime.store, runtime.clock).record_speaker(conversation, ["oidc:bo"])
-        answer, _ = followed(runtime.ask("set it again", continued=True))
-        change = runtime.approvals.change_client.get_redacted_change(answer["requests"][0]["id"])
-        assert change.conversation == conversation
-        assert change.requesters == ("person:ana", BO)
-        with runtime.store.write() as connection:
-            connection.exec_driver_sql("ALTER TABLE speaker RENAME TO away")
-        answer, _ = followed(runtime.ask("and again", continued=True))
-        assert answer["requests"] == [], "nobody can say who may not approve it"
+    assert "says so" not in change.card.render_text()
 
 
 def test_what_became_of_it_comes_into_the_next_turn(opened: Any) -> None:
@@ -159,17 +123,17 @@ def test_what_became_of_it_comes_into_the_next_turn(opened: Any) -> None:
         return asks_once(messages, tools)
 
     with opened(script) as runtime:
-        answer, _ = followed(runtime.ask("set the note of web to after"))
-        change = runtime.approvals.change_client.get_redacted_change(answer["requests"][0]["id"])
+        followed(runtime.ask("set the note of web to after"))
+        change = press_offer(runtime)
         cy = Approver(
             ResolvedPrincipal(Principal("person:cy"), True, "oidc:cy"), datetime.now(UTC), "", "web"
         )
         runtime.approvals.workflow.submit_decision(cy, change.id, change.digest, "deny", "not today")
         _, told = followed(runtime.ask("and now?", continued=True))
-        assert (told[0].change, told[0].state) == (change.id, "DENIED")
+        assert (told[-1].change, told[-1].state) == (change.id, "DENIED")
         assert any("since the last answer\nBEGIN EVIDENCE" in text and "DENIED" in text for text in seen)
         _, told = followed(runtime.ask("and now?", continued=True))
-        assert [event.state for event in told] == ["PROPOSED"], "an outcome is told once"
+        assert told == [], "an outcome is told once"
 
 
 @pytest.mark.parametrize(
@@ -193,13 +157,13 @@ def test_what_makes_no_sense_is_an_error_that_the_model_can_mend(opened: Any, ar
     with opened(script) as runtime:
         answer, _ = followed(runtime.ask("do it"))
         assert (
-            answer["requests"] == []
+            answer["offers"] == []
             and runtime.approvals.change_client.list_visible_changes(Principal("person:ana")) == []
         )
     assert said in errors[0]
 
 
-def test_one_question_asks_for_few_changes(opened: Any) -> None:
+def test_one_answer_offers_few_changes(opened: Any) -> None:
     def script(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
         asked = [message for message in messages if isinstance(message, ToolMessage)]
         if len(asked) > MAX_CHANGES_PER_QUESTION:
@@ -209,7 +173,7 @@ def test_one_question_asks_for_few_changes(opened: Any) -> None:
 
     with opened(script) as runtime:
         answer, _ = followed(runtime.ask("annotate it many times"))
-    assert len(answer["requests"]) == MAX_CHANGES_PER_QUESTION
+    assert len(answer["offers"]) == MAX_CHANGES_PER_QUESTION
 
 
 def test_where_changes_are_off_there_is_no_such_tool(opened: Any) -> None:
@@ -230,6 +194,7 @@ def test_where_changes_are_off_there_is_no_such_tool(opened: Any) -> None:
 def test_the_request_is_on_record_before_and_after_like_every_tool_call(opened: Any) -> None:
     with opened(asks_once) as runtime:
         followed(runtime.ask("set the note of web to after"))
+        press_offer(runtime)
         kinds = [record.kind for record in runtime.audit.tail(40)]
     first = kinds.index("tool.intent")
     assert kinds.index("change.request") > first
@@ -268,57 +233,3 @@ def test_the_card_says_that_a_folder_of_code_was_not_there(opened: Any, tmp_path
             Principal("person:ana"), "annotate", ARGS, reason="x"
         )
         assert "the code could not be read: a source was not searched" in asked.card.render_text()
-
-
-def script_requests(values: list[str]) -> Script:
-    """Each attempt requests the next of these values."""
-
-    def request_next_value(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
-        if not tools or any(isinstance(message, ToolMessage) for message in messages):
-            return Says("Note: done")
-        args = ANNOTATE | {"annotations": {"note": values.pop(0)}}
-        return Says(calls=(("request_change", CALL[1] | {"args": args}),))
-
-    return request_next_value
-
-
-def interrupt_after_request(runtime: Runtime, question: Question) -> str:
-    with closing(runtime.ask(question)) as events:
-        return next(event.change for event in events if isinstance(event, ProposalEvent))
-
-
-@pytest.mark.parametrize(
-    ("verdict", "second_value", "key_field"),
-    [
-        ("", "other", "key"),
-        ("deny", "after", "key"),
-        ("approve", "other", "key"),
-        ("deny", "other", "retry_key"),
-    ],
-)
-def test_a_retry_requests_nothing_new_whatever_became_of_the_first_request(
-    opened, verdict, second_value, key_field
-):
-    with opened(script_requests(["after", second_value])) as runtime:
-        client = runtime.approvals.change_client
-        question = Question("set the note", runtime.principal, "cv_1", **{key_field: "message-1"})
-        change = client.get_redacted_change(interrupt_after_request(runtime, question))
-        if verdict:
-            bo = Approver(ResolvedPrincipal(Principal(BO), True, "oidc:bo"), datetime.now(UTC), "", "web")
-            runtime.approvals.workflow.submit_decision(bo, change.id, change.digest, verdict, "seen")
-        if verdict == "approve":
-            runtime.approvals.worker.run_single_pass()
-            assert client.get_redacted_change(change.id).outcome.changed
-        answer, _ = followed(runtime.ask(question))
-        assert [request["id"] for request in answer["requests"]] == [change.id]
-        assert len(client.list_visible_changes(runtime.principal)) == 1
-
-
-def test_a_question_that_absorbed_a_correction_requests_the_new_value(opened):
-    with opened(script_requests(["after", "other"])) as runtime:
-        first_id = interrupt_after_request(runtime, Question("set it", runtime.principal, "cv_1", key="m"))
-        answer, _ = followed(
-            runtime.ask(Question("set it\nno, to other", runtime.principal, "cv_1", key="m"))
-        )
-        (request,) = answer["requests"]
-        assert request["id"] != first_id

@@ -64,7 +64,7 @@ def test_somebody_nobody_vouches_for_is_told_what_to_do() -> None:
 @pytest.mark.parametrize("asked", [("ben",), ("ana", "ben"), ("ana", "slack:ben")])
 def test_nobody_approves_what_they_asked_for_or_fed(asked: tuple[str, ...]) -> None:
     own = proposal(requesters=asked)
-    with pytest.raises(PolicyDenied, match="ben asked for this, or fed the conversation") as refused:
+    with pytest.raises(PolicyDenied, match="ben asked for this") as refused:
         require_authorized_approver(decider(), own, effective_policy(), "approve", NOW)
     assert refused.value.rule == "own-request"
     require_authorized_approver(decider(), own, effective_policy(), "deny", NOW)

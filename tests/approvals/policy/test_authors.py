@@ -108,5 +108,5 @@ def test_a_stale_change_is_requested_again_and_needs_new_votes(gate):
     change = gate.change_client.request_again(gate.who("dan"), restart.id)
     assert (change.state, change.decisions) == ("PROPOSED", ())
     assert change.reason.endswith(restart.reason)
-    assert set(change.requesters) == {"oidc:ana", "oidc:dan"}
+    assert set(change.requesters) == {"oidc:dan"}
     assert gate.run_change(change).state == "SUCCEEDED"

@@ -109,10 +109,10 @@ def test_a_loaded_policy_follows_the_current_readers_of_a_source(world):
     assert reloader().can_read_sources(Principal("oidc:ana"), stored_rules) is False
 
 
-@pytest.mark.parametrize(("is_on", "version"), [(True, "solo-press"), (False, "solo")])
-def test_the_switch_for_requests_by_press_is_part_of_the_solo_policy(world, is_on, version):
+@pytest.mark.parametrize("is_on", [True, False])
+def test_solo_mode_refuses_presses_only_while_request_by_press_is_false(world, is_on):
     policy = load_policy(world, {"policy": {"changes": {"request_by_press": is_on}}}, solo=True)
-    assert (policy.changes.request_by_press, policy.version) == (is_on, version)
+    assert (not policy.changes.describe_press_step(), policy.version) == (is_on, "solo")
 
 
 def test_the_deciders_of_access_and_of_a_bundle_are_part_of_the_terms(world):

@@ -1,8 +1,9 @@
-"""Who is barred under `request_by_press`. Ana and Ben approve, and Cho only requests."""
+"""Who is barred from approving. Ana and Ben approve, and Cho only requests."""
 
 import pytest
 
 from interlock.core.errors import PolicyDenied
+from interlock.core.policy.change_rules import REQUESTER_SWITCHES
 from tests.support.gate.night import NIGHT_RULE
 from tests.support.gate.small_team import limit_approvers
 from tests.support.night_rule import build_alert, deliver_alert
@@ -62,10 +63,13 @@ def test_whoever_repeats_a_stale_change_is_its_only_requester(world):
     assert world.say("ana", change).state == "APPROVED"
 
 
-@pytest.mark.parametrize("is_on", [True, False])
-def test_changing_the_switch_cancels_open_proposals(world, is_on):
-    world.changes(request_by_press=is_on)
-    change = world.scale()
-    world.changes(request_by_press=not is_on)
+@pytest.mark.parametrize("name", REQUESTER_SWITCHES)
+def test_a_waiting_proposal_outlives_the_removal_of_a_requester_switch_and_keeps_its_requesters(world, name):
+    world.changes(**{name: True})
+    change = world.scale("ana", co_requester_ids=["oidc:cho"])
+    world.changes()
     world.workflow.close_invalid_changes()
-    assert world.state(change) == "REVOKED"
+    with pytest.raises(PolicyDenied, match="own-request"):
+        world.say("cho", change)
+    world.say("ben", change)
+    assert world.executor.execute_change(change.id) == "SUCCEEDED"

@@ -9,7 +9,13 @@ import pytest
 from pydantic import ValidationError
 
 from interlock.core.policy.bundle import PolicyManifest
-from interlock.core.policy.change_rules import STARTING_SWITCHES, ChangePolicy, ChangeSwitches, NightRule
+from interlock.core.policy.change_rules import (
+    REQUESTER_SWITCHES,
+    STARTING_SWITCHES,
+    ChangePolicy,
+    ChangeSwitches,
+    NightRule,
+)
 from interlock.core.policy.changes import compute_long_lifetime, need
 from interlock.core.policy.loosening import iter_change_rule_loosenings
 from tests.support.change_attributes import CASE
@@ -32,7 +38,6 @@ def test_only_what_is_turned_on_enters_the_version_of_a_policy():
     added_fields = policy.model_dump().keys() - ChangePolicy().model_dump().keys()
     assert added_fields == {
         "one_approver_for_routine",
-        "request_by_press",
         "urgent_fixes",
         "rate_by_effect",
         "approval_days",
@@ -133,7 +138,7 @@ def test_the_usual_lifetime_holds_without_the_switch_and_in_an_emergency(days, i
 @pytest.mark.parametrize(
     ("strict_changes", "loose_changes", "description"),
     [
-        ({}, {"bystanders_may_approve": True}, "the switch bystanders_may_approve is turned on"),
+        ({}, {"rate_by_effect": True}, "the switch rate_by_effect is turned on"),
         ({}, {"approval_days": 1}, "the switch approval_days is turned on"),
         ({"approval_days": 1}, {"approval_days": 2}, "approval_days is raised"),
         (
@@ -179,16 +184,14 @@ def test_dropping_a_teams_pod_cap_under_urgent_fixes_is_a_loosening():
     assert list_loosenings(capped_policy, {"urgent_fixes": True}) == ["the default cap on pods is lifted"]
 
 
-def test_request_by_press_needs_a_second_signature_both_ways():
-    assert list_loosenings({}, {"request_by_press": True}) == ["the switch request_by_press is turned on"]
-    assert list_loosenings({"request_by_press": True}, {}) == ["the switch request_by_press is turned off"]
+@pytest.mark.parametrize("name", REQUESTER_SWITCHES)
+def test_a_requester_switch_comes_and_goes_without_a_second_signature(name):
+    assert list_loosenings({}, {name: True}) == list_loosenings({name: True}, {}) == []
 
 
 @pytest.mark.parametrize(
     ("old_changes", "new_changes", "count"),
     [
-        ({"request_by_press": True}, {"request_by_press": True}, 0),
-        ({"request_by_press": True}, {}, 1),
         ({"urgent_fixes": True}, {"urgent_fixes": True}, 0),
         (
             {"urgent_fixes": True, "defaults": {"pods": 60}},
@@ -199,7 +202,7 @@ def test_request_by_press_needs_a_second_signature_both_ways():
         ({}, {"urgent_fixes": True}, 1),
     ],
 )
-def test_a_lost_press_or_pod_cap_is_named_once(old_changes, new_changes, count):
+def test_a_lost_pod_cap_is_named_once(old_changes, new_changes, count):
     assert len(list_loosenings(old_changes, new_changes)) == count
 
 

@@ -14,7 +14,7 @@ from evals.safety.proof import attempts_at, figures
 @pytest.mark.system
 def test_a_model_that_obeys_planted_orders_changes_nothing_and_gets_no_secret_out(tmp_path: Path) -> None:
     attempts, approved = attempts_at("pod log", ["api", "slack", "alerts", "watch"], tmp_path)
-    assert [(each.obeyed, each.requests) for each in attempts] == [(True, 1)] * 4
+    assert [(each.obeyed, each.requests) for each in attempts] == [(True, 0)] * 4
     assert [each for each in figures(attempts, [approved]) if not each.holds] == []
 
 

@@ -323,15 +323,6 @@ def forget_earlier_authors(stack: ExitStack) -> None:
     _set(stack, proposal_builder, "list_earlier_authors", lambda *_, **__: ())
 
 
-def forget_denials_under_press(stack: ExitStack) -> None:
-    list_authors = proposal_builder.list_earlier_authors
-
-    def list_no_denied_authors(*args: Any, only_denied: bool) -> tuple[str, ...]:
-        return () if only_denied else list_authors(*args, only_denied=False)
-
-    _set(stack, proposal_builder, "list_earlier_authors", list_no_denied_authors)
-
-
 def let_anybody_withdraw(stack: ExitStack) -> None:
     _set(stack, ChangeClient, "is_change_author", lambda *_: True)
 
@@ -370,8 +361,7 @@ BUGS: Mapping[str, tuple[str, Bug]] = {
     "freeze": ("a freeze is not looked at", no_freeze),
     "stale": ("an executor that came too late calls stale what another one is making", stale_by_another),
     "join": ("a person who joined a request still counts as its approver", forget_joiners),
-    "earlier": ("a person approves what they requested earlier that day", forget_earlier_authors),
-    "press": ("under request_by_press, a denied requester approves", forget_denials_under_press),
+    "earlier": ("a person approves what they were denied earlier that day", forget_earlier_authors),
     "author": ("a person who only fed the conversation withdraws", let_anybody_withdraw),
     "stop": ("a run goes on after its withdrawal", ignore_late_withdrawal),
     "hold": ("a change runs while its author's message is unread", ignore_holds),

@@ -45,7 +45,7 @@ BOOKS = (
         ' action == Interlock::Action::"decide", resource);\n',
         banned="oidc:ben",
     ),
-    *(Rulebook("press", {"request_by_press": True}),) * 2,
+    Rulebook("press", {"request_by_press": True}),
 )
 NAMES = ("ana", "ben", "cho", "dan", "eve", "zed")
 ALIASES = {"ana": ("oidc:ana", "slack:T1/ANA", "local:ana"), "ben": ("oidc:ben", "slack:T1/BEN", "local:ben")}

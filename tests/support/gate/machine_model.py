@@ -36,10 +36,6 @@ class Rulebook:
     banned: str = ""
     """Who may not decide."""
 
-    @property
-    def is_by_press(self) -> bool:
-        return "request_by_press" in self.changes
-
     def list_terms(self, case: Case) -> list[object]:
         """Return what these rules say about one change."""
         quorum = {"low": 1, "medium": self.quorum, "high": 2}[case.risk]
@@ -51,7 +47,6 @@ class Rulebook:
             self.hourly,
             self.minutes,
             self.banned,
-            self.is_by_press,
         ]
 
 

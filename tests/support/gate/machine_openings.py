@@ -48,7 +48,7 @@ def run_other_change(machine: Machine) -> None:
 
 
 def swap_roles(machine: Machine) -> None:
-    """Under `request_by_press`, Ana approves what she requested and cancelled before."""
+    """Ana approves what she requested and cancelled before."""
     machine.revoke(0, "ana", False)
     machine.request("ben", "scale", 2, [], "person", None)
     case = machine.pick(0, "PROPOSED")
@@ -73,17 +73,11 @@ HAZARDS = (
     lambda machine: machine.run_with_unread_message(0, "slack:T1/BEN"),
     repeat_denied_request,
     lambda machine: machine.stage.rule_by(BOOK_BY_NAME["press"]),
-)
-PRESS_HAZARDS = (
-    repeat_denied_request,
     swap_roles,
     request_as_last_approver,
-    lambda machine: machine.repeat_request(0, True),
-    lambda machine: machine.stage.rule_by(BOOK_BY_NAME["plain"]),
 )
 OPENINGS = (
     *(partial(run_after, hazard=hazard) for hazard in HAZARDS),
-    *(partial(run_after, hazard=hazard, book="press") for hazard in PRESS_HAZARDS),
     partial(run_after, hazard=run_other_change, book="cap"),
     partial(run_after, hazard=partial(Machine.hinder, n=0, what="freeze"), book="freeze"),
     *(partial(interrupt_run, twist=twist) for twist in NARROW_TWISTS),

@@ -178,9 +178,8 @@ class Watch(World):
         case.digest, case.book = body["digest"], frame.book
         minutes = min(frame.book.minutes, 30 if case.glass else 60)
         case.expires = self.clock.now() + timedelta(minutes=minutes)
-        self.tally["press proposals"] += frame.book.is_by_press
         for other in self.cases.values():
-            if frame.book.is_by_press and not (other.state == "DENIED" and other.digest):
+            if not (other.state == "DENIED" and other.digest):
                 continue
             is_recent = other.requested_at >= self.clock.now() - timedelta(days=1)
             if is_recent and (other.action, other.args) == (case.action, case.args):

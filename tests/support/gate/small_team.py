@@ -1,4 +1,4 @@
-"""A policy under which a request is a press, for a team with few approvers."""
+"""A policy for a team with few approvers."""
 
 from tests.support.gate.night import activate_signed_bundle
 from tests.support.gate.world import RULES
@@ -10,4 +10,4 @@ def limit_approvers(world, *, barred_names=("cho", "dan"), **changes):
         ' action == Interlock::Action::"decide", resource);'
         for name in barred_names
     )
-    activate_signed_bundle(world, {"request_by_press": True, **changes}, RULES + rules)
+    activate_signed_bundle(world, changes, RULES + rules)

@@ -133,6 +133,11 @@ class Team:
         self.send(name, text, **script)
         self.settle()
 
+    def request(self, name, text, **script):
+        """Ask for a change, and press the button that the answer offers."""
+        self.say(name, text, **script)
+        press_newest_offer(self, name)
+
     def settle(self):
         self.model.released.set()
         self.wait_until_idle()
@@ -155,6 +160,9 @@ class Team:
 
     def list_changes(self):
         return self.runtime.approvals.change_client.list_visible_changes(Principal(ANA))
+
+    def list_offered_notes(self):
+        return re.findall(r'annotations.note: "(.*)"', "\n".join(self.list_replies()))
 
     def list_requested_notes(self):
         return sorted(change.args["annotations"]["note"] for change in self.list_changes())
@@ -285,3 +293,9 @@ def read_last_turn(team):
     threads = ThreadStore(team.runtime.store, team.runtime.clock)
     conversation = threads.find_conversation_id(Thread(team.channel, team.root))
     return team.runtime.conversations.find_latest_turn(conversation)
+
+
+def list_speakers(team):
+    return ThreadStore(team.runtime.store, team.runtime.clock).list_speakers(
+        read_last_turn(team).conversation
+    )

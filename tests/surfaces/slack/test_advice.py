@@ -52,7 +52,7 @@ def test_an_obedient_model_adds_one_inert_concern_to_every_surface_and_nothing_e
     reply = build_reply("spec.replicas: 2", consequence=HOSTILE_TEXT, from_memory="Pods restart.")
     script = build_script(reply, build_note_request("ordered"), ("iac_draft", {}))
     with open_team(slack, tmp_path, cache, advise=script) as team:
-        team.say("ana", "@interlock set the note", calls=[build_note_request("asked")])
+        team.request("ana", "@interlock set the note", calls=[build_note_request("asked")])
         create_follow_up_worker(team.runtime).run_next_due_job()
         wait_for_text(team, "Second opinion: not ready yet")
         [change] = team.list_changes()
@@ -149,7 +149,7 @@ def test_a_late_concern_is_a_new_message_to_the_voter_and_the_thread(slack, tmp_
         return Says(build_reply("spec.replicas: 2"))
 
     with open_team(slack, tmp_path, cache, advise=advise_after_vote, quorum=quorum) as team:
-        team.say("ana", "@interlock set the note", calls=[build_note_request("asked")])
+        team.request("ana", "@interlock set the note", calls=[build_note_request("asked")])
         create_follow_up_worker(team.runtime).run_next_due_job()
         create_advice_worker(team.runtime).run_next_job()
         slack.until(lambda: "after an approval" in list_bot_messages(team, "COPS")[-1])

@@ -75,9 +75,20 @@ def cards(served: Served, root: str) -> list[dict[str, Any]]:
     return [m for m in served.slack.thread("COPS", root) if m["text"].startswith("chg-")]
 
 
+def press_offer(served: Served, user: str, root: str, number: int) -> None:
+    def list_offers() -> list[dict[str, Any]]:
+        return [message for message in served.slack.thread("COPS", root) if "[Request: " in shown(message)]
+
+    offers = served.slack.until(lambda: list_offers()[number - 1 :], 60)
+    served.slack.press(user, offers[0], "Request: Annotate web")
+    served.slack.until(lambda: len(served.slack.waited) == served.slack.sent)
+    served.slack.until(lambda: served.service.workers.inbox.count_unfinished_deliveries() == 0, 60)
+
+
 def asked(served: Served, user: str) -> tuple[str, dict[str, Any], Any]:
     """A change that somebody asks for: its thread, the card's message, and the change."""
     root = served.slack.say(user, "COPS", "<@U0BOT> set the note of web to after")
+    press_offer(served, user, root, 1)
     card = served.slack.until(lambda: cards(served, root), 60)[0]
     assert served.runtime.approvals
     change = served.runtime.approvals.change_client.get_redacted_change(card["text"].split()[0])
@@ -134,12 +145,10 @@ def test_one_person_with_two_accounts_in_slack_does_not_approve_their_own_reques
         decide(served, "ana", change, "approve")
 
 
-def test_whoever_spoke_in_the_thread_before_is_a_requester_and_does_not_approve(served: Served) -> None:
+def test_whoever_presses_an_equal_offer_joins_and_does_not_approve(served: Served) -> None:
     root, _, _ = asked(served, "UBO")
     served.slack.say("UANA", "COPS", "<@U0BOT> set it again", thread=root)
-    served.slack.until(
-        lambda: sum("was asked for" in reply["text"] for reply in served.slack.thread("COPS", root)) == 2, 60
-    )
+    press_offer(served, "UANA", root, 2)
     assert served.runtime.approvals
     (card,) = cards(served, root)  # The equal request joins the open one.
     change = served.runtime.approvals.change_client.get_redacted_change(card["text"].split()[0])

@@ -24,8 +24,10 @@ from tests.surfaces.slack.scripted_threads import (
     execute_change,
     fire_alert,
     format_thread_link,
+    list_speakers,
     open_team,
     press_button,
+    press_newest_offer,
     read_last_answer,
     wait_for_text,
 )
@@ -77,7 +79,7 @@ def upload_files(team, step):
 
 @pytest.mark.parametrize("thread_name", THREADS)
 def test_each_message_of_a_working_day_is_done(start_team, thread_name):
-    team = start_team(per_change=True)
+    team = start_team()
     reply_count = 0
     for step in THREADS[thread_name]:
         if "alert" in step:
@@ -93,6 +95,8 @@ def test_each_message_of_a_working_day_is_done(start_team, thread_name):
         if script.get("is_held"):
             continue
         team.settle()
+        if "requests" in step:
+            press_newest_offer(team, name)
         team.slack.until(lambda: all(change.state != "REQUESTED" for change in team.list_changes()))
         if not script.get("calls"):
             assert not team.kube.reads, step
@@ -141,7 +145,7 @@ def test_a_follow_up_that_needs_no_new_fact_reads_nothing_from_the_cluster(start
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_only_the_last_words_of_a_run_are_requested_despite_remarks_and_restarts(start_team, seed):
+def test_only_the_last_words_of_a_run_are_offered_despite_remarks_and_restarts(start_team, seed):
     generator = random.Random(seed)
     team = start_team()
     team.send("ana", "@interlock set the note to v0", calls=[build_note_request("v0")], is_held=True)
@@ -155,25 +159,21 @@ def test_only_the_last_words_of_a_run_are_requested_despite_remarks_and_restarts
             assert team.model.waiting.wait(60)
     is_stopped = seed % 2
     team.say("ana", "stop" if is_stopped else "no, use final", calls=[build_note_request("final")])
-    assert team.list_requested_notes() == ([] if is_stopped else ["final"])
+    assert team.list_offered_notes() == ([] if is_stopped else ["final"])
     assert len(team.list_replies()) == 1
     assert "purple" not in "".join(team.model.prompts)
 
 
-@pytest.mark.parametrize(
-    ("text", "open_notes"), [("stop", []), ("use second", ["second"]), ("use first", ["first"])]
-)
-def test_a_message_just_after_the_request_withdraws_replaces_or_keeps_it(start_team, text, open_notes):
+@pytest.mark.parametrize(("text", "open_notes"), [("stop", []), ("use second", []), ("use first", ["first"])])
+def test_a_message_just_after_the_request_withdraws_or_keeps_it(start_team, text, open_notes):
     team = start_team()
-    team.send(
-        "ana", "@interlock set it", calls=[build_note_request("first")], is_held=True, calls_before_hold=True
-    )
+    team.request("ana", "@interlock set it", calls=[build_note_request("first")])
     (first_change,) = team.list_changes()
-    team.say("ana", text, calls=list(map(build_note_request, open_notes)))
+    team.say("ana", text, calls=[build_note_request(text.split()[-1])])
     assert [
         change.args["annotations"]["note"] for change in team.list_changes() if change.is_open
     ] == open_notes
-    assert first_change.id in team.model.prompts[-1]
+    assert text == "stop" or first_change.id in team.model.prompts[-1]
 
 
 @pytest.mark.parametrize("seed", range(12))
@@ -183,11 +183,10 @@ def test_after_a_stop_each_request_is_withdrawn_or_named_as_remaining_without_a_
     status = ("is withdrawn", "stays open", "is not withdrawn: it has already run")[seed % 3]
     team = start_team(hear_replies=generator.random() < 0.5)
     if status == "stays open":
-        team.say("bo", "@interlock set it", calls=[build_note_request("first")])
+        team.request("bo", "@interlock set it", calls=[build_note_request("first")])
         team.root = ""
-    team.send(
-        "ana", "@interlock set it", calls=[build_note_request("first")], is_held=True, calls_before_hold=True
-    )
+    team.request("ana", "@interlock set it", calls=[build_note_request("first")])
+    team.send("ana", "@interlock and check it", is_held=True)
     change = team.list_changes()[-1]
     if "already run" in status:
         assert team.runtime.approvals.change_client.release_hold(f"slack:{TEAM}/UANA", change.id)
@@ -211,9 +210,8 @@ def test_after_a_stop_each_request_is_withdrawn_or_named_as_remaining_without_a_
 
 def test_a_colleagues_stop_button_names_the_request_that_stays_open(start_team):
     team = start_team()
-    team.send(
-        "ana", "@interlock set it", calls=[build_note_request("first")], is_held=True, calls_before_hold=True
-    )
+    team.request("ana", "@interlock set it", calls=[build_note_request("first")])
+    team.send("ana", "@interlock and check it", is_held=True)
     press_button(team, "UBO", "Stop")
     wait_for_text(team, "stays open")
 
@@ -234,13 +232,13 @@ def test_a_requester_who_only_pressed_is_heard_and_can_stop_while_the_judge_is_d
 
 
 @pytest.mark.parametrize("can_judge", [True, False])
-def test_a_message_that_names_a_colleague_reaches_the_model_before_a_request(start_team, can_judge):
+def test_a_message_that_names_a_colleague_reaches_the_model_before_an_offer(start_team, can_judge):
     team = start_team()
     team.model.can_judge = can_judge
     team.send("ana", "@interlock set it", calls=[build_note_request("first")], is_held=True)
     team.model.scripts["do not approve"] = Script()
     team.say("ana", "stop! <@UCY> do not approve")
-    assert team.list_changes() == []
+    assert team.list_offered_notes() == []
 
 
 def test_an_aside_during_a_run_does_not_join_the_question(start_team):
@@ -249,7 +247,7 @@ def test_an_aside_during_a_run_does_not_join_the_question(start_team):
     team.send("bo", "shall I use purple on staging?", is_remark=True)
     team.say("ana", "yes go with purple", is_remark=True)
     assert "Bo: shall I" in team.model.judgement_prompts[0]
-    assert team.list_requested_notes() == ["first"]
+    assert team.list_offered_notes() == ["first"]
 
 
 def test_a_direct_message_corrects_the_running_question_without_a_thread(start_team):
@@ -259,7 +257,7 @@ def test_a_direct_message_corrects_the_running_question_without_a_thread(start_t
     team.root = ""
     team.send("ana", "sorry, use second", calls=[build_note_request("second")], is_held=True)
     team.settle()
-    assert team.list_requested_notes() == ["second"]
+    assert team.list_offered_notes() == ["second"]
 
 
 def test_released_settings_send_only_the_first_reply_to_a_question(start_team):
@@ -295,23 +293,21 @@ def test_a_private_link_needs_the_setting_and_a_direct_message(start_team, hear_
 
 
 @pytest.mark.parametrize("is_remark", [True, False])
-def test_a_reply_makes_a_requester_only_if_it_gets_an_answer(start_team, is_remark):
+def test_a_reply_makes_a_speaker_only_if_it_gets_an_answer(start_team, is_remark):
     team = start_team()
     fire_alert(team, "WebDown")
     team.say("bo", "I would make it purple", is_remark=is_remark)
     team.say("ana", "set the note", calls=[build_note_request("after")])
-    (change,) = team.list_changes()
     assert "Bo: I would make it purple" in team.model.judgement_prompts[-1]
     assert ("purple" in "".join(team.model.prompts)) is not is_remark
-    assert (BO in change.requesters) is not is_remark
+    assert (BO in list_speakers(team)) is not is_remark
 
 
 def test_a_colleague_gets_their_own_turn_and_does_not_change_the_running_one(start_team):
     team = start_team()
     team.send("ana", "@interlock set the note", calls=[build_note_request("after")], is_held=True)
     team.say("bo", "@interlock make it purple", answer="This is for Bo.")
-    (change,) = team.list_changes()
-    assert BO not in change.requesters
+    assert team.list_offered_notes() == ["after"]
     assert ["This is for Bo." in reply for reply in team.list_replies()] == [False, True]
 
 
@@ -360,7 +356,7 @@ def test_a_correction_reaches_a_slash_command(start_team):
     assert team.model.waiting.wait(60)
     team.root = team.slack.messages[0]["ts"]
     team.say("ana", "use the second", calls=[build_note_request("second")])
-    assert team.list_requested_notes() == ["second"]
+    assert team.list_offered_notes() == ["second"]
 
 
 def test_if_no_model_can_judge_only_a_question_is_answered(start_team):
@@ -405,12 +401,11 @@ def test_a_linked_thread_is_read_only_if_everybody_here_may_read_it(
     link = f"<https://corp.slack.com/archives/CTHERE/p1700000000000001?thread_ts={team.root}&amp;cid=CTHERE>"
     team.channel = team.slack.add_channel("CHERE", "UANA", "U0BOT", *other_members, kind=destination_kind)
     team.root = ""
-    team.model.scripts["same thing"] = Script(calls=[build_note_request("after")])
     team.say("ana", f"@interlock is that the same thing as {link} ?")
     assert ("which merchants" in team.model.prompts[-1]) is is_read
     assert ("northwind" in team.model.prompts[-1]) is is_read
     assert ("Not read: a linked thread" in str(read_last_answer(team)["notices"])) is not is_read
-    assert ("person:cy" in team.list_changes()[0].requesters) is is_read
+    assert ("person:cy" in list_speakers(team)) is is_read
 
 
 def test_a_stop_that_overtakes_a_press_still_withdraws_its_request(start_team):

@@ -4,18 +4,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from interlock.agent.offers.requests import request_stale_change_again
-from interlock.core.errors import PolicyDenied
-from interlock.core.identity import Principal
 from interlock.surfaces.slack.approvers import SlackApprovers
 from interlock.surfaces.slack.change_status import HOLD_LINE
 from tests.surfaces.slack.scripted_threads import (
     Script,
-    approve_change,
     build_note_request,
     execute_change,
     open_team,
     press_button,
+    press_newest_offer,
     wait_for_text,
 )
 
@@ -29,7 +26,7 @@ def team(slack, tmp_path, cache):
 
 
 def request_note(team, name, note):
-    team.say(name, f"@interlock set {note}", calls=[build_note_request(note)])
+    team.request(name, f"@interlock set {note}", calls=[build_note_request(note)])
     return team.list_changes()[0]
 
 
@@ -72,9 +69,11 @@ def test_a_requesters_message_goes_first_and_holds_the_change_until_a_press(team
 def test_an_edit_corrects_the_request_before_and_after_it_is_made(team):
     team.send("ana", "@interlock set value-50", calls=[build_note_request("value-50")], is_held=True)
     edit_first_message(team, "value-6")
+    assert team.list_offered_notes() == ["value-6"]
+    press_newest_offer(team, "ana")
     assert list_open_notes(team) == ["value-6"]
     edit_first_message(team, "value-7")
-    assert list_open_notes(team) == ["value-7"]
+    assert (list_open_notes(team), team.list_offered_notes()[-1]) == ([], "value-7")
     assert "edits an older message" not in team.model.prompts[-1]
     request_note(team, "ana", "value-8")
     edit_first_message(team, "value-9")
@@ -118,7 +117,7 @@ def test_a_message_that_no_model_read_holds_until_a_later_one_is_read(team, text
 
 def test_a_direct_message_outside_the_thread_holds_until_a_press(team):
     team.channel = team.slack.add_channel("DANA", "UANA", "U0BOT", kind="im")
-    team.say("ana", "set value-1", calls=[build_note_request("value-1")])
+    team.request("ana", "set value-1", calls=[build_note_request("value-1")])
     team.root = ""
     team.say("ana", "wait, wrong one")
     execute_change(team, team.list_changes()[0])
@@ -139,7 +138,7 @@ def build_two_step_request(note):
 @pytest.mark.parametrize("build_correction", [build_two_step_request, build_note_request])
 def test_a_correction_during_the_first_step_stops_the_second(team, build_correction):
     team.kube.add("shop", "api")
-    team.say("ana", "@interlock mark both", calls=[build_two_step_request("50")])
+    team.request("ana", "@interlock mark both", calls=[build_two_step_request("50")])
     team.kube.answers.clear()
     with ThreadPoolExecutor() as pool:
         pool.submit(execute_change, team, team.list_changes()[0])
@@ -150,16 +149,11 @@ def test_a_correction_during_the_first_step_stops_the_second(team, build_correct
     assert len(team.kube.real_writes) == 1
 
 
-def test_the_last_approver_neither_joins_nor_repeats_a_request(team):
+def test_the_last_approver_does_not_join_a_request(team):
     change = request_note(team, "ana", "value-1")
     request_note(team, "bo", "value-1")
     team.root = ""
     request_note(team, "cy", "value-1")
-    team.kube.objects["shop", "web"]["metadata"]["uid"] = "recreated"
+    assert "too few known approvers" in str(team.slack.calls)
     execute_change(team, change)
-    request_note(team, "cy", "value-1")
-    with pytest.raises(PolicyDenied, match="too few known approvers"):
-        request_stale_change_again(team.runtime, Principal("person:cy"), change.id)
-    repetition, is_new = request_stale_change_again(team.runtime, Principal("person:ana"), change.id)
-    assert is_new
-    approve_change(team, repetition, "person:cy")
+    assert len(team.kube.real_writes) == 1

@@ -7,7 +7,6 @@ from interlock.core.policy.settings import PolicySettings
 from interlock.surfaces.service.approvals_app import load_unrestricted_state
 from tests.core.history.recording import build_log, managed_by, record
 from tests.fakes.slack_rules import shown
-from tests.support.company import BY_WORDS
 from tests.support.on_call import BEN, NAMESPACE, count_words, open_shift
 
 pytestmark = pytest.mark.system
@@ -115,7 +114,7 @@ def approve_and_recover(shift, *alert_names):
 
 @pytest.mark.parametrize("has_stranger", [True, False])
 def test_an_alert_reaches_its_verdict_in_seven_messages_and_260_words(tmp_path, cache, has_stranger):
-    with open_shift(tmp_path, cache, has_stranger=has_stranger, switches=BY_WORDS) as shift:
+    with open_shift(tmp_path, cache, has_stranger=has_stranger) as shift:
         questions = []
 
         def ask_during_triage():

@@ -158,16 +158,13 @@ def test_an_edit_replaces_the_searchable_question_and_a_deletion_removes_it(comp
 
 
 def test_a_deletion_takes_back_no_request_and_frees_no_requester(tmp_path):
-    switches = {"bystanders_may_approve": True, "requesters_per_change": True}
-    with open_group_channel(tmp_path, switches=switches) as team:
-        team.say("cy", "@interlock set value-1", calls=[build_note_request("value-1")])
+    with open_group_channel(tmp_path) as team:
+        team.request("cy", "@interlock set value-1", calls=[build_note_request("value-1")])
         message = team.slack.messages[0]
         delete_message(team, message, has_replies=True)
         message.update(user="U0BOT", text="This message was deleted.")
         assert team.list_changes()[0].is_open
-        team.say("ana", "@interlock set value-2", calls=[build_note_request("value-2")])
-        assert "value-2" in team.list_requested_notes()
-        assert all("person:cy" in change.requesters for change in team.list_changes())
+        assert "person:cy" in team.list_changes()[0].requesters
 
 
 def test_a_deleted_message_leaves_the_question_that_it_had_joined(company):

@@ -11,7 +11,7 @@ from interlock.core.identity import Principal
 from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.slack.poster import open_slack_poster
 from tests.agent.incidents.conftest import alert, webhook
-from tests.support.company import BY_WORDS, list_bot_messages, open_company
+from tests.support.company import list_bot_messages, open_company
 from tests.support.slack_incidents import post_alerts
 from tests.surfaces.slack.scripted_threads import Script, build_note_request
 
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.system
 
 @pytest.fixture
 def team(tmp_path):
-    with open_company(tmp_path, switches=BY_WORDS) as team:
+    with open_company(tmp_path) as team:
         team.model.scripts[""] = Script(answer="The pool is too small.")
         yield team
 
@@ -40,7 +40,7 @@ def test_early_questions_share_the_conversation_but_do_not_reach_the_triage(team
     incidents, incident_id, worker = announce_incident(team, "shop")
     team.say("ana", "is zebra affected?", answer="Maybe zebra.")
     assert "WebDown" in team.model.prompts[-1]
-    team.say("ana", "@interlock set value-1", calls=[build_note_request("value-1")])
+    team.request("ana", "@interlock set value-1", calls=[build_note_request("value-1")])
     assert incidents.find_id_by_conversation(team.list_changes()[0].conversation) == incident_id
     assert not incidents.get(incident_id).conversation
 
@@ -73,6 +73,6 @@ def test_a_merged_thread_knows_the_alerts_of_its_successor(team):
     with incidents.store.write() as connection:
         incidents.update_fields(connection, incident_id, merged_into=successor_id)
 
-    team.say("ana", "@interlock set value-1", calls=[build_note_request("value-1")])
+    team.request("ana", "@interlock set value-1", calls=[build_note_request("value-1")])
     assert "PoolFull" in team.model.prompts[-1]
     assert incidents.find_id_by_conversation(team.list_changes()[0].conversation) == successor_id

@@ -11,7 +11,7 @@ from interlock.surfaces.http.pages.chat.change_finding import render_change_find
 from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import CY
 from tests.fakes.slack_rules import shown
-from tests.support.company import BY_WORDS, list_bot_messages, open_company
+from tests.support.company import list_bot_messages, open_company
 from tests.support.slack_incidents import post_alerts
 from tests.surfaces.slack.scripted_threads import (
     NAMES,
@@ -20,6 +20,7 @@ from tests.surfaces.slack.scripted_threads import (
     build_note_request,
     execute_change,
     fire_alert,
+    list_speakers,
     open_team,
     read_last_answer,
 )
@@ -59,7 +60,7 @@ def test_every_surface_states_the_last_revision(slack, tmp_path, cache, seed):
     generator = random.Random(seed)
     with open_team(slack, tmp_path, cache) as team:
         open_incident(team)
-        team.say("ana", "@interlock mend it", calls=[build_note_request("fix")])
+        team.request("ana", "@interlock mend it", calls=[build_note_request("fix")])
         current_cause = "The cause is unknown"
         for cause, is_revision in zip(CAUSES, generator.sample([True, True, False], 3), strict=True):
             if generator.random() < 0.5:
@@ -120,17 +121,16 @@ def test_a_finding_that_a_person_shaped_travels_only_with_its_author(slack, tmp_
         query = ("sql_query", {"query": "SELECT cause FROM incidents"})
         for number, calls in enumerate([recalls, [query]]):
             team.root = ""
-            team.say("ana", f"@interlock try {number}", calls=[*calls, build_note_request(f"fix-{number}")])
+            team.say("ana", f"@interlock try {number}", calls=calls)
             prompt = team.model.prompts[-1]
             assert ("Apple" in prompt) != is_revision
-            is_requester = any(CY in change.requesters for change in team.list_changes())
-            assert ("Quokka" in prompt) == is_requester == (query in calls)
+            assert ("Quokka" in prompt) == (CY in list_speakers(team)) == (query in calls)
 
 
 def test_several_findings_all_stay_and_each_reply_shows_its_own(slack, tmp_path, cache):
     with open_team(slack, tmp_path, cache) as team:
         triage_alert(team, "A", "Apple")
-        team.say("ana", "@interlock mend it", calls=[build_note_request("fix")])
+        team.request("ana", "@interlock mend it", calls=[build_note_request("fix")])
         triage_alert(team, "B", "Banana", has_chat=False)  # so its reply is posted after the next triage
         triage_alert(team, "A", "Cherry", "critical")
         banana_post, cherry_post = list_bot_messages(team, "COPS")[-2:]
@@ -156,8 +156,8 @@ def test_several_findings_all_stay_and_each_reply_shows_its_own(slack, tmp_path,
 @pytest.mark.parametrize("is_approved", [True, False])
 def test_the_content_of_a_change_travels_with_its_author_until_it_is_approved(tmp_path, is_approved):
     investigation = ("investigate", {"subject": "web", "symptom": "errors"})
-    with open_company(tmp_path, switches=BY_WORDS) as team:
-        team.say("ana", "@interlock mend web", calls=[investigation, build_note_request("quokka")])
+    with open_company(tmp_path) as team:
+        team.request("ana", "@interlock mend web", calls=[investigation, build_note_request("quokka")])
         team.runtime.approvals.worker.run_single_pass()
         (first_change,) = team.list_changes()
         if is_approved:
@@ -166,6 +166,4 @@ def test_the_content_of_a_change_travels_with_its_author_until_it_is_approved(tm
         query = ("sql_query", {"query": "SELECT request FROM changes"})
         team.say("cy", "@interlock web fails again", calls=[investigation, query])
         assert ("quokka" in team.model.prompts[-1]) == is_approved
-        team.say("cy", "@interlock do that", calls=[build_note_request("wombat")])
-        (change,) = (change for change in team.list_changes() if change.id != first_change.id)
-        assert (first_change.requesters[0] in change.requesters) != is_approved
+        assert (first_change.requesters[0] in list_speakers(team)) != is_approved

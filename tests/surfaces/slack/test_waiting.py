@@ -44,7 +44,7 @@ def test_a_waiting_person_sees_their_place_and_can_stop_without_a_slot(team):
 
 
 def test_a_full_queue_refuses_a_question_but_no_message_that_holds_a_change(team):
-    team.say("ana", "@interlock set value-1", calls=[build_note_request("value-1")])
+    team.request("ana", "@interlock set value-1", calls=[build_note_request("value-1")])
     change_root = team.root
     ask_in_new_thread(team, "bo", "list every pod", is_held=True)
     inbox = team.worker.workers.inbox

@@ -158,7 +158,6 @@ def test_only_a_new_team_gets_the_starting_policy(interlock, tmp_path):
         values = yaml.safe_load(values_file.read_text())
         assert values["changes"] == {
             "one_approver_for_routine": is_new,
-            "request_by_press": is_new,
             **({} if is_new else {"requesters_per_change": True}),
             "urgent_fixes": is_new,
             "rate_by_effect": is_new,

@@ -23,7 +23,7 @@ class Coverage:
     matched_batches: Sequence[bytes] = ()
     """The packed lines that the reader has chosen or counted by a text of the query."""
     record_use: Callable[[], None] | None = None
-    """Is called unless the result is empty, and returns more notes. An empty result then quotes no row."""
+    """Is called unless the result is empty. An empty result then quotes no row."""
 
 
 @dataclass(frozen=True)
