@@ -23,7 +23,7 @@ def check_own_files(settings: Settings) -> Iterator[Health]:
             "files",
             "warn",
             mistake,
-            "`interlock manual operate/policy` says what applies until then",
+            "`interlock manual operate/policy` says what applies until you correct it",
         )
 
 

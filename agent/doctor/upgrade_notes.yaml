@@ -362,6 +362,8 @@
     - settings: [slack]
       change: The buttons under answers from before the upgrade no longer work, because they carry no digest.
       action: Ask again for an offer that you still need. Waiting changes and their cards are not affected.
+    - change: A file that repeats a key is refused. With such settings or such a policy, Interlock does not start. Such a task, request or skill is withheld, and such a `.interlock-accept.yaml` or `replay.yaml` fails its command.
+      action: Run `interlock config check` before the upgrade, and join the values of each repeated key. Keep the earlier values too, because their restrictions applied. For `policy sign --replaces`, give a copy of the active bundle that has only the last values.
   details:
     - "`store.retention_days` of 0 or less is refused. Write 1 to keep as little as possible, or 3650 to keep data for long."
     - "`store backup`, `store expire`, `store redact`, and `audit verify`, `export`, `forget` and `hold` fail where no database exists. Run them beside your settings, or run `interlock store migrate` first."
@@ -372,3 +374,7 @@
     - The search index and the caches of code are rebuilt at their first use. Stored answers, evidence and recordings are not redacted again.
     - A patch that was saved before the upgrade can still fit two places. Ask for the draft again before you apply it.
     - While replicas of 0.7.0 still run, a card or a reply can be posted twice, an incident's new fix is shown to all its readers, and a sign-out does not count there. Finish the rollout promptly.
+    - A change that 0.4.0 or an earlier release proposed ends as stale, and writes nothing. Request it again.
+    - Former Python import paths and member names are gone, and so is `Runtime(parts)`. Use `interlock.connect` and `interlock.plugin`; all other modules are internal.
+    - Use `interlock index fetch-model` in place of `python -m interlock.index.embedding.build`.
+    - "`interlock manual` no longer knows the names of pages that were removed. Without a name, it lists the pages."

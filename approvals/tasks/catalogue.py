@@ -19,12 +19,12 @@ from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.own_files.file_format import FileFormat
 from interlock.core.own_files.reader import parse_own_yaml
-from interlock.core.own_files.task_formats import TASK_RESTRICTIONS
+from interlock.core.own_files.task_formats import OPTIONAL_LIMITS
 
 SHIPPED_COMMAND = ("python3", "-m", "interlock.approvals.tasks.programs")
 _MAX_FILE_BYTES = 64_000
 _REQUEST_DEADLINE_SECONDS = 300
-_TEMPLATE_FORMAT = FileFormat(lambda _: TaskTemplate, TASK_RESTRICTIONS)
+_TEMPLATE_FORMAT = FileFormat(lambda _: TaskTemplate, OPTIONAL_LIMITS)
 
 
 @dataclass(frozen=True)

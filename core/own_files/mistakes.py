@@ -1,4 +1,7 @@
-"""Reports the typing mistakes of a file: a start warns of them, and a check refuses them."""
+"""Reports the typing mistakes of a file: a start warns of them, and a check refuses them.
+
+A repeated key is refused wherever its file is read.
+"""
 
 from __future__ import annotations
 
@@ -13,13 +16,27 @@ from interlock.core.errors import BadInput
 _collected_mistakes: ContextVar[list[str] | None] = ContextVar("collected_mistakes", default=None)
 
 
+class RepeatedKey(BadInput):
+    """A file has a key twice in one mapping. The message names the file, the lines and the key."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message, hint="join the values under one key, so that no restriction is lost")
+
+
 def report_mistakes(mistakes: Iterable[str]) -> None:
     """Warn of each mistake once in this process, unless `collect_mistakes` takes it."""
+    if _collected_mistakes.get() is not None:
+        add_to_collected_mistakes(mistakes)
+        return
+    for mistake in mistakes:
+        _warn_once(mistake)
+
+
+def add_to_collected_mistakes(mistakes: Iterable[str]) -> None:
+    """Pass the mistakes to `collect_mistakes`, so that a check sees those of a file that its caller skips."""
     collected_mistakes = _collected_mistakes.get()
     for mistake in mistakes:
-        if collected_mistakes is None:
-            _warn_once(mistake)
-        elif mistake not in collected_mistakes:
+        if collected_mistakes is not None and mistake not in collected_mistakes:
             collected_mistakes.append(mistake)
 
 
@@ -40,6 +57,8 @@ def refuse_mistakes() -> Iterator[None]:
     try:
         with collect_mistakes() as mistakes:
             yield
+    except RepeatedKey:
+        raise
     except BadInput:
         report_mistakes(mistakes)  # One of them may be the cause of this error.
         raise

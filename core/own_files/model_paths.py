@@ -10,7 +10,7 @@ from pydantic import BaseModel, BeforeValidator, JsonValue, TypeAdapter
 from pydantic.fields import FieldInfo
 
 from interlock.core.errors import BadInput
-from interlock.core.own_files.restrictions import KeyPath
+from interlock.core.own_files.file_format import KeyPath
 
 
 def list_types(model: type[BaseModel], path: KeyPath) -> list[object]:
@@ -26,17 +26,6 @@ def find_field(model: type[BaseModel], path: KeyPath) -> FieldInfo | None:
     """Return the field at the path, or None for a name of the user's choice or an entry of a list."""
     fields = (_get_fields(parent_type).get(str(path[-1])) for parent_type in list_types(model, path[:-1]))
     return next(filter(None, fields), None)
-
-
-def get_default(model: type[BaseModel], path: KeyPath) -> object:
-    """Return what applies if the key is absent, as a document would write it, or None."""
-    field = find_field(model, path)
-    if field is None or field.is_required():
-        return None
-    default = field.get_default(call_default_factory=True)
-    if isinstance(default, BaseModel):
-        return {}
-    return list(default) if isinstance(default, tuple) else default
 
 
 def convert_value(model: type[BaseModel], path: KeyPath, value: object) -> object:

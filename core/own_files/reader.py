@@ -3,15 +3,14 @@
 Threat: YAML keeps only the last value of a repeated key, so a pasted example removes a freeze. It also reads
 `0123` as 83, `no` as false and `{job}` as a mapping.
 
-Mechanism: the reader walks the file's nodes beside its model. It reports each such place with its lines, keeps the
-restrictions of repeated keys, and keeps the text of an ambiguous value wherever the model takes text.
+Mechanism: the reader walks the file's nodes beside its model. It refuses a repeated key. It reports an ambiguous
+value with its line, and keeps its text wherever the model takes text.
 
-Guarantee: a file without these mistakes is read as plain YAML. A file that is valid as plain YAML stays valid.
-An earlier value never repairs an invalid last one. A message quotes no value, because it may be a secret.
+Guarantee: a file without these mistakes is read as plain YAML. An ambiguous value makes no valid file invalid.
+A message quotes no value, because it may be a secret.
 
 An ambiguous value in `target.require` has YAML's value. In `target.refuse` and `outcome`, both its text and
-YAML's value match. A restriction without a value is the same as `null`. A repeated key in
-`.interlock-accept.yaml` or `replay.yaml` gives a warning too.
+YAML's value match. A limit without a value is the same as `null`.
 """
 
 from __future__ import annotations
@@ -27,9 +26,8 @@ from typing import TYPE_CHECKING
 import yaml
 
 from interlock.core.formats.documents import BoundedLoader, parse_yaml
-from interlock.core.own_files.file_format import FileFormat, RestrictionMerger, matches_path
-from interlock.core.own_files.mistakes import report_mistakes
-from interlock.core.own_files.restrictions import KeyPath, format_key_path
+from interlock.core.own_files.file_format import FileFormat, KeyPath, format_key_path, matches_path
+from interlock.core.own_files.mistakes import RepeatedKey, add_to_collected_mistakes, report_mistakes
 
 if TYPE_CHECKING:
     from pydantic import BaseModel
@@ -60,13 +58,20 @@ _TextLoader.yaml_constructors = {}
 
 
 def parse_own_yaml(text: str, file_name: str, file_format: FileFormat = _UNTYPED_FORMAT) -> OwnDocument:
-    """Parse a file, and pass its mistakes to `report_mistakes`. Raises BadInput if the text is not YAML."""
+    """Parse a file, and pass its mistakes to `report_mistakes`.
+
+    Raises BadInput if the text is not YAML, and RepeatedKey if a mapping has a key twice.
+    """
     loader_class = _TextLoader if file_format.is_all_text else BoundedLoader
     plain_value = parse_yaml(text, file_name, loader_class)
     if not isinstance(plain_value, dict | list):
         return OwnDocument(plain_value, plain_value)
     reading = _Reading(text, loader_class(text), file_format, plain_value)
     value = reading.build_document()
+    if reading.repeated_keys:
+        messages = [f"{file_name}: {message}" for message in reading.repeated_keys.values()]
+        add_to_collected_mistakes(messages)
+        raise RepeatedKey("\n".join(messages))
     report_mistakes(f"{file_name}: {mistake}" for mistake in reading.mistakes.values())
     return OwnDocument(value, plain_value)
 
@@ -81,8 +86,8 @@ class _Reading:
         self._loader = loader
         self._format = file_format
         self._plain_value = plain_value
-        self._merges_repeated_keys = True
-        self.mistakes: dict[yaml.Node | None, str] = {}
+        self.mistakes: dict[yaml.Node, str] = {}
+        self.repeated_keys: dict[yaml.Node, str] = {}
 
     def build_document(self) -> object:
         root = self._loader.get_single_node()
@@ -92,13 +97,7 @@ class _Reading:
             return self._plain_value
         from interlock.core.own_files.valid_changes import select_valid_changes
 
-        self._merges_repeated_keys = False
-        last_value = self._build_value(root, ())
-        last_value = select_valid_changes(self._model, self._plain_value, last_value, may_repair=True)
-        valid_value = select_valid_changes(self._model, last_value, value, may_repair=False)
-        if valid_value != value:
-            self.mistakes[None] = "some earlier values or texts in these lines are invalid, and do not apply"
-        return valid_value
+        return select_valid_changes(self._model, self._plain_value, value)
 
     @cached_property
     def _model(self) -> type[BaseModel] | None:
@@ -146,29 +145,14 @@ class _Reading:
                 self._note_repeated_key(key_nodes[key], key_node, key_path)
             key_nodes[key] = key_node
             if key_node.tag == _MERGE_TAG:
-                parent_values: dict[object, object] = {}
                 for parent in _iter_merged_nodes(value_node):
-                    parent_values |= self._build_mapping(parent, path)
-                self._add_values(inherited_values, parent_values, path)
+                    inherited_values |= self._build_mapping(parent, path)
             else:
-                self._add_values(own_values, {key: self._build_value(value_node, key_path)}, path)
+                own_values[key] = self._build_value(value_node, key_path)
         return inherited_values | own_values
 
-    def _add_values(
-        self, mapping: dict[object, object], later_values: dict[object, object], path: KeyPath
-    ) -> None:
-        for key, value in later_values.items():
-            if key in mapping and self._merges_repeated_keys and self._merger:
-                mapping[key] = self._merger.merge_values((*path, key), mapping[key], value)
-            else:
-                mapping[key] = value
-
-    @cached_property
-    def _merger(self) -> RestrictionMerger | None:
-        return RestrictionMerger(self._model, self._format.restrictions) if self._model else None
-
     def _judge_scalar(self, node: yaml.ScalarNode, path: KeyPath, value: object) -> object:
-        if value is None and not node.value and self._is_restriction(path):
+        if value is None and not node.value and matches_path(path, *self._format.optional_limits):
             self._note_value(node, path, "has no value; write one, or remove the key")
         if _is_clearly_written(node.value, value) or self._restores_text(path, value, node.value):
             return value
@@ -191,17 +175,12 @@ class _Reading:
 
         return self._model is not None and convert_value(self._model, path, value) == text
 
-    def _is_restriction(self, path: KeyPath) -> bool:
-        if not matches_path(path, *self._format.restrictions):
-            return False
-        return bool(self._merger and self._merger.find_combination(path))
-
     def _note_value(self, node: yaml.Node, path: KeyPath, problem: str) -> None:
         self.mistakes[node] = f"line {node.start_mark.line + 1}: {format_key_path(path)} {problem}"
 
     def _note_repeated_key(self, earlier_node: yaml.Node, node: yaml.Node, path: KeyPath) -> None:
         lines = f"lines {earlier_node.start_mark.line + 1} and {node.start_mark.line + 1}"
-        self.mistakes[node] = f"{lines}: {format_key_path(path)} is repeated; write the key once"
+        self.repeated_keys[node] = f"{lines}: {format_key_path(path)} is repeated; write the key once"
 
 
 def _iter_merged_nodes(node: yaml.Node) -> Iterator[yaml.MappingNode]:

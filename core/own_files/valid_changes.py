@@ -1,4 +1,4 @@
-"""Keeps a file valid when the reader adds what plain YAML dropped, which nothing had validated before."""
+"""Keeps a file valid when the reader puts the typed text in place of an ambiguous value."""
 
 from __future__ import annotations
 
@@ -14,18 +14,15 @@ _MAX_VALIDATIONS = 500
 _IsValid = Callable[[object], bool]
 
 
-def select_valid_changes(
-    model: type[BaseModel], old_document: object, new_document: object, *, may_repair: bool
-) -> object:
-    """Return the old document with those parts of the new one that add no error, and remove none unless they may."""
+def select_valid_changes(model: type[BaseModel], old_document: object, new_document: object) -> object:
+    """Return the old document with those parts of the new one that add no error."""
     old_errors = _collect_errors(model, old_document)
     validation_numbers = count()
 
     def is_acceptable(document: object) -> bool:
         if next(validation_numbers) >= _MAX_VALIDATIONS:
             return False
-        errors = _collect_errors(model, document)
-        return errors <= old_errors if may_repair else errors == old_errors
+        return _collect_errors(model, document) <= old_errors
 
     document = _select_changes(old_document, new_document, is_acceptable)
     # A list that was cut short could lack entries of its default.

@@ -49,12 +49,11 @@ def activate_policy_bundle(
     Raises BadInput if the bundle is invalid (with file and line) or names an action that does not exist.
     Raises PolicyDenied if it widens permissions and too few people signed it.
     """
-    whole_bundle = load_policy_bundle(folder)
-    bundle = whole_bundle.select_signed_part()
+    bundle = load_policy_bundle(folder)
     check_actions(bundle.header.changes, list_action_names)
     active_bundle = load_active_bundle(store)
     if active_bundle is not None and active_bundle.digest == bundle.digest:
-        return whole_bundle
+        return bundle
     widening_descriptions = list_permission_widenings(active_bundle, bundle)
     replaced_digest = active_bundle.digest if active_bundle else NO_PREVIOUS_DIGEST
     signer_ids = find_verified_signers(folder, bundle.digest, replaced_digest, trusted_keys)
@@ -77,7 +76,7 @@ def activate_policy_bundle(
         )
         record = audit_log.append_in(connection, "policy.accepted", audit_fields)
     audit_log.written(record)
-    return whole_bundle
+    return bundle
 
 
 def load_active_bundle(store: Store) -> Bundle | None:

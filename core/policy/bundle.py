@@ -12,7 +12,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cache, lru_cache
 from pathlib import Path
 from typing import Literal, Self
@@ -26,7 +26,6 @@ from interlock.core.own_files.file_format import FileFormat
 from interlock.core.own_files.mistakes import report_mistakes
 from interlock.core.own_files.reader import parse_own_yaml
 from interlock.core.policy.change_rules import ChangePolicy
-from interlock.core.policy.manifest_format import MANIFEST_RESTRICTIONS
 from interlock.core.strict_model import StrictModel
 
 MANIFEST_FILE, TESTS_FILE, SIGNATURES_FILE = "policy.yaml", "tests.yaml", "signatures.json"
@@ -74,7 +73,16 @@ class PolicyManifest(StrictModel):
         return self
 
 
-_MANIFEST_FORMAT = FileFormat(lambda _: PolicyManifest, MANIFEST_RESTRICTIONS)
+_OPTIONAL_LIMITS = (
+    "budgets.*_per_day",
+    "changes.*.channels",
+    "changes.*.executions_per_hour",
+    "changes.*.pods",
+    "changes.*.quorum",
+    "changes.*_within",
+    "changes.*max_age",
+)
+_MANIFEST_FORMAT = FileFormat(lambda _: PolicyManifest, _OPTIONAL_LIMITS)
 
 
 @dataclass(frozen=True)
@@ -82,20 +90,12 @@ class Bundle:
     """A bundle that has been read and validated.
 
     `policies` maps each `@id` to the policy in Cedar's JSON format.
-
-    The digest covers only the last value of a repeated key, so that signatures of earlier releases stay valid.
-    `signed_header` is that reading. `header` adds the restrictions of the earlier values, and never allows more.
     """
 
     header: PolicyManifest
     policies: Mapping[str, Mapping[str, JsonValue]]
     text: str
     digest: str
-    signed_header: PolicyManifest | None = None
-
-    def select_signed_part(self) -> Bundle:
-        """Return the bundle as its digest and its signatures cover it."""
-        return replace(self, header=self.signed_header or self.header)
 
     def to_normalized_json(self) -> dict[str, JsonValue]:
         """Return everything that affects decisions in a normalized form.
@@ -117,8 +117,7 @@ def load_policy_bundle(folder: Path) -> Bundle:
         raise BadInput(f"there is no policy bundle {folder}", hint="set policy.bundle to a folder")
     manifest_file = folder / MANIFEST_FILE
     document = parse_own_yaml(_read_policy_file(manifest_file), str(manifest_file), _MANIFEST_FORMAT)
-    signed_header = _validate_policy_manifest(manifest_file, document.plain_value)
-    header = _validate_policy_manifest(manifest_file, document.value)
+    header = _validate_policy_manifest(manifest_file, document.plain_value)
     report_mistakes(f"{manifest_file}: {mistake}" for mistake in _iter_impossible_names(header))
     statement_texts: list[str] = []
     policies: dict[str, Mapping[str, JsonValue]] = {}
@@ -133,12 +132,10 @@ def load_policy_bundle(folder: Path) -> Bundle:
         raise BadInput(f"{folder} holds no policies", hint="write them into files that end in .cedar")
     # The digest covers only content that affects decisions, not comments or layout.
     normalized: JsonValue = {
-        "header": signed_header.model_dump(mode="json"),
+        "header": header.model_dump(mode="json"),
         "policies": {name: dict(policy) for name, policy in policies.items()},
     }
-    return Bundle(
-        header, policies, "\n".join(statement_texts), compute_json_digest(normalized), signed_header
-    )
+    return Bundle(header, policies, "\n".join(statement_texts), compute_json_digest(normalized))
 
 
 @cache

@@ -76,7 +76,7 @@ class Settings:
 
     `get_section` returns one validated section. `notes` describes the settings files that were not read.
     `sources` names the file that applies whole, and `withheld` what does not apply of an untrusted one.
-    `mistakes` are the repeated keys and ambiguous values in these files.
+    `mistakes` are the ambiguous values in these files.
     """
 
     def __init__(

@@ -12,7 +12,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.mappings import merge_mappings, nest_mapping
-from interlock.core.own_files.mistakes import collect_mistakes
+from interlock.core.own_files.mistakes import RepeatedKey, collect_mistakes
 from interlock.core.own_files.reader import parse_own_yaml
 from interlock.core.settings import SETTINGS_FORMAT
 
@@ -21,10 +21,15 @@ Document = dict[str, JsonValue]
 
 def parse_settings_text(text: str) -> Document:
     """Parse a settings file without validating it, and without a warning for each draft of it. Raises BadInput."""
-    with suppress(BadInput), collect_mistakes():
-        document = parse_own_yaml(text, "the settings file", SETTINGS_FORMAT).value or {}
-        if isinstance(document, dict):
-            return document
+    try:
+        with collect_mistakes():
+            document = parse_own_yaml(text, "the settings file", SETTINGS_FORMAT).value or {}
+    except RepeatedKey:
+        raise
+    except BadInput:
+        document = None
+    if isinstance(document, dict):
+        return document
     raise BadInput("the settings file is not a YAML mapping", hint="`interlock doctor` shows the mistake")
 
 

@@ -44,7 +44,7 @@ from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.own_files.file_format import FileFormat
 from interlock.core.own_files.reader import parse_own_yaml
-from interlock.core.own_files.task_formats import REFUSED_VALUES, REQUIRED_VALUES, TASK_RESTRICTIONS
+from interlock.core.own_files.task_formats import OPTIONAL_LIMITS, REFUSED_VALUES, REQUIRED_VALUES
 from interlock.core.strict_model import StrictModel
 
 SEND_PROGRAM = "send-request"
@@ -56,7 +56,7 @@ _MAX_FIELD_LENGTH = 200
 _MAX_FILE_BYTES = 64_000
 _DECLARATION_FORMAT = FileFormat(
     load_model=lambda _: RequestDeclaration,
-    restrictions=TASK_RESTRICTIONS,
+    optional_limits=OPTIONAL_LIMITS,
     required_values=REQUIRED_VALUES,
     refused_values=REFUSED_VALUES,
 )

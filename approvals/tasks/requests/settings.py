@@ -2,20 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from pathlib import Path
-from typing import Any, Literal
+from typing import Literal
 
-from pydantic import Field, ValidationInfo, field_validator, model_validator
+from pydantic import Field, model_validator
 
 from interlock.approvals.tasks.requests.declaration import RequestDeclaration
-from interlock.core.errors import BadInput
-from interlock.core.formats.documents import parse_yaml
-from interlock.core.formats.text_file import read_text_file
-from interlock.core.own_files.task_formats import NarrowedChoice
 from interlock.core.strict_model import StrictModel
 
-_MAX_CHOICES = 100
 ShippedRequestName = Literal[
     "airflow-retry-task",
     "airflow2-retry-task",
@@ -57,20 +50,6 @@ class RequestSettings(StrictModel):
         default_factory=dict, description="Maps a parameter to the only values that may be requested for it."
     )
 
-    @field_validator("choices", mode="before")
-    @classmethod
-    def _restore_invalid_lists(cls, choices: object, info: ValidationInfo) -> object:
-        """Undo the narrowing of a repeated key whose last list is invalid, so that the request stays withheld."""
-        if not isinstance(choices, dict):
-            return choices
-        lists = dict(choices)
-        for name, values in choices.items():
-            if isinstance(values, list) and values and isinstance(values[0], NarrowedChoice):
-                last_list = values[0].last_list
-                if not _accepts_choices(info.data, name, last_list):
-                    lists[name] = list(map(str, last_list))
-        return lists
-
     @model_validator(mode="after")
     def _validate_fields(self) -> RequestSettings:
         if sum(map(bool, (self.uses, self.file, self.declaration))) != 1:
@@ -78,16 +57,3 @@ class RequestSettings(StrictModel):
         if self.url.startswith("http://") and not self.plain_http:
             raise ValueError("use an https url, or set plain_http: true for a server inside the cluster")
         return self
-
-
-def _accepts_choices(fields: Mapping[str, Any], name: str, choices: Sequence[object]) -> bool:
-    path = Path(fields.get("file") or Path(__file__).with_name("shipped") / f"{fields.get('uses')}.yaml")
-    try:
-        declaration = fields.get("declaration")
-        if declaration is None:
-            declaration = RequestDeclaration.model_validate(parse_yaml(read_text_file(path), path.name))
-        parameter = declaration.parameters[name]
-    except (BadInput, ValueError, KeyError):
-        return True  # the narrower list stays, and binding the request reports the fault
-    texts = [choice for choice in choices if isinstance(choice, str)]
-    return len(choices) <= _MAX_CHOICES and all(map(parameter.accepts_value, texts))

@@ -168,7 +168,7 @@ def diff(old: Path, new: Path) -> None:
         click.echo(f"narrower: {description}")
     if not widened_rules and not narrowed_rules:
         click.echo("the two rule alike")
-    if list_permission_widenings(old_bundle.select_signed_part(), new_bundle.select_signed_part()):
+    if widened_rules:
         click.echo("this change needs a second person's signature")
 
 
@@ -202,7 +202,7 @@ def sign(bundle: Path | None, key_file: Path, person: str, former: Path | None, 
     folder = _resolve_bundle_folder(bundle, config)
     with refuse_mistakes():
         new_bundle = _load_policy_bundle(folder, config)
-    active_bundle = _load_policy_bundle(former, config).select_signed_part() if former else None
+    active_bundle = _load_policy_bundle(former, config) if former else None
     if active_bundle is None:
         with open_audit_session(config) as record:
             active_bundle = load_active_bundle(record.store)

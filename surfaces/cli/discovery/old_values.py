@@ -13,6 +13,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.own_files.mistakes import RepeatedKey
 from interlock.core.own_files.reader import parse_own_yaml
 from interlock.surfaces.cli.settings_insertion import parse_settings_text
 
@@ -21,8 +22,10 @@ def read_old_values(values_file: Path) -> JsonView:
     """Raises BadInput if the file cannot be read, because its restrictions would then be lost."""
     text = read_text_file(values_file, "values file")
     try:
-        parse_own_yaml(text, str(values_file))  # warns of repeated keys, which the new file will not show
+        parse_own_yaml(text, str(values_file))  # refuses a repeated key with the file's name
         return JsonView(parse_settings_text(text))
+    except RepeatedKey:
+        raise
     except BadInput:
         raise BadInput(
             f"{values_file} is not a YAML mapping, so its values cannot be kept",

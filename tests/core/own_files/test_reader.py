@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from typing import Literal
 
 import pytest
 import yaml
@@ -12,9 +13,8 @@ from pydantic import BaseModel, JsonValue, SecretStr
 
 from interlock.core.errors import BadInput
 from interlock.core.own_files.file_format import FileFormat
-from interlock.core.own_files.mistakes import collect_mistakes
+from interlock.core.own_files.mistakes import RepeatedKey, collect_mistakes
 from interlock.core.own_files.reader import parse_own_yaml
-from interlock.core.own_files.restrictions import join_lists
 
 
 class Sample(BaseModel):
@@ -25,7 +25,7 @@ class Sample(BaseModel):
     exclude: list[str] = []
 
 
-FORMAT = FileFormat(lambda _: Sample, {"exclude": join_lists})
+FORMAT = FileFormat(lambda _: Sample, optional_limits=("exclude",))
 SCALARS = (
     st.none()
     | st.booleans()
@@ -70,8 +70,8 @@ def test_what_a_program_wrote_has_no_mistake(value, flow_style):
 @given(VALUES)
 def test_a_mistake_changes_no_other_value(value):
     text = yaml.safe_dump({"body": value}, allow_unicode=True)
-    document, _ = read_sample(f"exclude: [a]\n{text}exclude: [b]\n")
-    assert document == {**yaml.safe_load(text), "exclude": ["b", "a"]}
+    document, _ = read_sample(f"{text}password: 0123\n")
+    assert document == {**yaml.safe_load(text), "password": "0123"}
 
 
 @settings(max_examples=300)
@@ -140,10 +140,35 @@ def test_overriding_a_merged_key_is_no_mistake_and_survives_another_mistake():
     assert document == {**yaml.safe_load(text), "password": "0123"}
 
 
-def test_a_repeated_merge_key_keeps_the_restrictions_of_both():
-    document, (mistake,) = read_sample("<<: {exclude: [a], count: 1}\n<<: {exclude: [b], count: 2}\n")
-    assert document == {"exclude": ["b", "a"], "count": 2}
-    assert "is repeated" in mistake
+@pytest.mark.parametrize("file_format", [FORMAT, FileFormat(), FileFormat(is_all_text=True)])
+@pytest.mark.parametrize(
+    ("text", "place"),
+    [
+        ("exclude: [a]\ncount: 1\nexclude: [b]\n", "lines 1 and 3: exclude"),
+        ("count: 1\n'count': 1\n", "lines 1 and 2: count"),
+        ("- owner: a\n  owner: b\n", "lines 1 and 2: 0.owner"),
+        ("body: {a: {b: 1, b: 2}}\n", "lines 1 and 1: body.a.b"),
+        ("<<: {exclude: [a]}\n<<: {exclude: [b]}\n", "lines 1 and 2: <<"),
+    ],
+)
+def test_a_repeated_key_is_refused_with_its_file_and_lines(text, place, file_format):
+    with pytest.raises(RepeatedKey) as refusal:
+        parse_own_yaml(text, "file", file_format)
+    assert refusal.value.message == f"file: {place} is repeated; write the key once"
+
+
+def test_a_key_that_a_merged_mapping_repeats_is_refused():
+    with pytest.raises(RepeatedKey, match="lines 2 and 3: count is repeated"):
+        read_sample("<<:\n  count: 1\n  count: 2\n")
+
+
+def test_an_ambiguous_value_whose_text_is_invalid_keeps_its_meaning():
+    class Limit(BaseModel):
+        count: int | Literal["all"]
+
+    document, (mistake,) = read_sample("count: 0x10\n", FileFormat(lambda _: Limit))
+    assert document == {"count": 16}
+    assert "ambiguous" in mistake
 
 
 def test_a_message_quotes_no_value():
@@ -157,9 +182,6 @@ def test_a_restriction_without_a_value_is_named():
     ]
 
 
-def test_a_file_of_texts_keeps_every_text_and_names_a_repeated_key():
-    document, mistakes = read_sample(
-        "- owner: a\n  owner: no\n  reason: 0123\n", FileFormat(is_all_text=True)
-    )
-    assert document == [{"owner": "no", "reason": "0123"}]
-    assert mistakes == ["file: lines 1 and 2: 0.owner is repeated; write the key once"]
+def test_a_file_of_texts_keeps_every_text():
+    text = "- owner: no\n  reason: 0123\n"
+    assert read_sample(text, FileFormat(is_all_text=True)) == ([{"owner": "no", "reason": "0123"}], [])

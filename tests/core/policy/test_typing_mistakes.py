@@ -13,7 +13,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from interlock.core.errors import BadInput
-from interlock.core.policy.bundle import PolicyManifest, load_policy_bundle
+from interlock.core.policy.bundle import load_policy_bundle
 from interlock.core.policy.changes import environments_of, frozen, need, over_cap, owned_allowed
 from interlock.core.policy.widening import list_permission_widenings
 from interlock.surfaces.cli.commands.policy import policy
@@ -113,50 +113,17 @@ def run_policy_command(*arguments):
     return CliRunner().invoke(policy, [str(argument) for argument in arguments])
 
 
-@settings(max_examples=40)
+@settings(max_examples=20)
 @given(CHANGE_SECTIONS, CHANGE_SECTIONS)
-def test_a_repeated_section_keeps_its_digest_and_loosens_nothing(write_bundle, first_section, last_section):
+def test_a_repeated_section_is_refused(write_bundle, first_section, last_section):
     folder = write_bundle(render_changes(first_section, last_section))
-    bundle = load_policy_bundle(folder)
-    last_bundle = load_policy_bundle(write_bundle(render_changes(last_section)))
-    assert bundle.digest == last_bundle.digest
-    assert is_as_strict(bundle.header, last_bundle.header)
-    assert list_permission_widenings(last_bundle, bundle) == []
-    assert isinstance(run_policy_command("check", folder).exception, BadInput)
+    with pytest.raises(BadInput, match=r"policy.yaml: lines 4 and \d+: changes is repeated"):
+        load_policy_bundle(folder)
 
 
-@settings(max_examples=40)
-@given(CHANGE_SECTIONS, CHANGE_SECTIONS)
-def test_the_rules_freezes_and_caps_of_an_earlier_section_still_apply(
-    write_bundle, first_section, last_section
-):
-    bundle = load_policy_bundle(write_bundle(render_changes(first_section, last_section)))
-    selections = {key: first_section.get(key, []) for key in ("rules", "freezes", "caps")}
-    first_manifest = PolicyManifest.model_validate(yaml.safe_load(render_changes(last_section | selections)))
-    assert is_as_strict(bundle.header, first_manifest)
-
-
-@pytest.mark.parametrize(
-    ("first_field", "last_field"),
-    [
-        ("namespaces: [ledger-eu]", "namespaces: [shop]"),
-        ("namespaces: []", "namespaces: [shop]"),
-        ("actions: [scale]", "actions: [rollout-undo]"),
-        ("environments: [prod]", "environments: [dev]"),
-        ("risks: [high]", "risks: [low]"),
-        ("groups: [sre]", "groups: [dba]"),
-        ("quorum: 3", "quorum: 1"),
-        ("max_age: 5m", "max_age: 30m"),
-    ],
-)
-def test_both_values_of_a_key_that_a_rule_repeats_apply(write_bundle, first_field, last_field):
-    def load_rule(*fields):
-        text = f"{HEAD}changes:\n  rules: [{{name: a, groups: [sre], {', '.join(fields)}}}]\n"
-        return load_policy_bundle(write_bundle(text)).header
-
-    for manifest in (load_rule(first_field, last_field), load_rule(last_field, first_field)):
-        assert is_as_strict(manifest, load_rule(first_field))
-        assert is_as_strict(manifest, load_rule(last_field))
+def test_a_limit_without_a_value_fails_the_check(write_bundle):
+    folder = write_bundle(f"{HEAD}changes:\n  rules:\n    - name: two\n      groups: [sre]\n      quorum:\n")
+    assert "line 8: changes.rules.0.quorum has no value" in str(run_policy_command("check", folder).exception)
 
 
 @settings(max_examples=30)
@@ -181,7 +148,9 @@ def test_a_pattern_restricts_at_least_what_the_name_does(write_bundle, section, 
 def test_another_encoding_gives_the_same_policy_and_names_the_same_lines(write_bundle, encoding, line_end):
     text = f"# Zürich\n{TWO_FREEZE_KEYS}"
     folder = write_bundle(text.replace("\n", line_end), encoding)
-    assert load_policy_bundle(folder) == load_policy_bundle(write_bundle(text))
+    corrected_text = text.removesuffix("  freezes: []\n")
+    corrected_folder = write_bundle(corrected_text.replace("\n", line_end), encoding)
+    assert load_policy_bundle(corrected_folder) == load_policy_bundle(write_bundle(corrected_text))
     assert "lines 6 and 8: changes.freezes is repeated" in str(run_policy_command("check", folder).exception)
 
 
@@ -196,39 +165,21 @@ def test_an_ambiguous_limit_is_refused_by_the_check_and_not_raised_by_a_start(wr
 
 def test_nobody_can_sign_a_repeated_key_but_its_correction_can_be_signed(write_bundle, tmp_path):
     faulty_folder = write_bundle(TWO_FREEZE_KEYS)
-    options = ("--key", tmp_path / "ana.key", "--as", "oidc:ana", "--replaces", faulty_folder)
+    active_folder = write_bundle(f"{HEAD}changes: {{rules: [], freezes: []}}\n")
+    options = ("--key", tmp_path / "ana.key", "--as", "oidc:ana", "--replaces", active_folder)
     assert "lines 5 and 7" in str(run_policy_command("sign", faulty_folder, *options).exception)
     assert not (faulty_folder / "signatures.json").exists()
     corrected_folder = write_bundle(TWO_FREEZE_KEYS.removesuffix("  freezes: []\n"))
     assert run_policy_command("sign", corrected_folder, *options).exit_code == 0
 
 
-def test_an_invalid_earlier_freeze_is_named_and_does_not_take_the_others_along(write_bundle, caplog):
-    bundle = load_policy_bundle(write_bundle(TWO_FREEZE_KEYS.replace("[{name", "[{name: no-window}, {name")))
-    assert [freeze.name for freeze in bundle.header.changes.freezes] == ["close"]
-    assert "are invalid" in caplog.text
-
-
-def test_an_earlier_freeze_outlives_the_environment_that_a_repeated_key_drops(write_bundle):
-    first_example = (
-        f"{HEAD}changes: {{freezes: [{FREEZE.replace('namespaces: [ledger-eu]', 'environments: [prod]')}]}}\n"
-    )
-    second_example = "environments: {dev: {clusters: [dev]}}\nchanges: {}\n"
-    manifest = load_policy_bundle(write_bundle(first_example + second_example)).header
-    change = replace(CASE, environments=environments_of(manifest, "prod-eu"))
-    assert frozen(manifest.changes, change, NOW)
-
-
 @pytest.mark.system
-def test_a_signed_bundle_with_a_repeated_key_starts_and_warns(opened, caplog):
-    earlier_rule = "{name: two, actions: [sclae], quorum: 2}"
-    header = f"changes: {{freezes: [{FREEZE}], rules: [{earlier_rule}]}}\nchanges: {{}}\n"
+def test_an_active_bundle_that_gets_a_repeated_key_does_not_start_and_its_correction_does(opened):
     opened(PERMIT, header="changes: {}\n")
-    runtime = opened(PERMIT, header=header)
-    details = [finding.detail for finding in runtime.doctor() if finding.state == "warn"]
-    assert "lines 4 and 5: changes is repeated" in caplog.text
-    assert any("lines 4 and 5" in detail for detail in details)
-    assert any("'sclae'" in detail for detail in details)
+    freezes = f"changes: {{freezes: [{FREEZE}]}}\n"
+    with pytest.raises(BadInput, match="lines 4 and 5: changes is repeated"):
+        opened(PERMIT, header=f"{freezes}changes: {{}}\n")
+    assert opened(PERMIT, header=freezes)
 
 
 @pytest.mark.parametrize(

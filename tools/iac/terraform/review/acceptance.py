@@ -17,6 +17,7 @@ from pydantic import Field, ValidationError
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.own_files.file_format import FileFormat
+from interlock.core.own_files.mistakes import RepeatedKey
 from interlock.core.own_files.reader import parse_own_yaml
 from interlock.core.strict_model import StrictModel
 from interlock.tools.iac.terraform.review.model import ReviewFinding
@@ -87,6 +88,8 @@ def read_acceptances(path: Path, today: date) -> list[Acceptance]:
     text = read_text_file(path, "the accepted findings")
     try:
         entries = parse_own_yaml(text, path.name, FileFormat(is_all_text=True)).value or []
+    except RepeatedKey:
+        raise
     except BadInput:
         raise BadInput(f"{path.name} is no YAML", hint=_FORMAT_HINT) from None
     if not isinstance(entries, list):
