@@ -18,7 +18,7 @@ from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert, parse_alert, parse_alert_document
 from interlock.agent.backends.wiring import open_knowledge_base, open_store_or_placeholder
-from interlock.agent.clusters.connections import open_cluster, open_clusters
+from interlock.agent.clusters.connections import open_clusters
 from interlock.agent.clusters.history import ClusterHistories
 from interlock.agent.composition.own_secrets import collect_own_secrets
 from interlock.agent.composition.services import Services
@@ -48,8 +48,6 @@ if TYPE_CHECKING:
 
     from interlock.index.search import Hit
     from interlock.replay.demo.cluster import DemoCluster
-
-__all__ = ["Alert", "Health", "Question", "Runtime", "open_cluster", "open_runtime"]
 
 
 @dataclass(frozen=True, eq=False, repr=False)

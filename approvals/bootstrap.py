@@ -18,10 +18,11 @@ from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from interlock.approvals.client import ChangeClient, ChangeReader
+from interlock.approvals.client import ChangeClient
 from interlock.approvals.framework.action import VersionFinder
 from interlock.approvals.policy.effective_policy import PolicyReloader
 from interlock.approvals.policy.source_readers import RuleFinder, SourceFinder, TargetReader
+from interlock.approvals.reader import ChangeReader
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.store import ChangeStore

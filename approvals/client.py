@@ -43,7 +43,6 @@ from interlock.approvals.policy.source_readers import (
     SourceFinder,
     TargetReader,
 )
-from interlock.approvals.reader import ChangeReader, build_displayable_change
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.changes import (
     HIDDEN_REASON_NOTICE,
@@ -74,16 +73,6 @@ from interlock.core.policy.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.policy.source_access import SourcesByRepository
 from interlock.core.redaction import Redactor
 from interlock.core.store.erasure import find_linked_principal_ids
-
-__all__ = [
-    "MAX_OPEN_CHANGES",
-    "MAX_REASON_LENGTH",
-    "PREVIEW_TIMEOUT",
-    "ChangeClient",
-    "ChangeReader",
-    "build_displayable_change",
-    "halt_changes_with_reason",
-]
 
 PREVIEW_TIMEOUT = timedelta(minutes=15)
 """How long a request waits for its preview before it expires."""

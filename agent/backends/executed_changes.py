@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from interlock.approvals.client import build_displayable_change
+from interlock.approvals.reader import build_displayable_change
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.proposal import parse_stored_request
 from interlock.approvals.state.store import ChangeRow, ChangeStore

@@ -17,7 +17,8 @@ from interlock.tools.iac.repositories.evaluation_setups import EvaluationSetups
 from interlock.tools.iac.terraform.settings import TerraformSettings
 from interlock.tools.iac.terraform.workspaces import Workspaces
 from interlock.tools.knowledge import factory
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.settings import KnowledgeSettings
 
 

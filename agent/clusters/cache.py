@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from interlock.core.cancellation import raise_if_stopped
+from interlock.core.clusters.label_requirements import Requirement, matches_label_selector
 from interlock.core.clusters.objects import SharedDocument
 from interlock.core.clusters.reader import MENTIONS_PARAM
 from interlock.core.clusters.tables import METADATA_MEDIA_TYPE
@@ -32,7 +33,7 @@ from interlock.replay.kube_api.fields import (
     matches_field_selector,
     parse_field_selector,
 )
-from interlock.replay.kube_api.labels import Requirement, matches_label_selector, parse_label_selector
+from interlock.replay.kube_api.labels import parse_label_selector
 from interlock.replay.kube_api.statuses import Failure
 
 CACHED_RESOURCES = (

@@ -28,11 +28,12 @@ from interlock.approvals.settings import ApprovalsSettings, ChangesCluster, Cred
 from interlock.core.clock import Clock
 from interlock.core.clusters.connect import resolve_cluster_endpoint
 from interlock.core.clusters.gitops_site import GitOpsSite
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.namespace_fallback import PermittedTransport
 from interlock.core.clusters.reader import ClusterReader, ClusterReads
 from interlock.core.clusters.relations import ObjectRelations
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput, UnknownName, Unreachable
 from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.http.outbound import OutboundClient, build_bearer_header, format_url_for_display

@@ -11,7 +11,7 @@ from typing import Literal
 
 from interlock.approvals.clusters.http_writer import WRITE_TIMEOUT_SECONDS, HttpClusterWriter
 from interlock.approvals.edit_settings import NO_EDITS, EditSettings
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 
 
 class ClusterPreviewer(HttpClusterWriter):

@@ -56,7 +56,7 @@ from interlock.approvals.state.decisions import SignedDecision, Signer
 from interlock.approvals.state.holds import HOLD_REASON, list_holding_messages, read_holding_messages
 from interlock.approvals.state.states import Event, State, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction import Redactor

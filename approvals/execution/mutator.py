@@ -22,7 +22,7 @@ from interlock.approvals.forges.write_endpoint import ForgeEndpoint
 from interlock.approvals.framework.errors import ApiStatusError, NotSent, OutcomeUnknown
 from interlock.approvals.framework.forge_permits import require_permitted_forge_request
 from interlock.approvals.framework.writers import ResponseBody
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 

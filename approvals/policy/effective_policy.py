@@ -39,8 +39,14 @@ from interlock.core.identity.people import IdentityMap
 from interlock.core.policy import Policy
 from interlock.core.policy.access import USER_PREFIX, AccessPolicy
 from interlock.core.policy.active_policy import load_active_policy
-from interlock.core.policy.change_rules import REQUESTER_SWITCHES, ImpliedAction
-from interlock.core.policy.changes import ChangeAttributes, ChangePolicy, Risk, environments_of
+from interlock.core.policy.change_rules import (
+    REQUESTER_SWITCHES,
+    ChangeAttributes,
+    ChangePolicy,
+    ImpliedAction,
+    Risk,
+)
+from interlock.core.policy.changes import environments_of
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.policy.source_access import SourceAccess
 from interlock.core.settings import Settings

@@ -19,7 +19,7 @@ from typing import Any
 
 from pydantic import JsonValue
 
-from interlock.approvals.client import ChangeReader, halt_changes_with_reason
+from interlock.approvals.client import halt_changes_with_reason
 from interlock.approvals.clusters.connector import ClusterConnector
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import ApiStatusError, NotSent, Stale
@@ -40,6 +40,7 @@ from interlock.approvals.policy.night_gate import NightGate, find_night_attempt
 from interlock.approvals.policy.remaining_readers import (
     require_requester_still_reader,
 )
+from interlock.approvals.reader import ChangeReader
 from interlock.approvals.registry import find_action
 from interlock.approvals.review.closing import (
     SYSTEM_ACTOR,

@@ -29,7 +29,7 @@ from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.formats.canonical_json import Digest, encode_canonical_json
 from interlock.core.identity.people import ResolvedPrincipal
-from interlock.core.policy.changes import Channel
+from interlock.core.policy.change_rules import Channel
 from interlock.core.strict_model import defer_type_adapter
 
 if TYPE_CHECKING:

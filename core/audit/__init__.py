@@ -7,7 +7,7 @@ Signed checkpoints, stored in a separate location, seal the chain.
 export the log to other systems.
 """
 
-from interlock.core.audit.chain import GENESIS, Record, Verification, link
+from interlock.core.audit.chain import Record, Verification
 from interlock.core.audit.log import AuditLog
 
-__all__ = ["GENESIS", "AuditLog", "Record", "Verification", "link"]
+__all__ = ["AuditLog", "Record", "Verification"]

@@ -31,7 +31,6 @@ from interlock.core.connections.clients import Connections
 from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, build_auth_headers
 from interlock.core.errors import NotServed, Unreachable
 
-__all__ = ["MOST_BYTES", "Endpoint", "HttpTransport"]
 MAX_RETRIES = 3
 MAX_RETRY_AFTER_SECONDS = 5.0
 """Longest wait for one Retry-After header. An on-call engineer needs an answer and cannot wait in a queue."""

@@ -27,7 +27,6 @@ from interlock.core.policy.change_rules import (
     Channel,
     FreezeWindow,
     MinimumRequirements,
-    Risk,
     find_latest_time,
     list_unmatched_patterns,
 )
@@ -35,22 +34,6 @@ from interlock.core.policy.change_rules import (
 if TYPE_CHECKING:
     from interlock.core.policy.bundle import PolicyManifest
 
-__all__ = [
-    "ApprovalRequirements",
-    "ChangeAttributes",
-    "ChangePolicy",
-    "Channel",
-    "Freeze",
-    "Risk",
-    "check_actions",
-    "compute_long_lifetime",
-    "environments_of",
-    "frozen",
-    "need",
-    "over_cap",
-    "owned_allowed",
-    "unmet_requirements",
-]
 _SELECTING_FIELDS = {"name", "actions", "risks", "environments", "namespaces"}
 _ACTIONS_RATED_BY_EFFECT = ("patch-object", "restore-version", "delete-object")
 _HOUR = timedelta(hours=1)

@@ -7,17 +7,13 @@ from interlock.core.process.browser import open_in_browser
 from interlock.core.process.connect_proxy import Connection, ConnectProxy
 from interlock.core.process.destinations import HOST_PATTERN, Destinations
 from interlock.core.process.interactive import Talk, talk
-from interlock.core.process.launch import DEFAULT_BYTES, DEFAULT_SECONDS, Finished
-from interlock.core.process.remedies import REMEDY
+from interlock.core.process.launch import Finished
 from interlock.core.process.run import describe_confinement, run, sandbox_problem
 from interlock.core.process.sandbox import Sandbox
 from interlock.core.process.sequence import Step, failed_step, in_sequence
 
 __all__ = [
-    "DEFAULT_BYTES",
-    "DEFAULT_SECONDS",
     "HOST_PATTERN",
-    "REMEDY",
     "ConnectProxy",
     "Connection",
     "Destinations",

@@ -5,7 +5,6 @@ See `redactor`; the rules are in `rules/` and `shapes/`.
 
 from __future__ import annotations
 
-from interlock.core.redaction.model import Cleaned, JsonValue, Span
-from interlock.core.redaction.redactor import Pii, Redactor
+from interlock.core.redaction.redactor import Redactor
 
-__all__ = ["Cleaned", "JsonValue", "Pii", "Redactor", "Span"]
+__all__ = ["Redactor"]

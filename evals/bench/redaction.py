@@ -26,7 +26,8 @@ from time import process_time
 
 from evals.bench.held_out import negatives, positives
 from evals.bench.report import Figure, report
-from interlock.core.redaction import Redactor, Span
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.model import Span
 from interlock.core.text.untrusted import Untrusted
 
 _CHUNK = 4_096

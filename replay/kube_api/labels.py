@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 from interlock.core.clusters import label_requirements
-from interlock.core.clusters.label_requirements import Requirement, matches_label_selector
+from interlock.core.clusters.label_requirements import Requirement
 from interlock.core.errors import BadInput
 from interlock.replay.kube_api.statuses import build_bad_request_error
-
-__all__ = ["Requirement", "matches_label_selector", "parse_label_selector"]
 
 
 def parse_label_selector(text: str) -> tuple[Requirement, ...]:

@@ -12,10 +12,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from interlock.core.clusters.label_requirements import matches_label_selector
 from interlock.replay.files.objects import ObjectList
 from interlock.replay.kinds import Kind
 from interlock.replay.kube_api.fields import matches_field_selector, parse_field_selector
-from interlock.replay.kube_api.labels import matches_label_selector, parse_label_selector
+from interlock.replay.kube_api.labels import parse_label_selector
 from interlock.replay.kube_api.statuses import build_bad_request_error
 
 Json = dict[str, Any]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.core.policy.changes import ChangeAttributes
+from interlock.core.policy.change_rules import ChangeAttributes
 
 CASE = ChangeAttributes(
     action="rollout-undo",

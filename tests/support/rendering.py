@@ -12,7 +12,8 @@ from interlock.core.redaction import Redactor
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.tools.iac.rendering.basis.model import Evaluation, Target
 from interlock.tools.iac.rendering.evaluator import Evaluator
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.lanes import missing
 
 PATH = ":".join(

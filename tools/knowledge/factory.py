@@ -10,8 +10,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.layout import RefreshIntervals
-from interlock.tools.knowledge.library import KnowledgeOptions, KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeOptions
 from interlock.tools.knowledge.settings import KnowledgeSettings, SourceSettings
 
 if TYPE_CHECKING:

@@ -28,7 +28,7 @@ from interlock.core.source_outages import hold_lock_within_deadline
 from interlock.tools.knowledge.access import MayRead, build_source_access_predicate
 from interlock.tools.knowledge.cited_pages import CitedPageAccess
 from interlock.tools.knowledge.folders import KnowledgeSource, validate_source_reader_isolation
-from interlock.tools.knowledge.layout import NOT_SEARCHED, LayoutTracker, RefreshIntervals, SourceLayout
+from interlock.tools.knowledge.layout import LayoutTracker, RefreshIntervals, SourceLayout
 from interlock.tools.knowledge.page import Page, iter_page_paths, read_page
 from interlock.tools.knowledge.repositories import (
     NamedSource,
@@ -54,7 +54,6 @@ if TYPE_CHECKING:
     from interlock.tools.iac.rendering.basis.setup import EvaluationSetup
     from interlock.tools.iac.repositories.evaluation_setups import EvaluationSetups
 
-__all__ = ["NOT_SEARCHED", "KnowledgeBase", "KnowledgeOptions", "KnowledgeSource", "Page", "shipped_folder"]
 
 _INSTALLED_RUNBOOKS_SUFFIXES = ("-packages/interlock/runbooks", "/src/interlock/runbooks")
 

@@ -22,7 +22,8 @@ import yaml
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import load_yaml
-from interlock.tools.knowledge.library import KnowledgeBase, Page, shipped_folder
+from interlock.tools.knowledge.library import KnowledgeBase, shipped_folder
+from interlock.tools.knowledge.page import Page
 
 MAX_FRONT_MATTER_LINES = 200
 _FULL_COMMIT_ID_PATTERN = re.compile(r"[0-9a-f]{40}|[0-9a-f]{64}")

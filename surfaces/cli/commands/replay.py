@@ -141,8 +141,8 @@ def record(
     config: Path | None,
 ) -> None:
     """Record a live cluster into DIR, redacted: every listable resource, events, logs, alerts and the usual metrics."""
+    from interlock.agent.clusters.connections import open_cluster
     from interlock.agent.composition.own_secrets import collect_own_secrets
-    from interlock.agent.runtime import open_cluster
     from interlock.agent.source_contract.registry import plan_recording_parts
     from interlock.agent.source_contract.source import RecordingRequest
     from interlock.core.clock import SystemClock

@@ -16,7 +16,7 @@ import pytest
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.runtime import Question
+from interlock.agent.question.model import Question
 from interlock.agent.sharing.freshness import Freshness
 from interlock.agent.sharing.rights import describe_read_rights
 from interlock.core.clusters.reader import Listing

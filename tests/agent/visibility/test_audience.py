@@ -10,7 +10,8 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_answer, can_see_answer
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 
 ANA, BO = Principal("local:ana"), Principal("local:bo")
 ANSWER = {"evidence": [{"tool": "terraform_review", "args": {"workspace": "payments"}, "locators": []}]}

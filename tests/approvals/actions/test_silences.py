@@ -17,8 +17,8 @@ from interlock.approvals.framework.errors import ApiStatusError, NothingToDo, Ou
 from interlock.approvals.framework.model import ApplyResult, WriteIntent
 from interlock.approvals.registry import find_action
 from interlock.core.clock import FixedClock, SystemClock, format_time
-from interlock.core.clusters.http import Endpoint
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput, NotFound, Unreachable
 from interlock.core.formats.canonical_json import Digest
 from tests.fakes.scripted_api import Answer, scripted

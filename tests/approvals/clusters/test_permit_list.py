@@ -23,8 +23,8 @@ from interlock.approvals.framework.permits import (
 )
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import CreateSilence, send_cluster_write
-from interlock.core.clusters.http import Endpoint
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput
 from tests.fakes.scripted_api import Answer, Request, scripted
 from tests.support.acting.fault_proxy import FaultProxy

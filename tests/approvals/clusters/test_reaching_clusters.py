@@ -15,7 +15,7 @@ from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.framework.errors import ApiStatusError
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput, InterlockError, UnknownName, Unreachable
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings

@@ -19,7 +19,7 @@ from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.policy.checks import NoAnswer, RetryLater
 from interlock.approvals.state.changes import Change
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import Forbidden, InterlockError, StoreFailed
 from interlock.core.store.tables import change as changes
 from tests.support.gate.board import DryRuns, Key, Writes

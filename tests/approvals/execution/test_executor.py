@@ -15,8 +15,8 @@ from interlock.approvals.execution.recorder import MAX_IN_FLIGHT_TIME
 from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.policy.checks import RetryLater
 from interlock.approvals.state.states import TransitionNotAllowed
-from interlock.core.clusters.http import Endpoint
 from interlock.core.clusters.relations import ManagedBy
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import PolicyDenied
 from tests.support.gate.runs import WEB, Died, died, drained, outcome, ripen
 from tests.support.gate.world import World

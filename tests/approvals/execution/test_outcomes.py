@@ -11,7 +11,7 @@ from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.framework.errors import ApiStatusError, Conflict, NotSent, OutcomeUnknown, Stale
 from interlock.approvals.registry import find_action
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.canonical_json import Digest
 from tests.support.acting.cases import cronjob, job

@@ -16,7 +16,7 @@ from interlock.approvals.forges.requests import build_forge_request
 from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.framework.forge_permits import can_commit_file, require_permitted_forge_request
 from interlock.approvals.settings import ForgeSettings
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput, InterlockError
 from tests.fakes.forges import ENVIRONMENT, REPOSITORY, forge_server
 

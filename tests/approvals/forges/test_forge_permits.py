@@ -31,7 +31,7 @@ from interlock.approvals.framework.forge_permits import (
     require_permitted_forge_request,
 )
 from interlock.approvals.settings import ForgeSettings
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from tests.fakes.forges import ENVIRONMENT, KINDS, REPOSITORY, Forge
 
 on_each_forge = pytest.mark.parametrize("kind", KINDS)

@@ -18,7 +18,7 @@ from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.registry import find_action
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.connect import build_cluster_reader_from_url
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.canonical_json import Digest
 from tests.fakes.http_service import Reply, served

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from sqlalchemy import select
 
-from interlock.core.audit import GENESIS, AuditLog, link
-from interlock.core.audit.chain import encode_record_content
+from interlock.core.audit import AuditLog
+from interlock.core.audit.chain import GENESIS, encode_record_content, link
 from interlock.core.audit.checkpoint import Checkpoint, Sealer, verify_checkpoint_signatures
 from interlock.core.audit.checkpoint_stores import FileCheckpointStore
 from interlock.core.audit.keys import format_public_key_pem, load_or_create_signing_key, parse_public_key_pem

@@ -11,7 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from sqlalchemy import text
 
-from interlock.core.audit import GENESIS, AuditLog, link
+from interlock.core.audit import AuditLog
+from interlock.core.audit.chain import GENESIS, link
 from interlock.core.clock import FixedClock
 from interlock.core.errors import StoreFailed
 from interlock.core.store import Store, open_default_sqlite_store

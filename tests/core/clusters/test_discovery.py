@@ -11,8 +11,9 @@ import pytest
 
 from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.clusters.discovery import DISCOVERY_CACHE_SECONDS, Discovery
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import NotServed, UnknownName
 from tests.fakes.scripted_api import Answer, Request, discovered, scripted
 from tests.support.cluster.harness import KubeCluster

@@ -10,7 +10,8 @@ from contextlib import closing
 import pytest
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
+from interlock.core.connections.endpoint import Endpoint
 from tests.fakes.http_service import Reply, Request, Service
 
 

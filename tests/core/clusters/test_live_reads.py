@@ -11,8 +11,9 @@ import pytest
 
 from evals.bench.crowd import Write, write_all
 from evals.questions.traffic import CountedReads
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.connections.endpoint import Endpoint
 from interlock.tools.sources.kubernetes.attributes import extract_object_attributes
 from interlock.tools.sources.kubernetes.endpoints import count_ready_service_addresses
 from interlock.tools.sources.kubernetes.select import Condition, SelectionRequest, select_objects

@@ -5,8 +5,9 @@ from datetime import UTC, datetime, timedelta
 
 from interlock.agent.runtime import open_runtime
 from interlock.core.clusters.discovery import Discovery
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.watch import ResourceWatcher
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.history.recorder import HistoryRecorder
 from interlock.core.history.retained_logs import RetainedLog
 from interlock.core.history.settings import HistorySettings

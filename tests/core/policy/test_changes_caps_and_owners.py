@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from interlock.core.policy.change_rules import ImpliedAction
-from interlock.core.policy.changes import ChangeAttributes, ChangePolicy, over_cap, owned_allowed
+from interlock.core.policy.change_rules import ChangeAttributes, ChangePolicy, ImpliedAction
+from interlock.core.policy.changes import over_cap, owned_allowed
 from tests.support.change_attributes import CASE
 
 NOW = datetime(2026, 11, 23, 12, 0, tzinfo=UTC)

@@ -11,7 +11,8 @@ import pytest
 from pydantic import ValidationError
 
 from interlock.core.policy.bundle import PolicyManifest
-from interlock.core.policy.changes import ChangePolicy, Freeze, check_actions, frozen
+from interlock.core.policy.change_rules import ChangePolicy
+from interlock.core.policy.changes import Freeze, check_actions, frozen
 from interlock.core.policy.loosening import iter_change_rule_loosenings
 from interlock.core.policy.windows import Dated, Weekly
 from tests.support.change_attributes import CASE

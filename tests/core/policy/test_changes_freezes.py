@@ -9,7 +9,8 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from interlock.core.policy.changes import ChangePolicy, Freeze, frozen
+from interlock.core.policy.change_rules import ChangePolicy
+from interlock.core.policy.changes import Freeze, frozen
 from tests.support.change_attributes import CASE
 
 BERLIN, NEW_YORK = "Europe/Berlin", "America/New_York"

@@ -6,8 +6,8 @@ import pytest
 
 from interlock.core.errors import UnknownName
 from interlock.core.policy.bundle import PolicyManifest
-from interlock.core.policy.change_rules import is_pattern, matches_any_pattern
-from interlock.core.policy.changes import ChangePolicy, check_actions, need
+from interlock.core.policy.change_rules import ChangePolicy, is_pattern, matches_any_pattern
+from interlock.core.policy.changes import check_actions, need
 from interlock.core.policy.loosening import iter_change_rule_loosenings
 from tests.support.change_attributes import CASE
 

@@ -10,10 +10,9 @@ import pytest
 
 from interlock.core.errors import UnknownName
 from interlock.core.policy.bundle import PolicyManifest
+from interlock.core.policy.change_rules import ChangeAttributes, ChangePolicy
 from interlock.core.policy.changes import (
     ApprovalRequirements,
-    ChangeAttributes,
-    ChangePolicy,
     check_actions,
     environments_of,
     need,

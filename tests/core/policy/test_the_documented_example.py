@@ -18,11 +18,9 @@ from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.policy.bundle import load_policy_bundle
 from interlock.core.policy.cedar import CedarPolicy
-from interlock.core.policy.change_rules import BreakGlass
+from interlock.core.policy.change_rules import BreakGlass, ChangeAttributes, ChangePolicy
 from interlock.core.policy.changes import (
     ApprovalRequirements,
-    ChangeAttributes,
-    ChangePolicy,
     Freeze,
     check_actions,
     environments_of,

@@ -6,7 +6,8 @@ import json
 
 import pytest
 
-from interlock.core.redaction import JsonValue, Redactor
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.model import JsonValue
 
 PASSWORD = "sunshine"  # a word, so that nothing but its place gives it away
 LINES = (

@@ -8,7 +8,8 @@ import random
 
 import pytest
 
-from interlock.core.redaction import JsonValue, Redactor
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.model import JsonValue
 
 
 def value(seed: int) -> str:

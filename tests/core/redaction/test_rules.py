@@ -6,7 +6,8 @@ import json
 
 import pytest
 
-from interlock.core.redaction import JsonValue, Redactor
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.model import JsonValue
 from interlock.core.redaction.rule import FakeSecret, Rule
 from interlock.core.redaction.rules import load_all_redaction_rules
 from interlock.core.redaction.shapes import Shape, load_all_document_shapes

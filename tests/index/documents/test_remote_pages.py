@@ -19,7 +19,8 @@ from interlock.core.errors import BadInput, Unreachable
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.tools.knowledge.access import build_source_access_predicate
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.pages import build_hit_excerpt
 from interlock.tools.knowledge.settings import KnowledgeSettings
 from tests.fakes import confluence, notion

@@ -11,7 +11,8 @@ import pytest
 
 from interlock.core.cancellation import Stopped
 from interlock.tools.knowledge.background_embedding import BackgroundEmbedding
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions
 from tests.fakes.embedders import Words
 
 if TYPE_CHECKING:

@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 
 from interlock.core.errors import BadInput, NotFound, Unreachable
-from interlock.index.git import Remote, history, opened, repository_of
+from interlock.index.git import Remote, repository_of
+from interlock.index.git.clone import opened
+from interlock.index.git.history import history
 from interlock.index.git.revisions import resolve_revision
 from tests.fakes.repositories import Repo
 

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from interlock.core.errors import BadInput, NotFound, NotServed
-from interlock.index.git import history, repository_of
+from interlock.index.git import repository_of
+from interlock.index.git.history import history
 from tests.fakes.repositories import Repo
 
 pytestmark = pytest.mark.sandbox

@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 
 from interlock.core.errors import InterlockError, NotServed
-from interlock.index.git import Remote, history, opened, repository_of
+from interlock.index.git import Remote, repository_of
+from interlock.index.git.clone import opened
+from interlock.index.git.history import history
 from tests.fakes.repositories import Repo
 
 pytestmark = pytest.mark.usefixtures("confinement")

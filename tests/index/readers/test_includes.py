@@ -11,8 +11,9 @@ from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent, ToolFinished
 from interlock.core.settings import Settings
 from interlock.index.readers.includes import Include
+from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.included_files import MAX_INCLUDED_LINES, IncludeResolver
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.pages import render_page_excerpts
 from tests.support.database.migrated import migrated
 

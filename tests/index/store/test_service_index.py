@@ -12,7 +12,8 @@ import pytest
 from interlock.index.progress import ProgressReporter
 from interlock.index.store.chroma import open_local_client
 from interlock.tools.knowledge.background_embedding import BackgroundEmbedding
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions
 from tests.fakes.embedders import Words
 
 pytestmark = [pytest.mark.xdist_group("chroma"), pytest.mark.filterwarnings("ignore::DeprecationWarning")]

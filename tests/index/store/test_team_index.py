@@ -17,7 +17,8 @@ from interlock.index.store.chroma import create_chroma_mirror
 from interlock.index.store.lock import Busy
 from interlock.index.store.shared_location import SharedIndexes
 from interlock.tools.knowledge.background_embedding import BackgroundEmbedding
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions
 from tests.fakes import confluence
 from tests.fakes.embedders import Words
 from tests.fakes.wiki import serving

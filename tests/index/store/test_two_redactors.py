@@ -14,7 +14,8 @@ from interlock.core.store import open_store
 from interlock.index.maintenance import build_source_index
 from interlock.index.store.shared_location import SharedIndexes
 from interlock.tools.knowledge.background_embedding import BackgroundEmbedding
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, KnowledgeSource, shipped_folder
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, shipped_folder
 from tests.fakes.embedders import Words
 from tests.support.database.migrated import migrated
 

@@ -8,7 +8,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.replay.kube_api.labels import matches_label_selector, parse_label_selector
+from interlock.core.clusters.label_requirements import matches_label_selector
+from interlock.replay.kube_api.labels import parse_label_selector
 from interlock.replay.kube_api.statuses import Failure
 
 LABELS = {"app": "web", "tier": "front", "n": "7", "example.com/x": ""}

@@ -10,8 +10,9 @@ import pytest
 
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.connect import build_cluster_reader_from_url
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.redaction import Redactor
 from interlock.replay.manifest import Replay
 from interlock.replay.recording.recorder import Recording, record_cluster

@@ -12,8 +12,9 @@ from typing import Any
 import pytest
 import yaml
 
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.connections.endpoint import Endpoint
 from interlock.replay.manifest import Replay
 from interlock.replay.recording.recorder import Recording
 from interlock.replay.server import create_replay_server

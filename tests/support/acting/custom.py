@@ -11,7 +11,7 @@ from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.framework.permits import FLUX_KINDS
 from interlock.core.clusters.connect import build_cluster_reader_from_url
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from tests.fakes.custom_kube import CustomKube, Definition, custom_kube
 from tests.fakes.gitops_schemas import SCHEMAS, SPECS
 from tests.support.acting.stage import NAME, Stage

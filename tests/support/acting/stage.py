@@ -18,10 +18,11 @@ from interlock.approvals.framework.steps import ActionStep
 from interlock.approvals.framework.verification import verify_change_effect
 from interlock.approvals.registry import find_action
 from interlock.core.clock import SystemClock
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.relations import Dependant, ManagedBy
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.redaction import Redactor
 from tests.support.acting.senders import apply_action, build_sender

@@ -8,8 +8,9 @@ import tempfile
 from importlib import import_module
 from pathlib import Path
 
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.redaction import Redactor
 from interlock.replay.recording.recorder import Recording
 from tests.support.cluster.harness import KubeCluster

@@ -17,7 +17,7 @@ from interlock.approvals.forges.reads import create_repository_readers
 from interlock.approvals.framework.repositories import Forges
 from interlock.approvals.settings import ForgeSettings
 from interlock.approvals.state.changes import Change
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.store import Store
 from interlock.tools.iac.drafts.source_editor import PreviewingEditor
 from tests.fakes.forges import ENVIRONMENT

@@ -21,7 +21,7 @@ from interlock.approvals.client import ChangeClient
 from interlock.approvals.execution.executor import Credentials, Executor
 from interlock.approvals.policy.effective_policy import EffectivePolicy
 from interlock.approvals.review.workflow import ApprovalWorkflow
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.policy.cedar import CedarPolicy
 from interlock.core.store import Store

@@ -15,7 +15,7 @@ from interlock.core.authorization import POLICY_ERROR_RULE, AuthzDecision, Authz
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
-from interlock.core.policy.changes import ChangePolicy
+from interlock.core.policy.change_rules import ChangePolicy
 
 NOW = datetime(2026, 11, 23, 12, 0, tzinfo=UTC)
 FOUR = ("ana", "ben", "cho", "dan")

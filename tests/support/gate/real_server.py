@@ -16,7 +16,8 @@ from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.execution.executor import Credentials, Executor
 from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.state.changes import Change
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.store import Store
 from tests.support.acting.stage import NAME, Stage, credential, reader
 from tests.support.cluster.harness import KubeCluster

@@ -19,7 +19,7 @@ import yaml
 from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.edits.manifests import build_starting_section
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.core.clusters.http import Endpoint
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import InterlockError
 from interlock.core.store import open_default_sqlite_store
 from interlock.surfaces.slack.changes import build_change_message

@@ -23,9 +23,9 @@ from interlock.approvals.state.store import ChangeStore
 from interlock.approvals.worker import Worker
 from interlock.core.audit import AuditLog
 from interlock.core.audit.keys import load_or_create_signing_key
-from interlock.core.clusters.http import Endpoint
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.relations import Dependant, ManagedBy
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.identity.people import IdentityMap

@@ -15,7 +15,8 @@ from typing import Any
 import pytest
 
 import interlock
-from interlock.core.redaction import Cleaned, JsonValue, Redactor
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.model import Cleaned, JsonValue
 from interlock.core.text.untrusted import CleanText, Untrusted
 from tests.support.database.stored_bytes import read_stored_file
 

@@ -11,7 +11,8 @@ import pytest
 from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.core.evidence.model import Evidence, FileLocator
 from interlock.core.redaction import Redactor
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.runbook_lint.gaps import mentions_no_good_page
 from tests.fakes.replays import MakeCalls
 

@@ -15,7 +15,8 @@ from interlock.core.policy import LocalReadPolicy
 from interlock.core.redaction import Redactor
 from interlock.index.git import Remote
 from interlock.tools.knowledge.access import build_source_access_predicate
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource, shipped_folder
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase, shipped_folder
 from tests.fakes.repositories import Repo
 
 ANA = Principal("local:ana", groups=("payments",))

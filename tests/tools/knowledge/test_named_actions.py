@@ -11,7 +11,8 @@ from interlock.approvals.registry import load_all_actions
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.redaction import Redactor
 from interlock.index.git import Remote
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, KnowledgeSource, shipped_folder
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, shipped_folder
 from interlock.tools.knowledge.runbook_actions import (
     list_declared_action_names,
     parse_front_matter,

@@ -7,9 +7,10 @@ from contextlib import closing, contextmanager
 import pytest
 
 from interlock.core.clusters.discovery import Discovery
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.reader import MENTIONS_PARAM
 from interlock.core.clusters.watch import INDEXED_RESOURCES, ResourceWatcher
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.identity import Principal
 from interlock.tools.analysis.dependencies.inventory import MAX_CLUSTER_OBJECTS
 from tests.core.history.recording import ANA, open_product, write_policy

@@ -25,7 +25,8 @@ from interlock.core.store import open_default_sqlite_store
 from interlock.core.store.evidence import EvidenceStore
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.registry import ToolDependencies, ToolRunner
 from interlock.tools.sources.logs.jsonl import JsonLinesLogs
 from interlock.tools.sources.metrics.monitors import MonitorFile

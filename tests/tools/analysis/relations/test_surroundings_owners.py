@@ -16,7 +16,8 @@ from interlock.index.git import Remote
 from interlock.tools.analysis.relations import ClusterRelations
 from interlock.tools.analysis.relations.code_owners import build_code_owner_lookup
 from interlock.tools.analysis.relations.owners import CodeOwner
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from tests.fakes.kube_api import KubeApi
 from tests.fakes.replays import Json, Make, Serve, Tree
 

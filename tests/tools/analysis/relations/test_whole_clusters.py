@@ -5,8 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import interlock
-from interlock.core.clusters.http import Endpoint, HttpTransport
+from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.connections.endpoint import Endpoint
 from interlock.replay.manifest import Replay
 from tests.fakes.dependants import WEB, dependants_of, env, template
 from tests.fakes.replays import Json, Serve

@@ -7,7 +7,8 @@ import pytest
 from interlock.core.redaction import Redactor
 from interlock.tools.iac.drafts.report import DraftReport
 from interlock.tools.iac.drafts.review.report import ChangeReview
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.git_files import commit_files
 
 

@@ -9,7 +9,8 @@ import pytest
 
 from interlock.core.errors import InterlockError
 from interlock.core.redaction import Redactor
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.git_files import commit_files, run_git
 
 pytestmark = pytest.mark.system

@@ -7,7 +7,8 @@ import pytest
 from interlock.core.redaction import Redactor
 from interlock.tools.iac.drafts.report import DraftReport
 from interlock.tools.iac.repositories.trees import iter_trees
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.draft_previews import CHART, CONFIG_MAP
 from tests.support.git_files import commit_files, commit_unfetched_submodule
 from tests.support.rendering import programs  # noqa: F401

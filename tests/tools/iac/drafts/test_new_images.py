@@ -4,7 +4,8 @@ import pytest
 
 from interlock.core.redaction import Redactor
 from interlock.tools.iac.drafts.review.report import ChangeReview
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.sources.registries.client import Registries
 from interlock.tools.sources.registries.settings import RegistriesSettings
 from tests.fakes.http_service import Reply, served

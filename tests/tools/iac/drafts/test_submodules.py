@@ -10,7 +10,8 @@ from interlock.tools.iac.drafts.preview import TreeComparison
 from interlock.tools.iac.drafts.review.report import ChangeReview
 from interlock.tools.iac.rendering.basis.setup import EvaluationSetup
 from interlock.tools.iac.rendering.evaluator import Evaluator
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.sources.upstream.packages import GitRequest
 from tests.support.code_reviews import compare_texts, replace_text
 from tests.support.draft_previews import CONFIG_MAP

@@ -13,7 +13,8 @@ from interlock.core.errors import BadInput
 from interlock.core.redaction import Redactor
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from tests.fakes.replays import MakeCalls
 
 API = "kind: Deployment\nmetadata:\n  name: api\n  namespace: shop\n"

@@ -8,7 +8,8 @@ import pytest
 
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.redaction import Redactor
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from tests.fakes.replays import MakeCalls
 
 FILES = {

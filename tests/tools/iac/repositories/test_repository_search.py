@@ -13,7 +13,8 @@ from interlock.core.errors import BadInput, NotFound
 from interlock.core.redaction import Redactor
 from interlock.index.code.line_search import LinePattern
 from interlock.index.git.forge_links import build_forge_url
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
 from tests.fakes.replays import MakeCalls
 from tests.fakes.repositories import Repo
 from tests.support.git_files import commit_files

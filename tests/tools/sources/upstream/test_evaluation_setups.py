@@ -4,7 +4,8 @@ from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.tools.iac.repositories.evaluation_setups import EvaluationSetups
 from interlock.tools.iac.repositories.trees import iter_trees
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, KnowledgeSource
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions
 from interlock.tools.sources.upstream.fetcher import MOVING_SECONDS
 from interlock.tools.sources.upstream.packages import FileRequest
 from tests.fakes.http_service import Reply
