@@ -254,7 +254,6 @@ class IncidentTriage:
             cluster=self._resolve_incident_cluster(incident),
             channel=incident.channel,
             shared=True,
-            retry_key=f"triage:{incident.id}:{incident.triaged_at}",
         )
         answer: Mapping[str, JsonValue] = {}
         for event in self.runtime.ask(question):

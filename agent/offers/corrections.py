@@ -56,7 +56,7 @@ def is_correction(change: Change, earlier_change: Change) -> bool:
     """Return whether a change replaces an open or running one."""
     is_pending = earlier_change.is_open or earlier_change.is_running
     is_same_cluster = change.cluster == earlier_change.cluster
-    return is_pending and is_same_cluster and _replaces_request(change, earlier_change)
+    return is_pending and is_same_cluster and replaces_request(change, earlier_change)
 
 
 def is_offer_replaced(offer: Offer, later_turns: Sequence[Turn]) -> bool:
@@ -66,12 +66,12 @@ def is_offer_replaced(offer: Offer, later_turns: Sequence[Turn]) -> bool:
         offers = [later for later in parse_answer_offers(turn.answer) if later.args.get("cluster") == cluster]
         if any((later.action, later.args) == (offer.action, offer.args) for later in offers):
             return False
-        if any(_replaces_request(later, offer) for later in offers):
+        if any(replaces_request(later, offer) for later in offers):
             return True
     return False
 
 
-def _replaces_request(request: Change | Offer, earlier_request: Change | Offer) -> bool:
+def replaces_request(request: Change | Offer, earlier_request: Change | Offer) -> bool:
     """A request replaces an earlier one that sets the same field, unless it only repeats it or appends steps."""
     shares_field = False
     steps = _list_step_targets(request)

@@ -28,7 +28,12 @@ from interlock.agent.answers.offers import (
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
-from interlock.agent.offers.corrections import is_correction, is_offer_replaced, link_corrected_drafts
+from interlock.agent.offers.corrections import (
+    is_correction,
+    is_offer_replaced,
+    link_corrected_drafts,
+    replaces_request,
+)
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results, can_open_turn
 from interlock.agent.visibility.call_records import read_call_records
@@ -94,7 +99,9 @@ def request_offered_change(
     if offer.is_fix is None and read_stored_question(turn).alert:  # A triage's offer should end its alert.
         offer = offer.model_copy(update={"is_fix": True})
     offered_at = parse_time(turn.at)
-    earlier_offers = (entry for entry in record.iter_current_offers() if entry[1] < offered_at)
+    earlier_offers = [entry for entry in record.iter_current_offers() if entry[1] < offered_at]
+    # A corrected value has the purpose of the offer that it corrects.
+    earlier_offers.sort(key=lambda entry: not replaces_request(offer, entry[0]))
     symptom = find_offered_symptom(offer, chain([(offer, offered_at)], earlier_offers))
     return _submit_request(
         runtime,

@@ -88,12 +88,10 @@ class Question:
     """Reads the chat channel, if a language model asks for it."""
     source_calls: tuple[CallRecord, ...] = ()
     """What a model had read when it worded `text`. The answer inherits their readers."""
-    retry_key: str = ""
-    """What all attempts at a question without a `key` have in common."""
     recurred_at: datetime | None = None
     """When the alert's incident last fired again. Its triage does not continue the turns before that."""
     has_request_scope: bool = True
-    """False if the user's token lacks the scope `request`. The answer can then only offer a change."""
+    """False if the user's token lacks the scope `request`. The answer can then withdraw no request."""
     earlier_ended_at: datetime | None = None
     """When the occurrence before that one ended."""
     is_automatic: bool = False
@@ -118,9 +116,8 @@ class Question:
 
         The text counts, because a question that has absorbed a later message asks for something else.
         """
-        key = self.key or self.retry_key
-        identity = json.dumps([key, self.principal.id, self.text, kind, position])
-        return sha256(identity.encode()).hexdigest() if key else ""
+        identity = json.dumps([self.key, self.principal.id, self.text, kind, position])
+        return sha256(identity.encode()).hexdigest() if self.key else ""
 
 
 class StoredQuestion(StrictModel):

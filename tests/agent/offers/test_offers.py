@@ -153,7 +153,7 @@ def test_a_press_requests_as_who_pressed_once_and_a_later_press_joins(
     could = [
         each
         for each in (ANA, BO, CY, DEE)
-        if demo.approvals.change_client.is_eligible_approver(Principal(each), change)
+        if demo.approvals.change_client.is_eligible_approver(Principal(each), same_change)
     ]
     assert could == [CY]
 

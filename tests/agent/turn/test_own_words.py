@@ -210,10 +210,10 @@ def test_a_change_needs_its_cluster_and_the_instructions_for_its_namespace(compa
             company.calls = (
                 ToolCall.of("request_change", action="scale", args=args, reason="asked", cluster=cluster),
             )
-            assert ask(runtime, "scale api to 2 in prod-eu")["requests"] == []
+            assert "offers" not in ask(runtime, "scale api to 2 in prod-eu")
             assert reply in company.prompts[-1]
         company.calls = (ToolCall.of("kubernetes_list", kind="pods", namespace="shop"), *company.calls)
-        assert ask(runtime, "scale api to 2 in prod-eu")["requests"] == []
+        assert "offers" not in ask(runtime, "scale api to 2 in prod-eu")
 
 
 def test_a_kind_is_called_absent_only_after_the_cluster_was_asked_again(company, runtime):

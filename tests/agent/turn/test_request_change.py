@@ -18,6 +18,7 @@ from evals.scripted import Says, ScriptedModel
 from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.turn.change_request import MAX_CHANGES_PER_QUESTION
+from interlock.agent.visibility.audience import can_see_answer
 from interlock.approvals.state.decisions import Approver
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
@@ -87,16 +88,29 @@ def press_offer(runtime: Runtime) -> Any:
 def test_a_model_only_offers_and_the_press_requests(opened: Any, kube: ChangingKube) -> None:
     with opened(asks_once) as runtime:
         answer, events = followed(runtime.ask("set the note of web to after"))
-        assert (
-            answer["requests"]
-            == events
-            == runtime.approvals.change_client.list_visible_changes(runtime.principal)
-            == []
-        )
+        assert answer["requests"] == events == []
+        assert runtime.approvals.change_client.list_visible_changes(runtime.principal) == []
         change = press_offer(runtime)
     assert [(offer["action"], offer["args"]) for offer in answer["offers"]] == [("annotate", ARGS)]
     assert (change.state, change.requesters) == ("PROPOSED", ("person:ana",))
     assert kube.real_writes == []
+
+
+def test_an_answer_that_names_a_change_is_shared_only_with_who_may_open_it(opened: Any) -> None:
+    calls = [CALL]
+
+    def script(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
+        return Says(calls=(calls.pop(),)) if calls else Says("Done [E1] [E2].")
+
+    with opened(script) as runtime:
+        followed(runtime.ask("set the note of web to after"))
+        change = press_offer(runtime)
+        calls.append(("withdraw_change", {"change": change.id}))
+        followed(runtime.ask("withdraw it", continued=True))
+        answer = runtime.continue_last()[-1].answer
+        assert can_see_answer(runtime, Principal("local:bo"), answer)
+        of_unknown_change = json.loads(json.dumps(answer).replace(change.id, "ch_unknown"))
+        assert not can_see_answer(runtime, Principal("local:bo"), of_unknown_change)
 
 
 def test_the_answer_fits_its_documented_schema(opened: Any, repo_root: Path) -> None:
@@ -157,7 +171,7 @@ def test_what_makes_no_sense_is_an_error_that_the_model_can_mend(opened: Any, ar
     with opened(script) as runtime:
         answer, _ = followed(runtime.ask("do it"))
         assert (
-            answer["offers"] == []
+            "offers" not in answer
             and runtime.approvals.change_client.list_visible_changes(Principal("person:ana")) == []
         )
     assert said in errors[0]

@@ -12,6 +12,7 @@ from uuid import uuid4
 import pytest
 
 from interlock.agent.question.model import Question
+from interlock.core.identity import Principal
 from interlock.surfaces.http.changes import CSRF_HEADER
 from interlock.surfaces.questions.queued_question import QueuedQuestion
 from tests.fakes.changing import ANA, ARGS, bundle, sections
@@ -154,39 +155,47 @@ ROUTES = {
     "page": ask_by_page,
     "mcp-ask": lambda client: call_mcp_tool(client, "ask", question=WISH),
     "mcp-triage": lambda client: call_mcp_tool(client, "triage", alert=ALERT, text=WISH),
-    "direct": lambda client: client.post(CHANGES, json=build_request()),
 }
 
 
 @pytest.mark.parametrize("route", ROUTES)
-def test_only_a_caller_with_the_scope_adds_or_joins_a_request(service, model, reader, requester, route):
-    call = ToolCall.of("request_change", **build_request())
-    for client, added_count in ((reader, 0), (requester, 1), (reader, 0)):
-        expected_count = count_requests(service) + added_count
-        model.call = call
-        response = ROUTES[route](client)
-        assert count_requests(service) == expected_count
-        assert (REFUSAL in response.text) == (client is reader)
+def test_words_add_no_request_and_only_a_caller_with_the_scope_submits_their_offer(
+    service, model, reader, requester, route
+):
+    request = build_request()
+    count = count_requests(service)
+    for client in (reader, requester):
+        model.call = ToolCall.of("request_change", **request)
+        assert request["args"]["annotations"]["note"] in ROUTES[route](client).text
+    assert REFUSAL in reader.post(CHANGES, json=request).text
+    assert count_requests(service) == count
+    requester.post(CHANGES, json=request)
+    assert count_requests(service) == count + 1
 
 
 @pytest.mark.parametrize("claims", [{}, {"scope": "openid"}, {"scope": "interlock:read interlock:request"}])
-@pytest.mark.parametrize("route", ["json", "direct"])
-def test_any_other_token_of_the_provider_requests(service, model, provider, requester, claims, route):
-    model.call = ToolCall.of("request_change", **build_request())
+def test_any_other_token_of_the_provider_requests(service, provider, requester, claims):
     expected_count = count_requests(service) + 1
     with open_client(service, provider.token(**claims)) as client:
-        ROUTES[route](client)
+        client.post(CHANGES, json=build_request())
     assert count_requests(service) == expected_count
 
 
-def test_only_a_caller_with_the_scope_withdraws_in_words(model, reader, requester):
+def request_in_conversation(service, conversation):
+    request = build_request()
+    client = service.runtime.approvals.change_client
+    return client.request_change(
+        Principal(ANA), "annotate", request["args"], reason="asked", conversation=conversation
+    ).id
+
+
+def test_only_a_caller_with_the_scope_withdraws_in_words(service, model, reader, requester):
     body = {"question": WISH, "conversation": uuid4().hex}
-    model.call = ToolCall.of("request_change", **build_request())
-    (change,) = requester.post(ASK, json=body).json()["requests"]
+    change_id = request_in_conversation(service, body["conversation"])
     for client in (reader, requester):
-        model.call = ToolCall.of("withdraw_change", change=change["id"])
+        model.call = ToolCall.of("withdraw_change", change=change_id)
         response = client.post(ASK, json=body)
-        assert (change["id"] in list_open_ids(requester)) == (client is reader)
+        assert (change_id in list_open_ids(requester)) == (client is reader)
         assert (REFUSAL in response.text) == (client is reader)
 
 
@@ -203,13 +212,13 @@ def test_only_a_browser_with_the_scope_cancels_on_the_page(service, requester):
         assert (change_id in list_open_ids(requester)) == (name == "reader")
 
 
-@pytest.mark.parametrize(("name", "added_count"), [("reader", 0), ("requester", 1)])
-def test_another_replica_keeps_the_askers_scope(service, model, start_replica, tmp_path, name, added_count):
+@pytest.mark.parametrize("name", TOKENS)
+def test_another_replica_keeps_the_askers_scope(service, model, start_replica, tmp_path, name):
     token = TOKENS[name]["token"]
     model.is_held.clear()
     model.may_continue.clear()
     model.should_hold = True
-    model.call = ToolCall.of("request_change", **build_request())
+    model.call = ToolCall.of("withdraw_change", change="chg-000000000000")
     with open_client(service, token) as client:
         try:
             ask_without_waiting(client, name)
@@ -217,7 +226,6 @@ def test_another_replica_keeps_the_askers_scope(service, model, start_replica, t
             store = copy_database(service, tmp_path / "copy.db")
             with start_replica(store=store) as survivor, open_client(survivor, token) as survivor_client:
                 response = wait_for_answer(survivor_client, name)
-                assert count_requests(survivor) == count_requests(service) + added_count
                 assert (REFUSAL in response.text) == (name == "reader")
         finally:
             model.may_continue.set()

@@ -146,8 +146,8 @@ ROUTES = [ask_by_json, ask_by_stream, ask_and_fetch, ask_by_mcp]
 @pytest.mark.parametrize("seed", range(2))
 def test_no_route_repeat_or_death_changes_the_result(service, client, model, start_replica, tmp_path, seed):
     chance = random.Random(seed)
-    change_count = seed % 2
-    question = f"{'set the note of' if change_count else 'show'} web, case {chance.randrange(1000)}"
+    offer_count = seed % 2
+    question = f"{'set the note of' if offer_count else 'show'} web, case {chance.randrange(1000)}"
     expected_answer = client.post(ASK, json={"question": question}).json()
 
     def check_routes(replica, routes, body):
@@ -156,11 +156,11 @@ def test_no_route_repeat_or_death_changes_the_result(service, client, model, sta
             answers = {ask: ask(caller, body, conversation) for ask in routes}
         assert (count_rows(replica, "turn", conversation), count_rows(replica, "change", conversation)) == (
             1,
-            change_count,
+            0,
         )
         assert {answer["answer"] for answer in answers.values()} == {expected_answer["answer"]}
         assert answers[ask_by_json] == answers[ask_by_stream] == answers[ask_and_fetch]
-        assert len(answers[ask_by_json].get("requests", [])) == change_count
+        assert len(answers[ask_by_json].get("offers", [])) == offer_count
 
     def draw_body():
         return {"question": question, "conversation": f"cv_{chance.randbytes(8).hex()}"}

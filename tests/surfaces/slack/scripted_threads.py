@@ -162,7 +162,7 @@ class Team:
         return self.runtime.approvals.change_client.list_visible_changes(Principal(ANA))
 
     def list_offered_notes(self):
-        return re.findall(r'annotations.note: "(.*)"', "\n".join(self.list_replies()))
+        return re.findall(r'annotations.note: "(.*)"', "\n".join(map(shown, self.slack.messages)))
 
     def list_requested_notes(self):
         return sorted(change.args["annotations"]["note"] for change in self.list_changes())

@@ -293,14 +293,14 @@ def test_a_private_link_needs_the_setting_and_a_direct_message(start_team, hear_
 
 
 @pytest.mark.parametrize("is_remark", [True, False])
-def test_a_reply_makes_a_speaker_only_if_it_gets_an_answer(start_team, is_remark):
+def test_a_reply_is_context_for_the_next_question_and_makes_no_requester(start_team, is_remark):
     team = start_team()
     fire_alert(team, "WebDown")
     team.say("bo", "I would make it purple", is_remark=is_remark)
-    team.say("ana", "set the note", calls=[build_note_request("after")])
+    team.request("ana", "set the note", calls=[build_note_request("after")])
     assert "Bo: I would make it purple" in team.model.judgement_prompts[-1]
-    assert ("purple" in "".join(team.model.prompts)) is not is_remark
-    assert (BO in list_speakers(team)) is not is_remark
+    assert "purple" in team.model.prompts[-1]
+    assert BO not in team.list_changes()[0].requesters
 
 
 def test_a_colleague_gets_their_own_turn_and_does_not_change_the_running_one(start_team):
