@@ -11,12 +11,10 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True)
 class HelpTopic:
-    """A line of the answer to `help`. `missing_source` is named there while the source is not set up."""
+    """A source in the answer to `help`: the tool that reads it, and its name for people."""
 
-    title: str
-    example: str
     tool: str
-    missing_source: str
+    title: str
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -91,9 +89,7 @@ SOURCES = (
         live_tools=("trace_digest",),
         default_tools={"sources": ("trace_digest",)},
         examples={"trace_": "traces.sources.jaeger kind=jaeger url=https://jaeger.example.com"},
-        help_topic=HelpTopic(
-            "Traces", "where do requests to NAME spend their time?", "trace_digest", "traces"
-        ),
+        help_topic=HelpTopic("trace_digest", "traces"),
     ),
     SourceDeclaration(
         section="databases",
@@ -104,7 +100,7 @@ SOURCES = (
         examples={
             "database_": "databases.sources.main kind=postgres host=db.example.com user=interlock secret_variable=DB_PASSWORD"
         },
-        help_topic=HelpTopic("Databases", "which queries are blocked?", "database_status", "databases"),
+        help_topic=HelpTopic("database_status", "databases"),
     ),
     SourceDeclaration(
         section="queues",
@@ -115,7 +111,7 @@ SOURCES = (
         examples={
             "queue_": "queues.sources.main kind=rabbitmq url=https://rabbitmq.example.com user=interlock secret_variable=BROKER_PASSWORD"
         },
-        help_topic=HelpTopic("Queues", "which queue has a backlog?", "queue_status", "queues"),
+        help_topic=HelpTopic("queue_status", "queues"),
     ),
     SourceDeclaration(
         section="registries",
@@ -124,9 +120,7 @@ SOURCES = (
         has_chart_passwords=True,
         default_tools={"sources": ("image_status",)},
         examples={"image_": "registries.sources.main url=https://registry.example.com"},
-        help_topic=HelpTopic(
-            "Images", "which commit is the image of NAME from?", "image_status", "image registries"
-        ),
+        help_topic=HelpTopic("image_status", "image registries"),
     ),
     SourceDeclaration(
         section="cloud",

@@ -228,12 +228,12 @@ def _format_answer_parts(answer: Answer) -> list[str]:
 
 
 def describe_answer_author(answer: Answer) -> str:
-    """Say which model answered, or return '' if none did, as for `help`."""
+    """Say which model answered, or that none did. Return '' for `help`, and if a notice says it already."""
     if answer.is_built_in and not (answer.usage.model_calls or answer.evidence):
         return ""
     if not answer.is_built_in:
         return f"by {answer.mode}"
-    return "by the built-in model" if answer.notices else "no language model is configured"
+    return "" if answer.notices else "no language model is configured"
 
 
 def _format_titled_section(title: str, rows: Sequence[str]) -> list[str]:

@@ -80,12 +80,13 @@ class CheckedReply:
     """
     sections: tuple[Sentences, ...] = ()
     commands: tuple[Command, ...] = ()
-    """The commands that the question requests, as parsed by the built-in model."""
+    """The fix that the user typed as a fixed phrase."""
     notices: tuple[str, ...] = ()
     suggested_actions: tuple[Command, ...] = ()
     """The catalogue actions that are equivalent to the commands in a language model's answer."""
     suggestion_reason: str = "A language model suggested this fix in its answer."
     needs_cluster: bool = False
+    shows_charts: bool = True
     has_fix_command: bool = False
     """Whether a language model's answer contains a command that changes something."""
     agrees_with_diagnosis: bool | None = None

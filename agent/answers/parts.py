@@ -137,13 +137,14 @@ def render_part_markdown(part: Part) -> str:
 def render_part_lines(part: Part, max_lines: int | None = None) -> list[str]:
     """Render the body of a part as lines for a fixed-width font.
 
-    If the body exceeds `max_lines`, the last line says how much was omitted.
+    If a table or code exceeds `max_lines`, the last line says how much was omitted. Steps and sentences are never
+    cut, because they can hold a warning.
     """
     match part:
         case Sentences():
-            lines = list(part.sentences)
+            return list(part.sentences)
         case Steps():
-            return _render_whole_steps(part, max_lines)
+            return "\n".join(_format_numbered_steps(part)).split("\n")
         case Table():
             return _render_aligned_table(part, max_lines)
         case Code():
@@ -151,17 +152,6 @@ def render_part_lines(part: Part, max_lines: int | None = None) -> list[str]:
     if max_lines is None or len(lines) <= max_lines:
         return lines
     return [*lines[: max_lines - 1], f"… {len(lines) - max_lines + 1} more lines"]
-
-
-def _render_whole_steps(part: Steps, max_lines: int | None) -> list[str]:
-    """Render the steps that fit, and at least one. A step is never cut, because it may hold a command."""
-    lines: list[str] = []
-    for index, step in enumerate(_format_numbered_steps(part)):
-        step_lines = step.split("\n")
-        if lines and max_lines is not None and len(lines) + len(step_lines) >= max_lines:
-            return [*lines, f"… {len(part.steps) - index} more steps"]
-        lines += step_lines
-    return lines
 
 
 def _format_numbered_steps(part: Steps) -> list[str]:

@@ -8,7 +8,6 @@ from contextlib import suppress
 from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.charts.curves import METRIC_TOOLS
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
@@ -25,14 +24,11 @@ _METRIC_BY_SYMPTOM: Mapping[str, str] = {
 }
 
 
-def select_chart_evidence(
-    evidence_list: EvidenceList, cited_ids: Collection[str], *, is_plot_request: bool
-) -> dict[str, Evidence]:
-    """Return the cited evidence and, for a request for a plot, every metric query and comparison."""
+def select_chart_evidence(evidence_list: EvidenceList, cited_ids: Collection[str]) -> dict[str, Evidence]:
     return {
         display_id: evidence
         for display_id, evidence in evidence_list.list_with_display_ids()
-        if display_id in cited_ids or (is_plot_request and evidence.tool in (*METRIC_TOOLS, "compare"))
+        if display_id in cited_ids
     }
 
 

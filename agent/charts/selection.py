@@ -36,7 +36,6 @@ class ChartSources:
     named_series: Mapping[str, str] = field(default_factory=dict)
     """What a language model wants drawn. If it names any, nothing else is drawn."""
     alert: Mapping[str, JsonValue] | None = None
-    is_plot_request: bool = False
 
     def list_evidence_of_tools(self, *tools: str) -> list[tuple[str, Evidence]]:
         return [(display_id, entry) for display_id, entry in self.evidence.items() if entry.tool in tools]
@@ -86,12 +85,11 @@ def _iter_comparison_charts(sources: ChartSources, *, needs_symptom: bool) -> It
     """Yield the strongest difference and the log volume of the first comparison that has either to show."""
     for display_id, comparison in sources.list_evidence_of_tools("compare"):
         differences = curves.list_charted_differences(comparison)
-        if not differences and not sources.is_plot_request:
+        if not differences:
             continue
         charts = [curves.build_comparison_volume_chart(comparison)]
-        if differences and needs_symptom:
-            position = 1 if sources.is_plot_request else 0
-            charts.insert(position, curves.build_difference_chart(differences[0]))
+        if needs_symptom:
+            charts.insert(0, curves.build_difference_chart(differences[0]))
         yield from (_cite_evidence(chart, display_id) for chart in charts if chart)
         return
 

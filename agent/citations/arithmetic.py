@@ -194,7 +194,7 @@ def _combine_amounts(left: Amount, right: Amount) -> Iterator[Amount]:
 
 
 def _convert_to_amounts(value: Value) -> list[Amount]:
-    readings = value.quantity.asserted_readings if value.quantity else ()
+    readings = value.quantity.readings if value.quantity else ()
     return [
         Amount(reading.unit, abs(float(reading.size)))
         for reading in readings

@@ -83,11 +83,7 @@ PREDICATES: dict[str, tuple[str, str]] = {
 }
 # Concepts that either happened or did not, so a count above zero affirms them. A count does not decide the
 # other concepts, which are states.
-EVENT_CONCEPTS = _split_into_word_set(
-    "fail error kill evict refuse timeout restart terminate crash exhaust success throttle add start"
-)
 # A field path that only contains one of these words does not affirm the state.
-STATE_CONCEPTS = _split_into_word_set("ready healthy available reachable schedule run recover exist firing")
 SYNONYMS: dict[str, str] = {
     "replica": "replica replicas",
     "use": "used use usage uses using",
@@ -129,12 +125,6 @@ KIND_WORDS = frozenset(
 )
 NEGATORS = _split_into_word_set(
     "not no never none neither nor without zero cannot lack lacks absence non ruledout nothing"
-)
-CLAUSE_BREAK_WORDS = _split_into_word_set(
-    "and with but while although whereas because since as so then versus vs when if that which who by"
-)
-MODAL_WORDS = _split_into_word_set(
-    "if when whenever unless may might could should would can whether must maybe perhaps possibly"
 )
 _FILLER_TEXT = """
 a an the this that these those it its they them their there here he she we our us you your i who whom whose

@@ -22,42 +22,12 @@ class Reading(NamedTuple):
 
 @dataclass(frozen=True)
 class Quantity:
-    """A number as written, with its interpretations.
-
-    `asserted_readings` apply when the text is in a claim. `supported_readings` apply when the text is in
-    evidence.
-    """
+    """A number as written, with its interpretations."""
 
     text: str
-    asserted_readings: frozenset[Reading]
-    supported_readings: frozenset[Reading]
-
-    @property
-    def unit_families(self) -> frozenset[str]:
-        """The unit families in which this quantity can be interpreted."""
-        return frozenset(
-            "time" if reading.unit in _TIME_UNITS else reading.unit for reading in self.supported_readings
-        )
-
-    def supports_claimed_quantity(self, claimed: Quantity) -> bool:
-        """Return whether this quantity, found in evidence, supports the claimed quantity."""
-        return bool(claimed.asserted_readings & self.supported_readings)
-
-    def to_number(self) -> Fraction | None:
-        """Return the size in base units if the quantity has exactly one numeric interpretation, or else None."""
-        sizes = [reading.size for reading in self.asserted_readings if isinstance(reading.size, Fraction)]
-        return sizes[0] if len(sizes) == 1 else None
-
-    def restrict_to_unit_families(self, families: frozenset[str]) -> Quantity:
-        """Return a copy that has only the interpretations in these unit families, such as `cpu` or `s`.
-
-        Return the quantity unchanged if it has no such interpretation.
-        """
-        readings = frozenset(reading for reading in self.supported_readings if reading.unit in families)
-        return Quantity(self.text, readings, readings) if readings else self
+    readings: frozenset[Reading]
 
 
-_TIME_UNITS = frozenset({"instant", "clock", "date"})
 _BYTES_PER_UNIT = {
     **{
         f"{prefix}{suffix}": Fraction(1024) ** (index + 1)
@@ -141,24 +111,15 @@ def _build_single_reading_set(unit: str, size: Fraction | str) -> frozenset[Read
     return frozenset({Reading(unit, size)})
 
 
-def _parse_timestamp_readings(text: str) -> frozenset[Reading]:
+def _parse_instant(text: str) -> str:
     timestamp = datetime.fromisoformat(re.sub(r"\s?UTC$", "Z", text).replace(",", "."))
     timestamp = (timestamp if timestamp.tzinfo else timestamp.replace(tzinfo=UTC)).astimezone(UTC)
-    truncated = timestamp.replace(microsecond=0)
-    return frozenset(
-        {
-            Reading("instant", truncated.isoformat()),
-            Reading("clock", f"{truncated:%H:%M:%S}"),
-            Reading("clock", f"{truncated:%H:%M}"),
-            Reading("date", f"{truncated:%Y-%m-%d}"),
-        }
-    )
+    return timestamp.replace(microsecond=0).isoformat()
 
 
-def _list_clock_time_forms(text: str) -> list[str]:
-    parts = text.split(".", maxsplit=1)[0].split(":")
-    parts[0] = parts[0].zfill(2)
-    return [":".join(parts[: last_index + 1]) for last_index in range(1, len(parts))]
+def _parse_clock_time(text: str) -> str:
+    hours, _, remainder = text.partition(".")[0].partition(":")
+    return f"{hours.zfill(2)}:{remainder}"
 
 
 def _convert_to_base_units(number: str, unit: str) -> frozenset[Reading]:
@@ -196,10 +157,7 @@ def convert_number_words_to_digits(text: str) -> str:
 
 def _parse_ratio_quantity(text: str) -> Quantity:
     numerator, denominator = map(int, re.findall(r"\d+", convert_number_words_to_digits(text)))
-    ratio_readings = _build_single_reading_set("ratio", f"{numerator}/{denominator}")
-    return Quantity(
-        text, ratio_readings, ratio_readings | _build_single_reading_set("count", Fraction(numerator))
-    )
+    return Quantity(text, _build_single_reading_set("ratio", f"{numerator}/{denominator}"))
 
 
 def parse_quantity(match: re.Match[str]) -> Quantity | None:
@@ -208,27 +166,17 @@ def parse_quantity(match: re.Match[str]) -> Quantity | None:
     kind = match.lastgroup if match.lastgroup not in ("unit", "wunit") else "plain"
     try:
         if kind == "instant":
-            readings = _parse_timestamp_readings(match["instant"])
-            return Quantity(
-                text, frozenset(reading for reading in readings if reading.unit == "instant"), readings
-            )
+            return Quantity(text, _build_single_reading_set("instant", _parse_instant(match["instant"])))
     except ValueError:
         return None
     if kind == "clock":
-        clocks = _list_clock_time_forms(match["clock"])
-        return Quantity(
-            text,
-            _build_single_reading_set("clock", clocks[-1]),
-            frozenset(Reading("clock", clock) for clock in clocks),
-        )
+        return Quantity(text, _build_single_reading_set("clock", _parse_clock_time(match["clock"])))
     if kind == "date":
-        return Quantity(
-            text, _build_single_reading_set("date", text), _build_single_reading_set("date", text)
-        )
+        return Quantity(text, _build_single_reading_set("date", text))
     if kind == "ratio":
         return _parse_ratio_quantity(text)
     if kind == "span":
-        return Quantity(text, _parse_compound_duration(text), _parse_compound_duration(text))
+        return Quantity(text, _parse_compound_duration(text))
     number = (
         match["plain"]
         or match["bare"]
@@ -236,27 +184,4 @@ def parse_quantity(match: re.Match[str]) -> Quantity | None:
         or text.strip("xX×")
     )
     readings = _convert_to_base_units(number, match["unit"] or match["wunit"] or "")
-    return Quantity(text, readings, readings)
-
-
-def split_ratio(quantity: Quantity) -> tuple[int, int] | None:
-    """Return the two numbers of a ratio, such as `(2, 3)` for `2 of 3` or `2/3`.
-
-    Return None for any other quantity.
-    """
-    for reading in quantity.asserted_readings:
-        if reading.unit == "ratio":
-            numerator, denominator = str(reading.size).split("/")
-            return int(numerator), int(denominator)
-    return None
-
-
-def get_time_sort_key(quantity: Quantity) -> str | None:
-    """Return a string by which times can be sorted: the full timestamp, or else the time of day.
-
-    Return None if the quantity is neither.
-    """
-    sizes = [
-        str(reading.size) for reading in quantity.asserted_readings if reading.unit in ("instant", "clock")
-    ]
-    return sizes[0] if sizes else None
+    return Quantity(text, readings)

@@ -42,7 +42,6 @@ from interlock.tools.analysis.fleet.survey import Fleet
 from interlock.tools.analysis.sql.inputs import OwnRecords
 from interlock.tools.hidden_values import HiddenValues
 from interlock.tools.knowledge.library import KnowledgeBase
-from interlock.tools.knowledge.settings import KnowledgeSettings
 from interlock.tools.registry import ToolDependencies, ToolRunner
 from interlock.tools.tool import Tool
 
@@ -50,7 +49,6 @@ if TYPE_CHECKING:
     from langchain.agents.middleware import AgentMiddleware
     from langchain_core.language_models import BaseChatModel
 
-    from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
     from interlock.approvals.bootstrap import Approvals
     from interlock.approvals.tasks.requests.bound_request import SeenTarget
     from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
@@ -176,20 +174,6 @@ class Services:
     def conversations(self) -> Conversations:
         """The store of conversation turns."""
         return Conversations(self.store, SystemClock())
-
-    @cached_property
-    def meaning(self) -> SemanticMatcher | None:
-        """The semantic matcher that uses the local embedding model, or None if that model is not set up.
-
-        The model is loaded at the first comparison.
-        """
-        from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
-        from interlock.index.embedding.local import LocalEmbedder, open_local_embedder
-
-        embedder = open_local_embedder(
-            self.settings.get_section(KnowledgeSettings).model_dir or self.cache_dir
-        )
-        return SemanticMatcher(embedder, self.cache_dir) if isinstance(embedder, LocalEmbedder) else None
 
     def calls(
         self,

@@ -1,4 +1,1 @@
-"""Provides the data that the built-in model and language models read before they answer.
-
-This covers tool calls, names, typed facts and the initial context.
-"""
+"""Reads what a report or a language model needs to know about a fault: names, typed facts and the initial context."""

@@ -125,7 +125,6 @@ class QuestionCalls:
         self.unavailable_tools: frozenset[str] = frozenset()
         self.unavailable_reason = "not read: nothing is configured for it"
         self.has_namespace_rules = False
-        self.skipped_tools: set[str] = set()
 
     @contextmanager
     def read_ahead(self, readers: Sequence[Callable[[QuestionCalls], object]]) -> Iterator[None]:
@@ -158,7 +157,6 @@ class QuestionCalls:
     def run_cached_call(self, call: ToolCall) -> CompletedCall:
         """Run a prepared tool call. A repeated identical call returns the cached result."""
         if call.tool in self.unavailable_tools:
-            self.skipped_tools.add(call.tool)
             return CompletedCall(call, error=self.unavailable_reason)
         if call.key not in self._completed_calls:
             self._completed_calls[call.key] = self._execute_tool_call(call)

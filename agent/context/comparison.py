@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterator
+from dataclasses import dataclass
 from datetime import datetime
 
 from interlock.agent.context.calls import CompletedCall, Fact
@@ -11,49 +11,15 @@ from interlock.agent.context.reader import Reader
 from interlock.agent.context.suspect_activity import select_suspect_activity
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.analysis.compare.model import ComparisonReport, Observation
 from interlock.tools.analysis.dependencies.activity import Activity
 from interlock.tools.analysis.dependencies.tool import DependencyReport, render_activity
-from interlock.tools.tool import ToolCall
 
 _DETAILED_DIFFERENCES, _MAX_UNREAD_LENGTH = 2, 400
 _MIN_RELEVANCE, _MIN_CLOSE_RELEVANCE, _MAX_DISTANT_ACTIVITIES = 0.15, 0.25, 3
 _MAX_MAP_LIMITS_LENGTH = 250
 _MIN_ONSET_RELEVANCE = 0.65
-
-
-@dataclass(frozen=True)
-class EarlierComparison:
-    """The arguments of the comparison that an earlier answer cited, and the objects that the answer was about."""
-
-    namespace: str
-    name: str
-    stated_onset: datetime | None
-    about: Sequence[str]
-    cited_calls: Mapping[str, ToolCall] = field(default_factory=dict)
-    """The call behind each display id, in the newest answer that has that id."""
-
-
-def find_earlier_comparison(stored_answers: Sequence[JsonView]) -> EarlierComparison | None:
-    """Return the newest comparison of a conversation."""
-    cited_calls = {
-        evidence.get_text("id"): ToolCall(evidence.get_text("tool"), evidence.get_child("args").raw)
-        for answer in stored_answers
-        for evidence in answer.get_children("evidence")
-    }
-    for answer in reversed(stored_answers):
-        for evidence in answer.get_children("evidence"):
-            if evidence.get_text("tool") == "compare":
-                return EarlierComparison(
-                    namespace=evidence.get_text("args", "namespace"),
-                    name=evidence.get_text("args", "name"),
-                    stated_onset=evidence.get_time("args", "at"),
-                    about=answer.get_string_list("about"),
-                    cited_calls=cited_calls,
-                )
-    return None
 
 
 @dataclass(frozen=True)
@@ -104,21 +70,6 @@ class SubjectComparison:
         """Return the change that the chart marks as the suspect, if it came before the symptom."""
         activity = select_suspect_activity(self.activities)
         return activity if activity and self.precedes_symptom(activity.at) else None
-
-    def list_differing_workload_names(self) -> list[str]:
-        observations = self.list_observations("differences", "replicas")
-        return list(dict.fromkeys(entry.workload.name for entry in observations if entry.is_significant))
-
-    def list_example_facts(self) -> tuple[Fact, ...]:
-        """Return an example line for each of the strongest differences."""
-        examples = dict.fromkeys(
-            difference.example
-            for difference in self.report.differences
-            if difference.is_significant and difference.kind != "gone" and difference.example
-        )
-        report_text = self.comparison.evidence.full_text if self.comparison.evidence else ""
-        quoted_examples = [example for example in examples if example in report_text]
-        return tuple(map(self.comparison.build_fact, quoted_examples[:_DETAILED_DIFFERENCES]))
 
     def finds_harm_in(self, workload: ObjectRef) -> bool:
         """Return whether the strongest difference is a lasting harm in this workload."""

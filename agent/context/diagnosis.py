@@ -40,18 +40,6 @@ class CitedChange:
 
 
 @dataclass(frozen=True)
-class CitedNoise:
-    """A log error that does not indicate a fault.
-
-    `summary` gives the reason, and is worded to follow the name of the subject.
-    """
-
-    subject: ObjectRef
-    summary: str
-    facts: tuple[Fact, ...]
-
-
-@dataclass(frozen=True)
 class Diagnosis:
     """The diagnosis of one scope.
 
@@ -68,7 +56,6 @@ class Diagnosis:
     """The single workload that was diagnosed, as `Kind namespace/name`. It is '' for a wider scope."""
     runbook_query: str = ""
     code_query: str = ""
-    noise: tuple[CitedNoise, ...] = ()
     caveat: Fact | None = None
     """What speaks against an all-clear, and no problem reports."""
     coverage: Fact | None = None
@@ -133,18 +120,6 @@ def parse_diagnosis(call: CompletedCall) -> Diagnosis:
         caveat=call.build_fact(data.caveat) if data.caveat else None,
         coverage=call.build_fact(data.coverage.describe()) if data.coverage else None,
         limits=tuple(data.limits),
-        noise=tuple(
-            CitedNoise(
-                noise.subject,
-                noise.summary,
-                tuple(
-                    call.build_fact_with_citations(support.text, (*support.evidence, "self"))
-                    for support in noise.support
-                )
-                or summary_facts,
-            )
-            for noise in data.noise
-        ),
     )
 
 

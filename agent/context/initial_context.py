@@ -367,8 +367,8 @@ class _InitialContextReader:
             if omitted_count := len(call.rows) - len(rows[:_MAX_PODS]):
                 yield Fact(f"{format_count(omitted_count, 'more pod')} of {namespace} not shown here", ())
         for workload in self.dependency_workloads:
-            pods = self.reader.list_pods(workload)
-            yield from [pod.fact for pod in pods if not pod.ready or pod.restarts][:2]
+            pods = self.reader.list_pods(self.reader.get_object(workload))
+            yield from [pods.build_row_fact(row) for row in pods.rows if not _is_calm_pod(row)][:2]
 
     def _select_workloads_to_read(self, namespace: str) -> list[tuple[str, str]]:
         """Return the namespace and name of each workload to read, at most `MAX_DEPENDENCIES`.
@@ -546,17 +546,21 @@ def _describe_calm_diagnosis(diagnosis: Diagnosis) -> Iterator[Fact]:
         yield from diagnosis.claims.get("context", ())[:3]
 
 
+def _is_calm_pod(row: JsonView) -> bool:
+    ready, _, total = row.get_text("ready").partition("/")
+    return ready == total and row.get_text("restarts") == "0"
+
+
 def _describe_pods(namespace: str, rows: Sequence[JsonView]) -> list[str]:
     """Describe pods that are alike in one line. Those that are not ready or have restarted come first."""
     rows_by_state: dict[tuple[bool, str, str], list[JsonView]] = defaultdict(list)
     for row in rows:
-        ready, _, total = row.get_text("ready").partition("/")
         images = ", ".join(map(shorten_image_name, row.get_string_list("images")))
         state = (
             f"{row.get_text('ready')} {row.get_text('status')}, {row.get_text('restarts')} restarts, {images}"
         )
         state += f", age {row.get_text('age')}"
-        is_calm = ready == total and row.get_text("restarts") == "0"
+        is_calm = _is_calm_pod(row)
         rows_by_state[is_calm, row.get_text("name").rpartition("-")[0], state].append(row)
     return [
         f"{namespace}/{', '.join(row.get_text('name') for row in similar_rows)}: {state}, "

@@ -10,7 +10,7 @@ from __future__ import annotations
 import difflib
 import re
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import dataclass
 from functools import cached_property
@@ -24,10 +24,11 @@ from interlock.agent.question.words import (
     COMMON_QUESTION_WORDS,
     FUNCTION_WORDS,
     KIND_WORDS,
-    is_http_error_status,
     parse_word_set,
 )
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.text.linear_regex import LinearRegex
+from interlock.tools.analysis.diagnose.inputs.names import infer_cronjob_name, infer_pod_owner_names
 from interlock.tools.sources.kubernetes.names import NoNamespace
 from interlock.tools.sources.kubernetes.relevance import stem_word
 from interlock.tools.tool import ToolCall
@@ -70,7 +71,7 @@ MAX_LISTED_OBJECTS = 2000
 Whole names beyond it are looked up on the server.
 """
 _FIRST_PAGE_OBJECTS, _MAX_NAMESPACE_LISTS = 500, 8
-_MAX_LOOKED_UP_WORDS = 6
+_MAX_LOOKED_UP_WORDS, _MAX_EXACT_LOOKUPS = 6, 20
 MIN_TYPO_SIMILARITY, MIN_FULL_NAME_SIMILARITY = 0.84, 0.9
 """Minimum similarity at which a word counts as a misspelling of a name.
 
@@ -121,6 +122,7 @@ _QUOTED_MESSAGE_PATTERN = re.compile(
     r"[\"“`][^\"”`\s]+\s[^\"”`]+[\"”`]|(?<!\w)['‘][^'’\s]+\s[^'’]+['’](?!\w)"
 )
 """Matches a quoted message. The words of a quoted message never count as names."""
+_OBJECT_NAME_PATTERN = LinearRegex(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?")
 _GENERATED_SUFFIX_PATTERN = re.compile(r"-\d{8,}$")
 _NAME_LIKE_PATTERN = re.compile(r"(?=.*[a-z])[a-z0-9.]+(?:-[a-z0-9.]+)+|[a-z]{2,}-?\d+")
 _EXPLICIT_NAMESPACE_PATTERN = re.compile(
@@ -131,14 +133,6 @@ _EXPLICIT_NAMESPACE_PATTERN = re.compile(
 """Matches a word that can only be the name of a namespace, as in `in namespace shop?` or `in the pay-eu
 namespace`.
 """
-_FRENCH_HYPHENATED_WORDS = parse_word_set(
-    "est-ce qu-est-ce peut-on puis-je a-t-on a-t-il a-t-elle y-a-t-il celui-ci celle-ci"
-)
-"""French words that have a hyphen but are not names."""
-_ENGLISH_HYPHENATED_PATTERN = re.compile(
-    r"^(?:self|re|pre|non|co|e|semi|half|well|so|up|on|off)-|-(?:in|out|up|on|off|by|down|to|time|day|ish|free|wide)$"
-)
-"""Matches ordinary English words that have a hyphen, such as `burned-in` and `self-service`."""
 _NEVER_NAMES = parse_word_set("what whats s is are there anything something everything broken wrong failing")
 """A question of only these words, such as `what is broken?`, is answered without listing any names."""
 _WORDS_BEFORE_NAME = parse_word_set("""
@@ -225,16 +219,24 @@ class NameDirectory:
             return []
         if _mentions_extra_kinds(text) and not self._includes_extra_kinds:
             self._include_extra_kinds()
-        self._look_up_unlisted_names(text)
+        self._look_up_unlisted_names(list_possible_names(text))
         mentions = self._match_object_names(text)
         unknown_names = [
             word for word in self._list_unmatched_words(text, mentions) if _NAME_LIKE_PATTERN.fullmatch(word)
         ]
         if unknown_names and not self._includes_extra_kinds:
             self._include_extra_kinds()
-            self._look_up_unlisted_names(text)
+            self._look_up_unlisted_names(list_possible_names(text))
             mentions = self._match_object_names(text)
         return mentions
+
+    def find_exact_names(self, text: str) -> list[ObjectRef]:
+        """Return the objects whose whole names are words of the text, in its order. A pod stands for its workload."""
+        words = list(dict.fromkeys(iter_candidate_object_names(text)))
+        self._look_up_unlisted_names(sorted(words, key=lambda word: "-" not in word)[:_MAX_EXACT_LOOKUPS])
+        positions = {word: position for position, word in enumerate(words)}
+        refs = [ref for ref in self.objects if ref.name in positions]
+        return sorted(refs, key=lambda ref: positions[ref.name])
 
     def narrow_to_subject(self, text: str) -> None:
         """Read only the first page of each kind and the subject's namespaces, if the text has only whole names."""
@@ -282,9 +284,8 @@ class NameDirectory:
         for name in ("objects", "_parts", "_objects_by_rank"):
             self.__dict__.pop(name, None)
 
-    def _look_up_unlisted_names(self, text: str) -> None:
-        """Ask the server for the words of a text that may be names, for each kind whose list was truncated."""
-        words = list_possible_names(text)
+    def _look_up_unlisted_names(self, words: Sequence[str]) -> None:
+        """Ask the server for the words, for each kind whose list was truncated."""
         listings = self._list_names_of_all_kinds()
         for resource, kind in self._kinds_by_resource.items():
             names = [word for word in words if (resource, word) not in self._looked_up_names]
@@ -329,19 +330,6 @@ class NameDirectory:
                     return call
         return None
 
-    def find_unknown_names(self, text: str, mentions: Sequence[NameMention]) -> list[str]:
-        """Return the words that look like object names but match no object."""
-        return [
-            word
-            for word in self._list_unmatched_words(text, mentions)
-            if _NAME_LIKE_PATTERN.fullmatch(word)
-            and not word[0].isdigit()
-            and f"/{word}" not in text
-            and word not in _FRENCH_HYPHENATED_WORDS
-            and not is_http_error_status(word)
-            and not _ENGLISH_HYPHENATED_PATTERN.search(word)
-        ]
-
     @cached_property
     def objects(self) -> tuple[ObjectRef, ...]:
         """The first `MAX_LISTED_OBJECTS` objects of each kind, and the objects that a question has named.
@@ -358,17 +346,6 @@ class NameDirectory:
         namespaces = dict.fromkeys(ref.namespace for ref in refs if ref.namespace)
         refs += [ObjectRef("Namespace", "", namespace) for namespace in namespaces]
         return tuple(dict.fromkeys(refs))
-
-    @property
-    def distinctively_named_objects(self) -> list[ObjectRef]:
-        """The objects whose names are compared with a question.
-
-        Jobs and CronJobs are omitted until the extra kinds are read, because their names are mostly common
-        words.
-        """
-        return [
-            ref for ref in self.objects if ref.kind not in ("Job", "CronJob") or self._includes_extra_kinds
-        ]
 
     def find_owning_workload(self, ref: ObjectRef) -> ObjectRef:
         """Return the workload that owns a Pod or Job, judged by its generated name.
@@ -623,6 +600,17 @@ def _is_cut(listing: CompletedCall) -> bool:
 
 def _parse_name_rows(kind: str, call: CompletedCall) -> list[ObjectRef]:
     return [ObjectRef(kind, row.get_text("namespace"), row.get_text("name")) for row in call.rows]
+
+
+def iter_candidate_object_names(text: str) -> Iterator[str]:
+    """Yield each word of the text, and the names of the workloads that would own a pod or a Job with that
+    name.
+    """
+    for match in _OBJECT_NAME_PATTERN.finditer(text.lower()):
+        yield match[0]
+        if "-" in match[0]:
+            for owner in (match[0], *infer_pod_owner_names(match[0])):
+                yield from filter(None, (infer_cronjob_name(owner), owner))
 
 
 def list_possible_names(text: str) -> list[str]:

@@ -12,7 +12,6 @@ from typing import Literal
 
 from interlock.agent.context.calls import Fact
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.sources.kubernetes.objects import render_object_fields
 from interlock.tools.sources.kubernetes.texts import iter_referenced_config_maps
@@ -43,24 +42,9 @@ _TOOL_KEY_DOMAINS = (
     "istio.io",
     "prometheus.io",
 )
-_ACTOR_KEY_SUFFIXES = ("-by", "_by", ".by", "author", "deployer", "requester")
 _CHANGE_CAUSE_KEY = "kubernetes.io/change-cause"
-_MIN_NOTE_WORDS, _MAX_ACTOR_NAME_WORDS = 3, 4
+_MIN_NOTE_WORDS = 3
 RunState = Literal["succeeded", "failed", "running"]
-
-
-@dataclass(frozen=True)
-class Pod:
-    """A pod with the fields that a pod listing shows."""
-
-    name: str
-    namespace: str
-    status: str
-    ready: bool
-    restarts: int
-    node: str
-    version: str
-    fact: Fact
 
 
 @dataclass(frozen=True)
@@ -141,19 +125,6 @@ class CitedObject:
         """The containers of the pod template."""
         return self.template.get_children("spec", "containers")
 
-    def cite_container_fields(self, *paths: str) -> tuple[Fact, ...]:
-        """Return a citable fact for each of the given fields of the first container."""
-        name = self.containers[0].get_text("name") if self.containers else ""
-        prefixes = ("spec", "spec.template.spec", "spec.jobTemplate.spec.template.spec")
-        return self.cite_fields(
-            *(f"{prefix}.containers[{name}].{path}" for prefix in prefixes for path in paths)
-        )
-
-    @property
-    def version(self) -> str:
-        """The image tag of the first container, or '' if there is no container or its image has no tag."""
-        return split_image_name(self.containers[0].get_text("image")).tag if self.containers else ""
-
     @property
     def config_references(self) -> frozenset[ObjectRef]:
         """The ConfigMaps and Secrets that the pod template refers to."""
@@ -191,29 +162,6 @@ class CitedObject:
         facts = self.cite_fields(f"metadata.annotations.{_CHANGE_CAUSE_KEY}") if self.is_paused else ()
         return next(iter(notes), Annotation("change-cause", cause, facts[0]) if cause and facts else None)
 
-    @property
-    def owner_annotations(self) -> list[Annotation]:
-        """The labels and annotations that name the owning team or the on-call contact."""
-        annotations = (
-            *self._list_human_written_metadata("labels"),
-            *self._list_human_written_metadata("annotations"),
-        )
-        return [
-            annotation
-            for annotation in annotations
-            if any(word in annotation.key.lower() for word in _OWNER_KEY_WORDS)
-        ]
-
-    @property
-    def actor_annotations(self) -> list[Annotation]:
-        """The annotations that name the person who did something, such as `cordoned-by`."""
-        return [
-            annotation
-            for annotation in self._list_human_written_metadata("annotations")
-            if annotation.key.endswith(_ACTOR_KEY_SUFFIXES)
-            and len(annotation.value.split()) <= _MAX_ACTOR_NAME_WORDS
-        ]
-
     def _list_human_written_metadata(self, metadata_field: str) -> list[Annotation]:
         return [
             Annotation(key.rpartition("/")[2], value, fact)
@@ -233,7 +181,6 @@ class JobRun:
     start: datetime | None
     end: datetime | None
     facts: tuple[Fact, ...]
-    timed_out: bool = False
 
 
 def parse_job_run(job: CitedObject) -> JobRun:
@@ -256,20 +203,4 @@ def parse_job_run(job: CitedObject) -> JobRun:
         fields.get_time("status", "completionTime"),
         job.cite_fields("status.startTime", "status.completionTime", "status.succeeded", "status.failed")
         or job.existence_facts,
-        fields.get_condition("Failed").get_text("reason") == "DeadlineExceeded",
-    )
-
-
-def parse_pod_row(row: JsonView, fact: Fact) -> Pod:
-    """Parse a row of a `kubernetes_list` result into a `Pod`."""
-    ready, _, total = row.get_text("ready").partition("/")
-    return Pod(
-        row.get_text("name"),
-        row.get_text("namespace"),
-        row.get_text("status"),
-        ready == total != "0",
-        row.get_int("restarts") or 0,
-        row.get_text("node"),
-        split_image_name(next(iter(row.get_string_list("images")), "")).tag,
-        fact,
     )

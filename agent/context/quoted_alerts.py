@@ -5,12 +5,13 @@ Only whole names count, because an alert or a log has many words that resemble a
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from urllib.parse import unquote
 
 from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.context.names import iter_candidate_object_names
 from interlock.agent.context.reader import Reader
 from interlock.agent.question.quotes import Origin
 from interlock.agent.question.words import COMMON_QUESTION_WORDS, KIND_WORDS
@@ -18,7 +19,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.evidence.model import Evidence
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import LinearRegex
-from interlock.tools.analysis.diagnose.inputs.names import infer_cronjob_name, infer_pod_owner_names
 from interlock.tools.analysis.diagnose.inputs.scope import KINDS_BY_LABEL, NAMESPACE_LABELS
 
 UNNAMED_ALERT = "in this message"
@@ -34,7 +34,6 @@ _LABEL_BY_KIND = {
     "Node": "node",
 }
 _LABEL_PAIR_PATTERN = LinearRegex(r"""([A-Za-z][\w.]*)[*"]* ?[:=][ *`"]*([\w.-]*\w)""")
-_WORD_PATTERN = LinearRegex(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?")
 _TITLE_PATTERN = LinearRegex(r"\[(?i:firing|resolved)[^\]]*\] +(\w+)")
 _CAMEL_CASE_PATTERN = LinearRegex(r"\b[A-Z]+[a-z0-9]+(?:[A-Z]+[a-z0-9]*)+\b")
 _RESOLVED_PATTERN = LinearRegex(r"(?i)^[^\pL]*(?::\w+: *)?\[?(?:resolved|recovered|ok)(?:\]|:| -| \|)")
@@ -177,17 +176,6 @@ def _infer_target_labels(text: str, stated_namespace: str, reader: Reader) -> di
     return {_LABEL_BY_KIND[best_match.kind]: best_match.name} | (
         {"namespace": best_match.namespace} if best_match.namespace else {}
     )
-
-
-def iter_candidate_object_names(text: str) -> Iterator[str]:
-    """Yield each word of the text, and the names of the workloads that would own a pod or a Job with that
-    name.
-    """
-    for match in _WORD_PATTERN.finditer(text.lower()):
-        yield match[0]
-        if "-" in match[0]:
-            for owner in (match[0], *infer_pod_owner_names(match[0])):
-                yield from filter(None, (infer_cronjob_name(owner), owner))
 
 
 def _is_common_word(name: str) -> bool:

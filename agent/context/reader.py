@@ -6,7 +6,7 @@ unless it is a plain list.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING
 
@@ -16,7 +16,6 @@ from interlock.agent.context.calls import MONTH_MINUTES, CompletedCall, Question
 from interlock.agent.context.diagnosis import (
     CitedChange,
     Diagnosis,
-    has_same_name_and_namespace,
     parse_cited_changes,
     parse_diagnosis,
 )
@@ -25,13 +24,10 @@ from interlock.agent.question.words import list_synonyms
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 
 if TYPE_CHECKING:
-    from interlock.agent.context.logs import Log
-    from interlock.agent.context.objects import CitedObject, JobRun, Pod
+    from interlock.agent.context.objects import CitedObject, JobRun
     from interlock.agent.context.search import Passage
 
-SimilarityScorer = Callable[[str, Sequence[str]], list[float]]
-"""A function that returns the similarity of each text to a question, from -1 to 1."""
-_LOG_TAIL_LINES, _MAX_RUNS, _MAX_PASSAGES = 60, 8, 120
+_MAX_RUNS, _MAX_PASSAGES = 8, 120
 
 
 class Reader:
@@ -86,27 +82,12 @@ class Reader:
             LIST_TOOL, kind=kind, namespace=namespace, limit=MAX_LISTED_OBJECTS, **extra_args
         )
 
-    def list_pods(self, ref: ObjectRef) -> list[Pod]:
-        """Return the pods of a workload, the pods on a node, or the pod itself, depending on the kind of
-        `ref`.
-        """
-        from interlock.agent.context.objects import parse_pod_row
-
-        selector = {} if ref.kind in ("Pod", "Node") else self._read_pod_selector(ref)
-        labels = ",".join(f"{key}={value}" for key, value in sorted(selector.items()))
-        call = self.list_objects("pods", ref.namespace, labels=labels)
-        pods = [parse_pod_row(row, call.build_row_fact(row)) for row in call.rows]
-        if ref.kind in ("Pod", "Node"):
-            return [pod for pod in pods if ref.name == (pod.name if ref.kind == "Pod" else pod.node)]
-        return pods if labels else [pod for pod in pods if pod.name.startswith(f"{ref.name}-")]
-
-    def _read_pod_selector(self, ref: ObjectRef) -> dict[str, str]:
-        spec = self.get_object(ref).fields.get_child("spec")
-        return (
-            spec.get_string_map("selector")
-            if ref.kind == "Service"
-            else spec.get_string_map("selector", "matchLabels")
-        )
+    def list_pods(self, workload: CitedObject) -> CompletedCall:
+        """List the pods that the labels of a workload's template select."""
+        labels = workload.template.get_string_map("metadata", "labels")
+        selector = workload.fields.get_string_map("spec", "selector", "matchLabels") or labels
+        selector_text = ",".join(f"{key}={value}" for key, value in sorted(selector.items()))
+        return self.list_objects("pods", workload.ref.namespace, labels=selector_text)
 
     def list_job_runs(self, ref: ObjectRef) -> list[JobRun]:
         """Return the latest runs of a CronJob, newest first. For a Job, return its single run."""
@@ -132,25 +113,6 @@ class Reader:
             ]
         runs = [parse_job_run(job) for job in map(self.get_object, jobs) if job.display]
         return sorted(runs, key=lambda run: run.start or self.now, reverse=True)
-
-    def read_pod_log(self, pod: Pod, *, previous: bool = False) -> Log:
-        """Return the newest log lines of a pod.
-
-        If `previous` is set, or the pod is not ready and has logged nothing, return the lines of the previous
-        container run if it has any.
-        """
-        from interlock.agent.context.logs import parse_log_result
-
-        log_args: dict[str, JsonValue] = {
-            "namespace": pod.namespace,
-            "pod": pod.name,
-            "tail": _LOG_TAIL_LINES,
-        }
-        log = parse_log_result(self.calls.call_tool("pod_logs", **log_args))
-        if previous or (not log.lines and not pod.ready):
-            previous_log = parse_log_result(self.calls.call_tool("pod_logs", **log_args, previous=True))
-            return previous_log if previous_log.lines else log
-        return log
 
     def search_passages(self, words: Sequence[str], namespace: str = "", name: str = "") -> list[Passage]:
         """Return the settings, annotations, events and log lines that contain one of the words or a synonym.
@@ -198,20 +160,3 @@ class Reader:
         return parse_cited_changes(
             self.calls.call_tool("rollout_history", name=ref.name, kind=kind, namespace=ref.namespace)
         )[::-1]
-
-    def list_object_changes(self, ref: ObjectRef) -> list[CitedChange]:
-        """Return the rollouts, scalings and edits of an object and of the ConfigMaps and Secrets that it
-        uses, newest first.
-        """
-        references = self.get_object(ref).config_references
-        other_changes = [
-            self.add_edited_value_facts(cited)
-            for cited in self.list_recent_changes(ref.namespace)
-            if (has_same_name_and_namespace(cited.change.subject, ref) or cited.change.subject in references)
-            and cited.change.kind not in ("rollout", "rollback")
-        ]
-        return sorted(
-            [*self.list_rollout_revisions(ref), *other_changes],
-            key=lambda cited: cited.change.at or self.now,
-            reverse=True,
-        )

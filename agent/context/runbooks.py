@@ -51,11 +51,12 @@ def choose_runbook_scope(
     has_runbooks = any(source.kind != "iac" for source in library.folders)
     if not has_runbooks and not any(mention.is_runbook for mention in iter_links_in_query(query)):
         return None
-    # A restricted page hides the answer from a channel's other members.
-    strict_folders = frozenset(
-        str(source.path) for source in library.folders if is_shared and (source.readers or source.audience)
-    )
-    return RunbookScope(library, strict_folders)
+    return RunbookScope(library, list_restricted_folders(library) if is_shared else frozenset())
+
+
+def list_restricted_folders(library: KnowledgeBase) -> frozenset[str]:
+    """Return the folders whose pages hide an answer from a channel's other members."""
+    return frozenset(str(source.path) for source in library.folders if source.readers or source.audience)
 
 
 def _list_alert_texts(alert: JsonView) -> list[str]:

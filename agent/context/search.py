@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
 
@@ -13,14 +12,12 @@ from interlock.agent.context.names import parse_object_ref
 from interlock.agent.question.words import list_synonyms
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.knowledge.library import shipped_folder
 from interlock.tools.knowledge.pages import get_excerpt_path, iter_excerpt_lines
 from interlock.tools.knowledge.procedures import describe_extent, is_part_of_page
 from interlock.tools.sources.kubernetes.relevance import extract_word_stems
 from interlock.tools.sources.kubernetes.search import ClusterSearchReport, format_search_statement
 
 _MIN_PREFIX_LENGTH = 4
-_MAX_PASSAGES = 5
 
 
 @dataclass(frozen=True)
@@ -152,29 +149,3 @@ def _list_omission_facts(call: CompletedCall, excerpt: JsonView) -> tuple[Fact, 
     if not is_part_of_page(excerpt):
         return ()
     return (call.build_fact(quote_evidence_line(describe_extent(excerpt))),)
-
-
-def select_best_passages(
-    calls: Iterable[CompletedCall], words: Sequence[str]
-) -> list[tuple[FileExcerpt, FileLine]]:
-    """Return the best hits in the deployment's own runbooks and code, one a file, each with its best line.
-
-    A weak hit counts only if it has at least half of the words, because a chatty question makes all hits weak.
-    """
-
-    def count_words(text: str) -> int:
-        stems = frozenset(extract_word_stems(text))
-        return sum(contains_word_or_synonym(word, stems) for word in words)
-
-    searches = [call for call in calls if call.call.tool in ("runbook_search", "iac_search")]
-    hits = [
-        hit for call in searches for hit in parse_file_excerpts(call) if hit.folder != str(shipped_folder())
-    ]
-    passages: dict[str, tuple[FileExcerpt, FileLine]] = {}
-    for hit in sorted(hits, key=lambda hit: -hit.score):
-        word_count = count_words(" ".join([hit.path, *(line.text for line in hit.lines)]))
-        if not hit.weak or word_count >= max(2, len(words) / 2):
-            best_line = max(hit.lines, key=lambda line: count_words(line.text))
-            lines = tuple(line for line in hit.lines if line.path == best_line.path)
-            passages.setdefault(best_line.path, (replace(hit, path=best_line.path, lines=lines), best_line))
-    return list(passages.values())[:_MAX_PASSAGES]

@@ -1,24 +1,20 @@
 """Selects the problems that may have caused a reported symptom.
 
 It excludes problems that are much older than the symptom, and unrelated faults of telemetry or batch jobs.
-It also tells whether anything links a problem to the symptom.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from interlock.agent.context.diagnosis import CitedProblem
-from interlock.agent.context.names import ROLLOUT_KINDS
 from interlock.agent.context.search import contains_word_or_synonym
 from interlock.agent.question.words import parse_word_set
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.problem import Problem, Symptom
 from interlock.tools.sources.kubernetes.relevance import extract_word_stems
 from interlock.tools.sources.logs.lines import parse_log_line
-from interlock.tools.sources.logs.message import extract_log_message
 from interlock.tools.sources.logs.telemetry import is_telemetry_backend
 
 _AGE_PATTERN = compile_linear(
@@ -26,7 +22,6 @@ _AGE_PATTERN = compile_linear(
 )
 _NOTICE_DELAY = timedelta(minutes=30)
 """How long a fault may last before a user notices its symptom."""
-_SAME_START_TOLERANCE = timedelta(minutes=5)
 _STALE_PROBLEM_AGE = timedelta(days=2)
 """If the start of a symptom is unknown, a problem older than this is not a suspect, unless the user's report
 names it.
@@ -67,24 +62,6 @@ def select_suspect_problems(
     )
 
 
-def is_problem_in_namespace(problem: Problem, namespace: str) -> bool:
-    """Return whether a problem involves the namespace, the whole cluster, or an object named like the
-    namespace.
-    """
-    refs = (problem.subject, *problem.affects, *problem.may_affect, *problem.related)
-    return (
-        not problem.subject.namespace
-        or any(ref.namespace == namespace for ref in refs)
-        or _is_problem_named_in_words(problem, (namespace,))
-    )
-
-
-def is_problem_described_in_words(problem: Problem, words: Sequence[str]) -> bool:
-    """Return whether one of the words occurs in what the diagnosis says about the problem."""
-    stems = frozenset(extract_word_stems(f"{problem.summary} {extract_log_message(problem.quote)}"))
-    return any(contains_word_or_synonym(word, stems) for word in words)
-
-
 def is_only_logged_warning(problem: Problem) -> bool:
     """Return whether a problem is only a warning about a call or an error, with no cause and all pods ready.
 
@@ -96,27 +73,6 @@ def is_only_logged_warning(problem: Problem) -> bool:
         and (problem.cause is None or problem.cause.certainty == "coincident")
         and parse_log_line(problem.quote).level == "warn"
     )
-
-
-def is_isolated_pod_failure(problem: Problem, words: Sequence[str], objects: Collection[ObjectRef]) -> bool:
-    """Return whether pods fail that the words do not name, and that no Service, caller or change ties to
-    anything else.
-    """
-    subject = problem.subject
-    return (
-        subject.kind in ROLLOUT_KINDS
-        and problem.ready != problem.wanted
-        and not (problem.affects or problem.may_affect)
-        and (problem.cause is None or problem.cause.certainty == "coincident")
-        and ObjectRef("Service", subject.namespace, subject.name) not in objects
-        and not _is_problem_named_in_words(problem, words)
-        and not (is_telemetry_backend(subject) and _TELEMETRY_WORDS.intersection(words))
-    )
-
-
-def has_begun_with_symptom(problem: Problem, started_at: datetime | None) -> bool:
-    """Return whether a problem began about when the user says that the symptom did."""
-    return bool(started_at and problem.since and abs(started_at - problem.since) <= _SAME_START_TOLERANCE)
 
 
 def _is_problem_named_in_words(problem: Problem, words: Sequence[str]) -> bool:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
 
 _COMMON_WORDS_BY_LANGUAGE = {
     "german": frozenset(["der", "die", "das", "ist", "nicht", "wie", "was", "wer", "warum", "wieso", "wann", "ein", "eine", "ich", "wir", "hat", "und", "auf", "den", "dem", "zu", "noch", "läuft", "welche", "gibt", "es", "heute", "alles", "wo", "sind", "kann", "seit", "geht", "hängen", "steht", "ab", "wird", "werden", "für", "von"]),
@@ -14,9 +13,7 @@ _COMMON_WORDS_BY_LANGUAGE = {
 WORD_PATTERN = re.compile(r"[^\W\d_]+(?:['-][^\W\d_]+)*")
 
 
-def detect_language(
-    text: str, is_known_word: Callable[[str, str], bool] = lambda _word, _language: False
-) -> str:
+def detect_language(text: str) -> str:
     """Detect the language of a text from its common words. Return "english" if no language clearly leads."""
     if re.search("[¿¡ñ]", text):
         return "spanish"
@@ -27,11 +24,4 @@ def detect_language(
     best_language = max(counts, key=lambda language: (counts[language], language == "english"))
     if counts[best_language] > 1 and best_language != "english":
         return best_language
-    # A single common word can belong to two languages, so the other words decide.
-    foreign_scores = {
-        language: counts[language] + sum(is_known_word(word, language) for word in words)
-        for language in counts
-        if language != "english"
-    }
-    likely_language = max(foreign_scores, key=lambda language: foreign_scores[language])
-    return likely_language if foreign_scores[likely_language] and not counts["english"] else "english"
+    return best_language if counts[best_language] and not counts["english"] else "english"

@@ -12,9 +12,6 @@ from collections.abc import Sequence
 from functools import lru_cache
 
 _WORD_PATTERN = re.compile(r"[^\W_](?:[\w.-]*[^\W_])?")
-_ERROR_STATUS_PATTERN = re.compile(
-    r"(?:(?:https?|status|code|err|error)[-_]?)?(?:4[0-3]\d|499|5[0-2]\d|[45]xx)(?:s|es)?"
-)
 
 
 def parse_word_set(text: str) -> frozenset[str]:
@@ -151,11 +148,6 @@ def select_topic_words(words: Sequence[str]) -> tuple[str, ...]:
     return tuple(word for word in words if word not in COMMON_QUESTION_WORDS and word not in KIND_WORDS)[
         :_MAX_TOPIC_WORDS
     ]
-
-
-def is_http_error_status(word: str) -> bool:
-    """Return whether a word is an HTTP error status, such as `502`, `429s`, `5xx` or `http-503`."""
-    return _ERROR_STATUS_PATTERN.fullmatch(word) is not None
 
 
 def list_synonyms(word: str) -> tuple[str, ...]:

@@ -1,8 +1,6 @@
 """Decides what a question reads when several clusters are configured and it names no single one.
 
-A question about the whole fleet becomes one call of a fleet tool. Any other question goes to the cluster in
-which its workload runs, preferring one where pods are missing.
-
+The question goes to the cluster in which its workload runs, preferring one where pods are missing.
 A follow-up stays in the same cluster if the workload runs there. A model must name the cluster of a change,
 unless a flag or an alert gave it.
 """
@@ -14,54 +12,35 @@ from dataclasses import dataclass, replace
 
 from pydantic import JsonValue
 
-from interlock.agent.routing.target_cluster import FleetQuestion, TargetCluster
+from interlock.agent.routing.target_cluster import TargetCluster
 from interlock.core.errors import PolicyDenied
 from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.fleet.report import ClusterObject, FleetReport, format_cluster_names
 from interlock.tools.registry import ToolRunner
-from interlock.tools.tool import ToolCall
 
 
 @dataclass(frozen=True)
 class FleetRoute:
     """Where a question goes.
 
-    `fleet_call` answers a question about the whole fleet. Otherwise `target` has the cluster to read. `lookup`
-    is the search for the question's workload, if the answer has to report it, and `note` is the sentence about
+    `target` has the cluster to read. `lookup` is the search for the question's workload, if the answer has to report it, and `note` is the sentence about
     the other clusters that have the workload.
     """
 
     target: TargetCluster
-    fleet_call: ToolCall | None = None
     lookup: Evidence | None = None
     note: str = ""
 
 
 def route_fleet_question(target: TargetCluster, tool_runner: ToolRunner) -> FleetRoute:
-    """Look the question's words up in the candidate clusters, and choose a fleet tool or one cluster."""
-    question = target.fleet_question
-    if question is None:
-        return FleetRoute(target)
-    scope: list[JsonValue] = [*question.selectors]
-    if not scope and target.candidates != tool_runner.cluster_names:
-        scope = [*target.candidates]
-    lookup = _look_up_names(question.possible_names, scope, tool_runner)
+    """Look the question's words up in the candidate clusters, and choose one cluster."""
+    scope: list[JsonValue] = [] if target.candidates == tool_runner.cluster_names else [*target.candidates]
+    lookup = _look_up_names(target.possible_names, scope, tool_runner)
     report = lookup.parse_data(FleetReport) if lookup else None
     objects = report.objects if report else ()
-    name, namespace = _select_subject_names(question.possible_names, objects)
+    name, namespace = _select_subject_names(target.possible_names, objects)
     candidates = _select_candidates(objects, name, namespace)
-    cluster_count = len({candidate.cluster for candidate in candidates})
-    if tool := _choose_fleet_tool(
-        question, has_several_locations=bool(name) and cluster_count > 1, is_follow_up=target.is_follow_up
-    ):
-        names: list[JsonValue] = [name] if name else [*question.possible_names]
-        subject: dict[str, JsonValue] = {"name": name, "namespace": namespace}
-        if tool == "fleet_find":
-            subject = {"names": names, "namespace": namespace if name else ""}
-        return FleetRoute(
-            replace(target, is_explicit=True), ToolCall.from_arguments(tool, clusters=scope, **subject)
-        )
     if report is None or not candidates:
         return FleetRoute(target)
     cluster = _choose_cluster(candidates, target.cluster, is_follow_up=target.is_follow_up)
@@ -70,22 +49,6 @@ def route_fleet_question(target: TargetCluster, tool_runner: ToolRunner) -> Flee
     note = _describe_other_locations(candidates, cluster)
     located_target = replace(target, cluster=cluster, is_explicit=True)
     return FleetRoute(located_target, lookup=lookup if note or report.coverage_sentence else None, note=note)
-
-
-def _choose_fleet_tool(question: FleetQuestion, *, has_several_locations: bool, is_follow_up: bool) -> str:
-    """Return the fleet tool that answers the question, or '' if it is about one cluster."""
-    if question.topic == "differences":
-        return "fleet_diff"
-    if question.topic == "health" and (
-        question.asks_all_clusters or (question.is_general and not is_follow_up)
-    ):
-        return "fleet_health"
-    is_about_all_locations = question.asks_all_clusters or (has_several_locations and not is_follow_up)
-    return (
-        "fleet_find"
-        if question.topic == "locations" and question.possible_names and is_about_all_locations
-        else ""
-    )
 
 
 def _look_up_names(names: Sequence[str], scope: list[JsonValue], tool_runner: ToolRunner) -> Evidence | None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Literal
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.clusters.connections import Clusters
@@ -15,23 +14,6 @@ from interlock.core.errors import UnknownName
 from interlock.core.store.conversations import Turn
 
 _MAX_LABEL_LENGTH = 100
-FleetTopic = Literal["differences", "locations", "health", "other"]
-
-
-@dataclass(frozen=True)
-class FleetQuestion:
-    """What a question asks of the clusters.
-
-    `selectors` are the sides of a comparison. `possible_names` are the words that may name a workload or a
-    namespace. `asks_all_clusters` is true for words such as `anywhere`, and `is_general` for a question about
-    health that has no subject.
-    """
-
-    topic: FleetTopic
-    possible_names: tuple[str, ...] = ()
-    selectors: tuple[str, ...] = ()
-    asks_all_clusters: bool = False
-    is_general: bool = False
 
 
 @dataclass(frozen=True)
@@ -39,14 +21,14 @@ class TargetCluster:
     """The question text and the cluster to query.
 
     `cluster` is '' if there is only one cluster. `is_explicit` is False if the default cluster was chosen
-    from several because none was named. With `fleet_question`, `cluster` is only the preferred one among
+    from several because none was named. With `possible_names`, the words that may name a workload, `cluster` is only the preferred one among
     `candidates`, and `is_follow_up` says whether the previous turn chose it.
     """
 
     text: str
     cluster: str
     is_explicit: bool
-    fleet_question: FleetQuestion | None = None
+    possible_names: tuple[str, ...] = ()
     candidates: tuple[str, ...] = ()
     is_follow_up: bool = False
 

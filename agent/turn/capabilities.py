@@ -36,40 +36,37 @@ _REQUEST_LIST_PATTERN = re.compile(
     r"(?:help requests|(?:what|which)(?: else| changes| actions| tasks| requests)?"
     r" (?:(?:can|may) (?:i|we)|(?:am i|are we) allowed to) (?:request|ask(?: you)? for))(?: here)?"
 )
-_MAX_LISTED_TOOLS = 8
 
 
 @dataclass(frozen=True)
 class Topic:
-    """Something to ask about. It is available if the user has one of `tools`; `source` names what it needs."""
+    """Something to ask about. It is available if the user has one of `tools`; `source` names what it needs.
+
+    Only a topic that the report answers has an example.
+    """
 
     title: str
     example: str
     tools: tuple[str, ...]
     source: str = ""
-    needs_language_model: bool = False
 
 
 TOPICS = (
-    Topic("Health", "what is broken?", ("kubernetes_events",), "a Kubernetes cluster"),
-    Topic("Root cause", "why does NAME fail?", ("kubernetes_events",)),
-    Topic("Changes", "what changed in the last hour?", ("rollout_history",)),
-    Topic("Objects", "which pods restarted?", ("kubernetes_list",)),
-    Topic("All clusters", "what is broken in all clusters?", ("fleet_health",)),
-    Topic("Logs", "show the errors in the logs of NAME", ("log_search",)),
-    Topic("Metrics", "what is the error rate of NAME?", ("metrics_measure",), "metrics"),
-    Topic("Alerts", "which alerts are firing?", ("alerts_list", "monitors_list"), "alerts"),
+    Topic("Problems", "what is broken?", ("kubernetes_events",), "a Kubernetes cluster"),
+    Topic("A namespace", "what is wrong in NAMESPACE?", ("kubernetes_events",)),
+    Topic("A workload", "how is NAME, and what changed?", ("rollout_history",)),
     Topic("Runbooks", "is there a runbook for OOMKilled?", ("runbook_search",)),
-    Topic("Code", "which code manages NAME?", ("iac_search",), "infrastructure code"),
-    Topic(
-        "Terraform", "what would the plan of WORKSPACE change?", ("terraform_plan",), "Terraform workspaces"
-    ),
-    Topic("Pipelines", "which jobs failed?", ("platform_runs",), "CI and ML pipelines"),
-    Topic("Models", "which version of MODEL is champion?", ("platform_versions",), "model registries"),
-    Topic("Endpoints", "what does the NAME endpoint serve?", ("platform_endpoints",)),
-    Topic("Cost", "what did the GPUs cost last week?", ("platform_cost",), "cost"),
+    Topic("lists and counts", "", ("kubernetes_list",)),
+    Topic("logs", "", ("log_search",)),
+    Topic("metrics", "", ("metrics_measure",), "metrics"),
+    Topic("alerts", "", ("alerts_list", "monitors_list"), "alerts"),
+    Topic("infrastructure code", "", ("iac_search",), "infrastructure code"),
+    Topic("Terraform plans", "", ("terraform_plan",), "Terraform workspaces"),
+    Topic("pipelines", "", ("platform_runs",), "CI and ML pipelines"),
+    Topic("models", "", ("platform_versions", "platform_endpoints"), "model registries"),
+    Topic("cost", "", ("platform_cost",), "cost"),
     *(
-        Topic(topic.title, topic.example, (topic.tool,), topic.missing_source, needs_language_model=True)
+        Topic(topic.title, "", (topic.tool,), topic.title)
         for source in SOURCES
         if (topic := source.help_topic)
     ),
@@ -126,8 +123,6 @@ def build_help_reply(
     sources: Sequence[SourceInterface],
     tool_runner: ToolRunner,
     question_tools: Collection[str],
-    *,
-    has_language_model: bool,
 ) -> CheckedReply:
     """List the topics that the user can ask about, and the sources that are not set up.
 
@@ -136,16 +131,12 @@ def build_help_reply(
     configured_tools = {name: tool for source in sources for name, tool in source.tools.items()}
     usable_tools = {*_list_usable_tools(sources, tool_runner), *question_tools}
     topics = [topic for topic in TOPICS if usable_tools.intersection(topic.tools)]
-    answerable_topics = [topic for topic in topics if has_language_model or not topic.needs_language_model]
-    other_titles = [tool.title for name, tool in configured_tools.items() if name in usable_tools]
-    notes = []
-    if has_language_model:
-        notes.append(_format_list("I can also use", other_titles))
-    else:
-        waiting_titles = [topic.source for topic in topics if topic.needs_language_model]
-        notes.append(_format_list("These need a language model", [*waiting_titles, *other_titles]))
+    answerable_topics = [topic for topic in topics if topic.example]
+    model_titles = [topic.title for topic in topics if not topic.example]
+    model_titles += [tool.title for name, tool in configured_tools.items() if name in usable_tools]
+    notes = [_format_list("These need a language model", model_titles)]
     missing_sources = [topic.source for topic in TOPICS if topic.source and topic not in topics]
-    notes.append(_format_list("Not set up for you here", missing_sources, limit=len(TOPICS)))
+    notes.append(_format_list("Not set up for you here", missing_sources))
     parts: list[Part] = [
         Table(
             columns=("topic", "example"),
@@ -154,7 +145,7 @@ def build_help_reply(
     ]
     if any(notes):
         parts.append(Sentences(sentences=tuple(filter(None, notes))))
-    brief = "Ask in your own words, and I answer with evidence. I change nothing without an approval."
+    brief = "Name a namespace or a workload, and I report what the checks find. I change nothing without an approval."
     return _build_reply(brief, parts)
 
 
@@ -180,5 +171,5 @@ def _list_usable_tools(sources: Sequence[SourceInterface], tool_runner: ToolRunn
     return tool_names - list_unavailable_tools(sources, tool_runner)
 
 
-def _format_list(label: str, names: Sequence[str], limit: int = _MAX_LISTED_TOOLS) -> str:
-    return f"{label}: {join_first_names(names, limit)}." if names else ""
+def _format_list(label: str, names: Sequence[str]) -> str:
+    return f"{label}: {join_first_names(names, len(TOPICS))}." if names else ""

@@ -7,7 +7,7 @@ from dataclasses import replace
 from interlock.agent.context.names import list_possible_names
 from interlock.agent.question.model import Question
 from interlock.agent.routing.fleet_routing import FleetRoute, route_fleet_question
-from interlock.agent.routing.target_cluster import FleetQuestion, TargetCluster
+from interlock.agent.routing.target_cluster import TargetCluster
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.core.clusters.time_limits import ReadTimeLimits
 from interlock.core.evidence.model import Evidence
@@ -46,7 +46,7 @@ def route_question(
     time_limits: ReadTimeLimits,
 ) -> FleetRoute:
     """Find the clusters of a question that names none. Its evidence joins the turn only if the answer reports it."""
-    if target.fleet_question is None:
+    if not target.possible_names:
         return FleetRoute(target)
     seconds = runtime.limits.initial_read_seconds
     time_limits.limit_question(seconds, f"{seconds:g} seconds were used up")
@@ -54,9 +54,8 @@ def route_question(
     tool_runner.time_limits = time_limits
     # The redactor runs first, so that a pasted secret is never sent to a cluster as a possible name.
     redacted_text = runtime.redactor.clean_text(target.text).lower()
-    names = tuple(name for name in target.fleet_question.possible_names if name in redacted_text)
-    fleet_question = replace(target.fleet_question, possible_names=names)
-    return route_fleet_question(replace(target, fleet_question=fleet_question), tool_runner)
+    names = tuple(name for name in target.possible_names if name in redacted_text)
+    return route_fleet_question(replace(target, possible_names=names), tool_runner)
 
 
 def locate_subject(turn: ActiveTurn, subject: str, selector: str) -> FleetRoute:
@@ -76,9 +75,7 @@ def locate_subject(turn: ActiveTurn, subject: str, selector: str) -> FleetRoute:
     if len(candidates) == 1:
         return FleetRoute(target)
     names = tuple(list_possible_names(subject))[:MAX_NAMES]
-    search = replace(
-        target, text=subject, fleet_question=FleetQuestion("other", names), candidates=candidates
-    )
+    search = replace(target, text=subject, possible_names=names, candidates=candidates)
     route = route_question(runtime, turn.question, search, turn.conversation, turn.tool_runner.time_limits)
     target = replace(target, cluster=route.target.cluster, is_explicit=route.target.is_explicit)
     if route.lookup:

@@ -1,6 +1,6 @@
-"""Takes one question down one of two paths: a language model gets its words whole, or the built-in model parses them.
+"""Takes one question down one of two paths: a language model gets its words whole, or the asker gets a fixed report.
 
-Each kind of model is imported when it is asked, because loading it is most of the time of a cold start.
+Each path is imported when it is taken, because loading it is most of the time of a cold start.
 """
 
 from __future__ import annotations
@@ -67,9 +67,9 @@ def _start_turn(
     if asks_model:
         target = choose_default_cluster(runtime.clusters, question, previous_turns)
     else:
-        from interlock.agent.turn.fallback import guess_target_cluster
+        from interlock.agent.report.cluster_choice import choose_report_cluster
 
-        target = guess_target_cluster(runtime, question, previous_turns, has_models=bool(models))
+        target = choose_report_cluster(runtime.clusters, question, previous_turns)
     runtime.budgets.charge_question(question.principal)
     if any(quote.load_picture for quote in question.quotes):
         if runtime.limits.read_pictures:
@@ -82,7 +82,7 @@ def _start_turn(
         question = replace(
             question, quotes=read_uploads(runtime, question.quotes, conversation, question.principal.id)
         )
-    if target.fleet_question and target.fleet_question.possible_names:
+    if target.possible_names:
         yield StatusEvent(text=f"searching {len(target.candidates)} clusters")
     route = route_question(runtime, question, target, conversation, time_limits)
     turn = ActiveTurn(
@@ -111,7 +111,7 @@ def _build_model_tools(turn: ActiveTurn) -> dict[str, Tool[Any]]:
 def _stream_reply(
     turn: ActiveTurn, change_events: Sequence[ProposalEvent]
 ) -> Generator[Event, None, CheckedReply]:
-    """Yield progress events and return the checked reply. The built-in model answers if no language model does."""
+    """Yield progress events and return the checked reply. If no language model answers, it is the fixed report."""
     note_request = _parse_note_request(turn.runtime, turn.question)
     if note_request or not turn.models:
         turn.mode = BUILT_IN_MODEL
@@ -122,9 +122,9 @@ def _stream_reply(
     if turn.models:
         reply = yield from _stream_model_reply(turn, change_events)
     if reply is None:
-        from interlock.agent.turn.fallback import stream_built_in_reply
+        from interlock.agent.turn.fallback import stream_report
 
-        reply = yield from stream_built_in_reply(turn)
+        reply = yield from stream_report(turn)
     _report_unusable_sources(turn)
     return reply
 
@@ -155,8 +155,6 @@ def _format_status_message(turn: ActiveTurn) -> str:
     if turn.mode != BUILT_IN_MODEL:
         return f"asking {turn.mode}"
     where = f", in cluster {turn.target.cluster}" if turn.target.cluster else ""
-    if turn.route.fleet_call:
-        where = f", in {len(turn.target.candidates)} clusters"
     return f"looking{where}, without a language model"
 
 

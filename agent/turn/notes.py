@@ -61,7 +61,7 @@ def recall_notes_for_model(turn: ActiveTurn, previous_question: str) -> list[str
 
 
 def append_matching_notes(turn: ActiveTurn, reply: CheckedReply) -> CheckedReply:
-    """Quote the closest notes below a reply of the built-in model, which cannot tell if they still hold."""
+    """Quote the closest notes below a report, which cannot tell if they still hold."""
     question_terms = set(extract_query_terms(turn.question_text)) if turn.notes.can_recall else set()
     if not question_terms:
         return reply
@@ -87,7 +87,7 @@ def list_proposal_sources(turn: ActiveTurn) -> list[CallRecord]:
     mentions = _find_mentions(turn, f"{proposal.subject}: {proposal.text}")
     namespaces = set(_iter_named_namespaces(mentions))
     tool_runner = turn.tool_runner
-    cluster = "" if turn.route.fleet_call else turn.target.cluster or turn.runtime.clusters.default
+    cluster = turn.target.cluster or turn.runtime.clusters.default
     if proposal.is_fix:
         refs = [ref for mention in mentions if mention.is_exact for ref in mention.objects]
         turn.subject_keys.update(

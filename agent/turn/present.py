@@ -28,7 +28,6 @@ from interlock.agent.charts.evidence import (
     measure_symptom,
     select_chart_evidence,
 )
-from interlock.agent.charts.plot_request import is_plot_request
 from interlock.agent.charts.results import build_named_tables, iter_result_notices
 from interlock.agent.charts.selection import ChartSources, build_answer_charts
 from interlock.agent.citations.sentences import extract_cited_ids
@@ -55,7 +54,6 @@ from interlock.core.evidence.provenance import CLUSTER_PREFIX
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.source_outages import limit_source_wait
 
-NO_MODEL_MESSAGE = "no language model is configured: fixed checks ran and sources are quoted"
 DIAGNOSIS_TOOL = "diagnose"
 
 
@@ -65,7 +63,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     If tools were called but the answer shows no data from the cluster, and the cluster is unreachable,
     raise that error instead.
     """
-    verdict = None if turn.route.fleet_call else _select_diagnosis_verdict(turn, reply)
+    verdict = _select_diagnosis_verdict(turn, reply)
     if turn.mode != BUILT_IN_MODEL:
         turn.uncited_calls += list_uncited_calls(turn.list_focused_evidence(), turn.previous_turns)
     turn.uncited_calls += list_proposal_sources(turn)
@@ -74,11 +72,6 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         *turn.notes.limits,
         *([f"stopped early: {turn.spend.stop_reason}"] if turn.spend.stop_reason else []),
     ]
-    is_built_in_chosen = turn.question.model == BUILT_IN_MODEL and bool(turn.runtime.limits.model)
-    if not turn.models and not is_built_in_chosen:
-        turn_limits.append(NO_MODEL_MESSAGE)
-    if is_built_in_chosen or (turn.limit_messages and turn.mode == BUILT_IN_MODEL):
-        turn_limits.append("the built-in model answered: fixed checks ran and sources are quoted")
     turn_limits += (
         cluster_coverage.describe_unchecked_clusters(
             turn.target, turn.tool_runner, turn.evidence, turn.runtime.clusters.default
@@ -145,7 +138,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
             *turn.unread_notices,
         ],
     )
-    if turn.route.fleet_call is None and answer.usage.tool_calls and not has_read_data:
+    if answer.usage.tool_calls and not has_read_data:
         # No cluster data was read. If the reason is an unreachable cluster, raise that error instead of
         # answering.
         _require_reachable_cluster(turn)
@@ -279,7 +272,7 @@ def _is_about_no_cluster(turn: ActiveTurn, reply: CheckedReply) -> bool:
 
     The answer's limits still list the clusters that were not read.
     """
-    if turn.mode == BUILT_IN_MODEL or turn.route.fleet_call:
+    if turn.mode == BUILT_IN_MODEL:
         return False
     if turn.route.note or turn.tool_runner.unreachable_clusters:
         return False
@@ -337,7 +330,7 @@ def build_change_offers(turn: ActiveTurn, reply: CheckedReply) -> list[Offer]:
     """
     if turn.change_requester is None:
         return []
-    if turn.route.fleet_call or turn.fleet_report or len(set(turn.investigated_clusters)) > 1:
+    if turn.fleet_report or len(set(turn.investigated_clusters)) > 1:
         return []
 
     cluster = turn.target.cluster or turn.runtime.clusters.default
@@ -380,14 +373,11 @@ def _build_charts(
 ) -> list[Chart]:
     """Return the charts of a reply. They are drawn from redacted evidence, never from the reply's text."""
     is_built_in = turn.mode == BUILT_IN_MODEL
-    wants_plot = is_built_in and is_plot_request(turn.question_text)
-    if not (is_built_in or turn.named_series):
+    if not ((is_built_in and reply.shows_charts) or turn.named_series):
         return []
-    evidence = select_chart_evidence(
-        turn.evidence, {*cited_ids, *turn.named_series}, is_plot_request=wants_plot
-    )
+    evidence = select_chart_evidence(turn.evidence, {*cited_ids, *turn.named_series})
     diagnosis = None
-    if verdict and verdict.state != "healthy":
+    if verdict and verdict.state != "healthy" and not (is_built_in and turn.finding.suspect):
         diagnosis = _select_diagnosis(turn, reply)
     elif verdict is None:
         diagnosis = evidence.get(turn.finding.diagnosis_id)
@@ -409,7 +399,6 @@ def _build_charts(
         finding=turn.finding,
         named_series=turn.named_series,
         alert=turn.alert,
-        is_plot_request=wants_plot,
     )
     return build_answer_charts(sources)
 

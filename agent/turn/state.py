@@ -15,7 +15,7 @@ from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.finding import Finding
 from interlock.agent.commands.contexts import ClusterContexts
-from interlock.agent.context.calls import CompletedCall, QuestionCalls, ToolCaller
+from interlock.agent.context.calls import QuestionCalls, ToolCaller
 from interlock.agent.context.reader import Reader
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.offers.action_list import describe_enabled_actions
@@ -63,13 +63,12 @@ from interlock.tools.analysis.fleet.report import FleetReport
 from interlock.tools.analysis.fleet.survey import Fleet
 from interlock.tools.analysis.sql.inputs import QueryInputs
 from interlock.tools.iac.drafts.changed_code import ChangedCodeLog
-from interlock.tools.tool import Tool, ToolCall
+from interlock.tools.tool import Tool
 
 if TYPE_CHECKING:
     from langchain.agents.middleware import AgentMiddleware
     from langchain_core.language_models import BaseChatModel
 
-    from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
     from interlock.agent.llm.model_calls import FallbackModel
     from interlock.agent.sharing.cache import SharedCalls
 
@@ -83,8 +82,6 @@ class TurnServices(SourceServices, Protocol):
     def middleware(self) -> Sequence[AgentMiddleware]: ...
     @property
     def model(self) -> Callable[[], BaseChatModel] | None: ...
-    @property
-    def meaning(self) -> SemanticMatcher | None: ...
     @property
     def remote(self) -> Mapping[str, Tool[Any]]: ...
     @property
@@ -174,7 +171,7 @@ class ActiveTurn:
         self.drafts = TurnDrafts(runtime, self.question_text, previous_turns, self.evidence)
         self.changed_code = ChangedCodeLog()
         self._add_backends()
-        self.single_cluster = "" if self.route.fleet_call else self.target.cluster
+        self.single_cluster = self.target.cluster
         self.question_prompt = format_question_prompt(
             self.question_text, self.alert, self.given_cluster if models else self.single_cluster
         )
@@ -278,7 +275,7 @@ class ActiveTurn:
 
     def build_cluster_contexts(self) -> ClusterContexts:
         """Return the contexts for the answer's commands. If it read or was asked about others, none is assumed."""
-        cluster = "" if self.route.fleet_call else self.target.cluster
+        cluster = self.target.cluster
         if has_read_other_clusters(self.target, self.evidence, self.route.lookup):
             cluster = ""
         if self.mode != BUILT_IN_MODEL and set(self.mentioned_clusters) - {cluster}:
@@ -304,7 +301,7 @@ class ActiveTurn:
         """Continue the turn in the cluster of `route`."""
         self.route = route
         self.target = route.target
-        self.single_cluster = "" if route.fleet_call else route.target.cluster
+        self.single_cluster = route.target.cluster
         self.question_text = self.runtime.redactor.clean_text(route.target.text)
         self.tool_runner = self.tool_runner.copy_for_cluster(route.target.cluster)
         if route.lookup:
@@ -384,12 +381,6 @@ class ActiveTurn:
         if self.default_namespace and not reader.names.find_object_mentions(text):
             return f"{text} in {self.default_namespace}"
         return text
-
-    def call_fleet_tool(self, reader: Reader, fleet_call: ToolCall) -> CompletedCall:
-        call = reader.calls.run_cached_call(fleet_call)
-        if call.evidence:
-            self.fleet_report = call.evidence.parse_data(FleetReport)
-        return call
 
     @property
     def is_follow_up(self) -> bool:

@@ -27,7 +27,7 @@ def load_question_code(runtime: TurnServices) -> None:
     import_module("interlock.index.search")
     import_module("interlock.agent.turn.conversation")
     if not runtime.limits.model:
-        import_module("interlock.agent.builtin.run")
+        import_module("interlock.agent.turn.fallback")
         return
     import_module("interlock.agent.turn.gather")
     import_module("interlock.agent.turn.investigate")

@@ -31,10 +31,4 @@ TOOLS = (
         "Prints what Slack shows first of every recorded incident",
         "evals.slack.first_messages",
     ),
-    Entry(
-        "tool",
-        "train-aspects",
-        "Learns what a question asks about; --write writes the weights",
-        "evals.aspects",
-    ),
 )

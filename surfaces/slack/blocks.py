@@ -28,7 +28,7 @@ Slack refuses messages whose blocks have more than about 13,000 characters.
 TRUNCATION_NOTICE = "The rest does not fit into a message. Ask for the part that you need."
 MAX_BUTTONS = 3
 _STEPS_BLOCK_ID = "steps"
-_MAX_PARTS, _MAX_PART_LINES = 6, 20
+_MAX_PARTS, _MAX_PART_LINES = 18, 20
 _MAX_BUTTON_VALUE_LENGTH, _MAX_BUTTON_LABEL_LENGTH = 2_000, 75
 
 
@@ -128,16 +128,18 @@ def build_footnote_block(text: str) -> Block:
 def insert_answer_parts(content: Mapping[str, JsonValue], parts: Sequence[Part]) -> dict[str, JsonValue]:
     """Return a copy of the message with an answer's parts, such as tables, before its buttons.
 
-    At most `_MAX_PARTS` parts are shown, followed by the count of the others.
+    The first parts that fit into a message are shown, followed by the count of the others.
     """
     blocks = content["blocks"]
     assert isinstance(blocks, list)
-    shown_parts = parts[:_MAX_PARTS]
-    part_blocks = [
-        block
-        for part in shown_parts
-        for block in _build_part_blocks(part, MAX_DETAIL_CHARACTERS // len(shown_parts))
-    ]
+    shown_parts = []
+    part_blocks = []
+    remaining_characters = MAX_DETAIL_CHARACTERS
+    for part in parts[:_MAX_PARTS]:
+        if remaining_characters > 0:
+            shown_parts.append(part)
+            part_blocks += _build_part_blocks(part, remaining_characters)
+            remaining_characters -= sum(map(len, [part.title, *render_part_lines(part, _MAX_PART_LINES)]))
     if len(parts) > len(shown_parts):
         part_blocks.append(
             _build_rich_text_block(

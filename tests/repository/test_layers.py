@@ -9,8 +9,6 @@ import pytest
 
 CONTRACT = "importlinter:contract:agent"
 KNOWN_EXCEPTIONS = {
-    "agent.composition.services -> agent.builtin.exact.semantic_match",
-    "agent.turn.state -> agent.builtin.exact.semantic_match",
     "tools.analysis.changes.plans -> tools.iac.terraform.workspaces",
     "tools.analysis.sql.tables.files -> tools.iac.terraform.plan.changes",
     "tools.knowledge.library -> tools.iac.rendering.basis.setup",

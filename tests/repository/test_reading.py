@@ -15,9 +15,6 @@ PACKAGES = ("agent", "core", "index", "replay", "surfaces", "tools")
 READS = {"read_text", "read_bytes", "open", "fdopen"}
 # Files that read something else than text of users, and why.
 OTHER = {
-    "agent/builtin/language/classify.py": "the weights and examples that we ship",
-    "agent/builtin/language/follow_ups.py": "the examples that we ship",
-    "agent/builtin/exact/semantic_match.py": "our own modules, for a digest",
     "agent/runtime.py": "bytes, which parse_alert decodes",
     "core/audit/": "our own record and keys",
     "core/clusters/auth/contexts.py": "PEM files that a kubeconfig names",

@@ -146,9 +146,7 @@ def init(
             existing_file, logins, mirror, registry, force=force, output=output
         )
         write_settings_with_backup(output, text, existing_file)
-        click.echo(
-            f'wrote {output}\n\nnext: interlock ask "what would the plan of {workspace_names[0]} change?"'
-        )
+        click.echo(f"wrote {output}\n\nnext: interlock review --workspace {workspace_names[0]}")
         return
     if task_image:
         _write_task_setup(output, existing_file, task_image)

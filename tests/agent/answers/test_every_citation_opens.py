@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from evals.corruptions import corruptions
-from interlock.agent.builtin.claim_support import is_supported_by_citations
+from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal

@@ -253,7 +253,7 @@ def test_the_doctor_shows_each_cluster(fleet: Fleet) -> None:
 
 
 def test_a_claim_about_another_cluster_is_not_verified(fleet: Fleet) -> None:
-    from interlock.agent.builtin.claim_support import is_supported_by_citations
+    from interlock.agent.report.claim_support import is_supported_by_citations
 
     item = fleet.runtime.call_tool("kubernetes_query", {"kind": "pods", "cluster": "prod-us"})
     assert is_supported_by_citations("In cluster prod-us there are 3 pods.", [("E1", item)])

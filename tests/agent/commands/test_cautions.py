@@ -6,13 +6,13 @@ import pytest
 
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.builtin.cautions import annotate_markdown
 from interlock.agent.checking.claims import verify_answer_against_evidence
 from interlock.agent.checking.statements import StatementChecker
 from interlock.agent.commands.cautions import add_command_cautions, add_command_footnote
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.commands.review import CommandReview, CommandWarning
 from interlock.agent.commands.snippets import drop_unfinished_code, find_snippets
+from interlock.agent.report.cautions import annotate_markdown
 
 STAGING = ClusterContexts({"staging": "aks-stg", "production": "aks-prod"}, "staging")
 

@@ -12,13 +12,13 @@ from evals.runner import ASKER, opened
 from interlock.agent.answers.claim_support import prepend_omitted_cited_lines
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.parts import Table
-from interlock.agent.builtin.claim_support import is_supported_by_citations
-from interlock.agent.builtin.model import Reply, Section, Statement
-from interlock.agent.builtin.reply_check import verify_and_render_reply
 from interlock.agent.checking.review_lines import select_review_lines
 from interlock.agent.context.calls import QuestionCalls
 from interlock.agent.context.initial_context import build_initial_context
 from interlock.agent.context.reader import Reader
+from interlock.agent.report.claim_support import is_supported_by_citations
+from interlock.agent.report.reply import Reply, Section, Statement
+from interlock.agent.report.reply_check import verify_and_render_reply
 from interlock.agent.runtime import Runtime
 from interlock.agent.spend import Spend
 from interlock.core.evidence.model import Evidence

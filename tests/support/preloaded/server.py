@@ -20,7 +20,7 @@ from interlock.surfaces.cli.startup.tuning import tune_process
 
 PRELOADED_MODULES = (
     "alembic.command",
-    "interlock.agent.builtin.run",
+    "interlock.agent.turn.fallback",
     "interlock.agent.context.initial_context",
     "interlock.agent.turn.conversation",
     "interlock.agent.turn.gather",

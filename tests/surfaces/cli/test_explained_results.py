@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.builtin.procedure_layout import build_procedure_parts
+from interlock.agent.report.procedure_layout import build_procedure_parts
 from interlock.surfaces.cli.options import RuntimeOptions
 from interlock.surfaces.mcp.reads import build_evidence_reply
 from tests.support.git_files import commit_files

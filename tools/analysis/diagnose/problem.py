@@ -70,12 +70,6 @@ class Symptom(StrEnum):
     ALERT = "alert"
 
 
-PROGRAM_FAULT_SYMPTOMS = frozenset(
-    {Symptom.OOM_KILLED, Symptom.CRASH, Symptom.LOG_ERROR, Symptom.REQUEST_ERRORS}
-)
-"""Symptoms that a new version of a program can cause, no matter how late they appear."""
-
-
 class RemedyKind(StrEnum):
     """The kind of step that removes a cause."""
 

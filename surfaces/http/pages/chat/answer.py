@@ -27,7 +27,12 @@ from interlock.surfaces.http.pages.layout import render_backticks_as_code
 from interlock.surfaces.serve_settings import LinkSettings
 
 _NEXT_STEP_PREFIX = "Next:"
-_STATE_LABELS = {"active": "Ongoing", "recovered": "Recovered", "healthy": "Healthy", "unknown": "Not known"}
+_STATE_LABELS = {
+    "active": "Ongoing",
+    "recovered": "Recovered",
+    "healthy": "No fault found",
+    "unknown": "Not known",
+}
 _CATEGORY_LABELS = {"unknown": "", "healthy": ""}
 
 

@@ -90,13 +90,15 @@ def _suggest_follow_up_questions(last_turn: TurnView) -> tuple[str, ...]:
     if last_turn.answer.outdated_runbook:
         return (RUNBOOK_CORRECTION_QUESTION,)
     subjects, verdict = last_turn.answer.about, last_turn.answer.verdict
-    if verdict is None and (suspect := IncidentData(last_turn).suspect) and suspect.kind == "rollout":
-        name = suspect.workload.name
-        return (f"what do the logs of {name} say?", f"is it safe to roll back {name}?", f"roll back {name}")
+    if verdict and verdict.state in ("healthy", "recovered"):
+        return ()
+    suspect = IncidentData(last_turn).suspect
+    if suspect and suspect.kind == "rollout":
+        return (f"what changed in {suspect.workload.name}?", f"roll back {suspect.workload.name}")
     if not verdict or verdict.state != "active" or not subjects:
         return ()
     name = subjects[-1].rpartition("/")[2]
-    return (f"how do I fix {name}?", f"what changed in {name}?", f"is it safe to roll back {name}?")
+    return (f"how do I fix {name}?", f"what changed in {name}?")
 
 
 @cache

@@ -24,11 +24,7 @@ from interlock.surfaces.http.uploads import MAX_FILES
 from interlock.tools.analysis.diagnose.report.stored_problems import StoredProblem
 from interlock.tools.analysis.sql.inputs import MAX_FILE_BYTES, TOO_LARGE_REASON
 
-EXAMPLE_QUESTIONS = (
-    "what changed in the last hour?",
-    "which pods restarted most?",
-    "which pods are not ready?",
-)
+EXAMPLE_QUESTIONS = ("what is broken?", "is there a runbook for OOMKilled?", "what can you do?")
 _MAX_QUESTION_LENGTH = 20_000
 
 
@@ -241,15 +237,10 @@ def _describe_cluster_state(overview: CurrentProblems) -> str:
 def _render_problem_card(trouble: StoredProblem, conversation: str, now: datetime, cluster: str = "") -> Html:
     name = trouble.subject.name
     place = f" in cluster {cluster}" if cluster else ""
-    follow_up = (
-        SuggestedQuestion(f"what changed in {name}{place}?", "What changed", f"in {name}{place}")
-        if trouble.change
-        else SuggestedQuestion(f"what do the logs of {name} say{place}?", "Logs", f"of {name}{place}")
-    )
     questions = (
         SuggestedQuestion(f"why is {name} failing{place}?", "Why", f"is {name} failing{place}"),
         SuggestedQuestion(f"how do I fix {name}{place}?", "How to fix", f"{name}{place}"),
-        follow_up,
+        SuggestedQuestion(f"what changed in {name}{place}?", "What changed", f"in {name}{place}"),
     )
     prefix, _, condition = trouble.describe_state(now).partition(name)
     condition_html = AnswerTextRenderer(now, lambda _: "").render_text(condition)

@@ -11,8 +11,7 @@ from typing import Any, TypeAlias
 
 from evals.questions.traffic import CountedReads, SentRequest
 from interlock.agent.alerts.alert import Alert, parse_alert
-from interlock.agent.builtin.claim_support import is_supported_by_citations
-from interlock.agent.builtin.grammar import CitedText, check_claim
+from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.core.audit import AuditLog
 from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.clusters.reader import ClusterReader
@@ -66,20 +65,13 @@ class DiagnosisResult:
         return [chain[0] for chain in self.data["chains"]]
 
     def unverified(self) -> list[str]:
-        """Every claim the citation check rejects, with its reasons."""
+        """Every claim the citation check rejects."""
         found = []
         for claim in self.data["claims"]:
             cited = [self.report if each == "self" else self.evidence[each] for each in claim["evidence"]]
             cited = cited or [self.report]
-            sources = [CitedText(e.id, e.text, e.kind, e.subject or None) for e in cited]
-            verdict = check_claim(claim["text"], sources)
-            # A report's own statement and a line quoted whole are held as they stand, in answers as here.
-            if not verdict.verified and not is_supported_by_citations(
-                claim["text"], [(e.id, e) for e in cited]
-            ):
-                found.append(
-                    f"{claim['text']} [{', '.join(e.tool for e in cited)}]: {'; '.join(verdict.reasons)}"
-                )
+            if not is_supported_by_citations(claim["text"], cited):
+                found.append(f"{claim['text']} [{', '.join(e.tool for e in cited)}]")
         return found
 
 

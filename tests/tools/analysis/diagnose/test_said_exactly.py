@@ -147,7 +147,7 @@ def test_a_pod_that_found_its_node_is_not_said_to_wait_for_one(diagnose: Any, tm
 
 
 def test_a_claim_on_a_log_may_name_the_namespace_it_was_read_in(diagnose: Any, tmp_path: Path) -> None:
-    from interlock.agent.builtin.claim_support import is_supported_by_citations
+    from interlock.agent.report.claim_support import is_supported_by_citations
     from interlock.core.evidence.model import Evidence
 
     d = two_nodes().well(APP, NS, H, "aaaaa")

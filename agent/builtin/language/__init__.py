@@ -1,1 +1,0 @@
-"""Guesses what a question means from its words. Only the built-in model needs that."""

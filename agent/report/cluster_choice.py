@@ -1,0 +1,66 @@
+"""Chooses the cluster of a report by exact names. Nothing is read here; `fleet_routing` looks for the workload."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+
+from interlock.agent.clusters.connections import Clusters
+from interlock.agent.context.names import list_possible_names
+from interlock.agent.question.chat_marks import strip_chat_marks
+from interlock.agent.question.model import Question
+from interlock.agent.question.quotes import DEFAULT_QUESTION
+from interlock.agent.report.watch_request import parse_watch_request
+from interlock.agent.routing.mentions import (
+    OPTIONAL_QUOTE,
+    extract_cluster_mentions,
+    find_cluster_in_quotes,
+    select_mentioned_clusters,
+)
+from interlock.agent.routing.target_cluster import TargetCluster, choose_default_cluster
+from interlock.core.clusters.directory import build_unknown_cluster_error
+from interlock.core.store.conversations import Turn
+from interlock.tools.analysis.fleet.find import MAX_NAMES
+
+_CLUSTER_NAME_PATTERN = re.compile(
+    rf"(?i)\bcluster\s+{OPTIONAL_QUOTE}([a-z][a-z0-9._]*-[a-z0-9._-]*[a-z0-9]|[a-z]+\d+){OPTIONAL_QUOTE}(?![\w/-])"
+)
+_WORD_PATTERN = re.compile(r"(?<!namespace )(?<![\w./-])\w(?:[\w.-]*\w)?")
+
+
+def choose_report_cluster(
+    clusters: Clusters, question: Question, previous_turns: Sequence[Turn]
+) -> TargetCluster:
+    """Return the cluster of a flag or an alert, else of the text, the thread, a quote or the channel.
+
+    The target's text lacks the words that name its cluster. Raises UnknownName for `cluster NAME` if there is none.
+    """
+    if question.channel and question.text:
+        question = replace(question, text=strip_chat_marks(question.text).strip() or DEFAULT_QUESTION)
+    target = choose_default_cluster(clusters, question, previous_turns)
+    text, selectors = extract_cluster_mentions(question.text, clusters.directory)
+    if not selectors and clusters.names and (match := _CLUSTER_NAME_PATTERN.search(text)):
+        raise build_unknown_cluster_error(match[1], clusters.names)
+    if len(clusters.names) < 2:
+        return replace(target, text=text)
+    watch_request = parse_watch_request(question.text)
+    if watch_request and watch_request.operation != "wait":  # each run chooses the clusters of its questions
+        return replace(target, is_explicit=True)
+    words = _WORD_PATTERN.findall(text.lower())
+    named_clusters = select_mentioned_clusters(selectors, clusters.directory) or tuple(
+        name for name in clusters.names if name.lower() in words
+    )
+    if question.alert or (question.cluster and not question.is_cluster_default):
+        return replace(target, text=text) if target.cluster in named_clusters else target
+    if len(named_clusters) == 1:
+        return TargetCluster(text, named_clusters[0], is_explicit=True)
+    possible_names = tuple(list_possible_names(text))[:MAX_NAMES]
+    if named_clusters:
+        cluster = target.cluster if target.cluster in named_clusters else named_clusters[0]
+        return TargetCluster(text, cluster, False, possible_names, named_clusters)
+    if target.is_explicit and not target.is_follow_up:
+        return target
+    if not target.is_follow_up and (quoted_cluster := find_cluster_in_quotes(question, clusters.names)):
+        return TargetCluster(text, quoted_cluster, is_explicit=True)
+    return replace(target, possible_names=possible_names, candidates=clusters.names)

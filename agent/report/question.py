@@ -1,0 +1,167 @@
+"""Builds the one report that every question gets: problems, workloads, changes, a runbook, and what was not read."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from interlock.agent.answers.parts import Part, Sentences
+from interlock.agent.context.comparison import SubjectComparison
+from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
+from interlock.agent.context.reader import Reader
+from interlock.agent.report import wording, workloads
+from interlock.agent.report.comparison import add_metric_candidates, lead_with_comparison, name_suspect_change
+from interlock.agent.report.problems import Findings, build_calm_reply, build_problem_reply
+from interlock.agent.report.reply import (
+    Paragraph,
+    Reply,
+    Section,
+    Statement,
+    drop_none_statements,
+)
+from interlock.agent.report.runbooks import FoundRunbook, find_runbook, search_runbooks
+from interlock.agent.report.subject import Subject
+from interlock.core.text.wording import shorten_with_ellipsis
+
+_RUNBOOK_TITLE = "Runbook"
+_CLOSEST_TITLE = "The page closest to your words"
+_MAX_DIAGNOSED_WORKLOADS = 2
+_MAX_GAPS, _MAX_GAP_CHARS = 3, 160
+
+
+def report_problems(subject: Subject, reader: Reader) -> Reply:
+    """Report the problems of the subject's whole namespaces. Those of its workloads come first."""
+    focused_refs = subject.workloads[:_MAX_DIAGNOSED_WORKLOADS]
+    workload_diagnoses = [reader.diagnose(ref) for ref in focused_refs]
+    diagnosis_by_namespace = {name: reader.diagnose(namespace=name) for name in subject.namespaces or ("",)}
+    diagnoses = [*workload_diagnoses, *diagnosis_by_namespace.values()]
+    problems = _merge_problems(diagnoses)
+    namespace = subject.namespaces[0] if len(subject.namespaces) == 1 else ""
+    diagnosis = next((entry for entry in diagnoses if entry.ongoing_problems), diagnoses[-1])
+    focus = next((ref for ref in focused_refs if problems and problems[0].involves_object(ref)), None)
+    findings = Findings(diagnosis, problems, subject.describe_scope(), focus, namespace)
+    if problems:
+        reply = name_suspect_change(build_problem_reply(findings, reader), findings, reader)
+        reply = replace(reply, diagnosis_id=diagnosis.display_id)
+    else:
+        reply = _report_calm_scope(diagnosis_by_namespace, workload_diagnoses)
+        if namespace and reply.diagnosis_id:
+            reply = _add_difference(reply, SubjectComparison(reader, namespace))
+    reply = add_metric_candidates(reply, findings, reader)
+    return replace(reply, subjects=tuple(dict.fromkeys((*subject.objects, *reply.subjects))))
+
+
+def _merge_problems(diagnoses: Sequence[Diagnosis]) -> tuple[CitedProblem, ...]:
+    problems: dict[object, CitedProblem] = {}
+    for diagnosis in diagnoses:
+        for cited in diagnosis.ongoing_problems:
+            problems.setdefault((cited.problem.subject, cited.problem.symptom), cited)
+    return tuple(problems.values())
+
+
+def _report_calm_scope(
+    diagnosis_by_namespace: dict[str, Diagnosis], workload_diagnoses: Sequence[Diagnosis]
+) -> Reply:
+    """Lead with the namespace of which least is known, so that its verdict is the answer's."""
+    states = ("", "unknown", "recovered")
+    ranked = sorted(
+        diagnosis_by_namespace.items(),
+        key=lambda entry: states.index(entry[1].state) if entry[1].state in states else len(states),
+    )
+    replies = [
+        build_calm_reply(diagnosis, Subject((name,) if name else ()).describe_scope())
+        for name, diagnosis in ranked
+    ]
+    statements = drop_none_statements(
+        *(reply.statements[0] for reply in replies),
+        *(wording.repeat_fact(diagnosis.caveat) for diagnosis in workload_diagnoses),
+        *(
+            wording.describe_resolved_problem(cited)
+            for entry in workload_diagnoses
+            for cited in entry.recovered[:1]
+        ),
+        *(statement for reply in replies for statement in reply.statements[1:]),
+    )
+    distinct_statements = {statement.text: statement for statement in statements}
+    return replace(replies[0], statements=tuple(distinct_statements.values()))
+
+
+def _add_difference(reply: Reply, comparison: SubjectComparison) -> Reply:
+    """Add what differs from before. No check calls it a fault, so no fix is offered."""
+    difference_reply = lead_with_comparison(Reply(()), comparison)
+    if not difference_reply.statements:
+        return reply
+    paragraph = Paragraph("What differs from before", difference_reply.statements[:3])
+    return replace(reply, parts=(paragraph,), sections=(*difference_reply.sections, *reply.sections))
+
+
+def complete_report(lead: Reply, text: str, subject: Subject, reader: Reader) -> Reply:
+    """Add the workloads, their changes, the runbook for the text and the gaps to the problems in `lead`."""
+    problem_page = next((section for section in lead.sections if section.quoted_path), None)
+    runbook = find_runbook(reader, text, [*subject.namespaces, *(ref.name for ref in subject.workloads)])
+    is_quoted = runbook is not None and runbook.is_clear and not _is_general_advice(runbook, problem_page)
+    changes = workloads.list_recent_changes(subject, reader) if subject.workloads or not is_quoted else ()
+    details: tuple[Part | Paragraph, ...] = (*workloads.build_workload_table(subject, reader), *changes)
+    if runbook and is_quoted:
+        reply = _quote_procedure(lead, runbook, details, problem_page)
+    else:
+        reply = _point_to_runbooks(replace(lead, parts=(*lead.parts, *details)), runbook, problem_page)
+    return replace(reply, parts=(*reply.parts, *_list_gaps(reader, text)))
+
+
+def _is_general_advice(runbook: FoundRunbook, problem_page: Section | None) -> bool:
+    """The diagnosis has already made the checks of the shipped page for its problem."""
+    return runbook.is_shipped and problem_page is not None and problem_page.quoted_path == runbook.page.path
+
+
+def _quote_procedure(
+    lead: Reply, runbook: FoundRunbook, details: Sequence[Part | Paragraph], problem_page: Section | None
+) -> Reply:
+    """Put the procedure directly below the brief. Only above the problem's own page do its other parts stay."""
+    line = runbook.first_line
+    extent = " Only a part of the page is quoted." if runbook.page.omission_facts else ""
+    text = f"{line.path}:{line.number} matches your words. Read all of it before you act.{extent}"
+    facts = (line.fact, *runbook.page.omission_facts)
+    procedure = (Paragraph(_RUNBOOK_TITLE, (Statement(text, facts),)), *runbook.build_parts())
+    if problem_page and problem_page.quoted_path == runbook.page.path:
+        other_parts = [part for part in lead.parts if part.title != _RUNBOOK_TITLE]
+        return replace(lead, parts=(*other_parts, *details, *procedure))
+    moved_sections = (
+        Section(part.title, tuple(fact for statement in part.statements for fact in statement.facts))
+        for part in lead.parts
+        if isinstance(part, Paragraph)
+    )
+    return replace(
+        lead, parts=(*procedure, *details), sections=(*lead.sections, *moved_sections), shows_charts=False
+    )
+
+
+def _point_to_runbooks(reply: Reply, runbook: FoundRunbook | None, problem_page: Section | None) -> Reply:
+    parts = list(reply.parts)
+    if problem_page and not any(part.title == _RUNBOOK_TITLE for part in parts):
+        pointer = Statement(f"For this problem: {problem_page.quoted_path}.", problem_page.facts[:1])
+        parts.append(Paragraph(_RUNBOOK_TITLE, (pointer,)))
+    if runbook and not (problem_page and problem_page.quoted_path == runbook.page.path):
+        line = runbook.first_line
+        parts.append(Paragraph(_CLOSEST_TITLE, (Statement(f"{line.path}:{line.number}", (line.fact,)),)))
+        reply = replace(reply, sections=(*reply.sections, runbook.build_section(_CLOSEST_TITLE)))
+    return replace(reply, parts=tuple(parts))
+
+
+def _list_gaps(reader: Reader, text: str) -> tuple[Sentences, ...]:
+    """Name what the checks and the search could not read."""
+    gaps = [
+        gap
+        for call in reader.calls
+        if call.evidence and call.call.tool == "diagnose"
+        for gap in call.evidence.gaps
+        if gap.is_needed
+    ]
+    subjects = [gap.subject for gap in sorted(gaps, key=lambda gap: gap.reason in ("absent", "budget"))]
+    if error := search_runbooks(reader, text).error:
+        subjects.insert(0, f"the runbooks ({error})")
+    subjects = [shorten_with_ellipsis(subject, _MAX_GAP_CHARS) for subject in dict.fromkeys(subjects)]
+    if not subjects:
+        return ()
+    more = f"; and {len(subjects) - _MAX_GAPS} more" if subjects[_MAX_GAPS:] else ""
+    return (Sentences(sentences=(f"Not read: {'; '.join(subjects[:_MAX_GAPS])}{more}.",)),)

@@ -1,0 +1,133 @@
+"""Chooses what a message gets without a model: the triage of an alert, a fixed phrase's reply, or the report."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+
+from pydantic import JsonValue
+
+from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.citations.sentences import quote_evidence_line
+from interlock.agent.context.calls import Fact
+from interlock.agent.context.quoted_alerts import build_alert_from_quotes, extract_quoted_text
+from interlock.agent.context.reader import Reader
+from interlock.agent.question.quotes import Origin
+from interlock.agent.report.pasted_output import (
+    find_main_error_line,
+    find_source_workloads,
+    split_pasted_output,
+)
+from interlock.agent.report.question import complete_report, report_problems
+from interlock.agent.report.reply import Paragraph, Reply, Section, Statement
+from interlock.agent.report.subject import Subject, list_named_objects
+from interlock.agent.report.triage import triage_alert
+from interlock.agent.report.typed_fixes import offer_typed_fix, parse_typed_fix
+from interlock.agent.report.watch_request import parse_watch_request
+from interlock.agent.report.watches import answer_watch_request
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.evidence.model import Evidence
+from interlock.core.text.wording import shorten_with_ellipsis
+
+_MAX_LINE_LENGTH = 200
+
+
+@dataclass(frozen=True)
+class Message:
+    """A redacted message, what surrounds it, and what its author may do."""
+
+    text: str
+    alert: Mapping[str, JsonValue] | None = None
+    quotes: Mapping[Origin, Evidence] = field(default_factory=dict)
+    is_triage: bool = False
+    """Whether Interlock itself asks about another app's post of an alert."""
+    thread_objects: tuple[ObjectRef, ...] = ()
+    """The objects that the thread's last answer was about."""
+    channel_namespace: str = ""
+    has_cluster: bool = True
+    can_request: bool = False
+    can_watch: bool = False
+
+    @property
+    def context(self) -> Subject:
+        """The subject of a message that names none."""
+        if self.thread_objects:
+            return Subject.from_objects(self.thread_objects)
+        return Subject((self.channel_namespace,) if self.channel_namespace else ())
+
+
+def answer_fixed_input(message: Message, reader: Reader, evidence: EvidenceList) -> Reply | None:
+    """Answer an alert, a watch's phrase or a typed fix. Return None for any other message."""
+    if message.alert is not None:
+        return triage_alert(message.alert, reader)
+    if message.is_triage and (post := message.quotes.get("app")):
+        return _triage_post(post, reader, evidence)
+    if watch_request := parse_watch_request(message.text):
+        return answer_watch_request(watch_request, reader, message.context, can_watch=message.can_watch)
+    fix = parse_typed_fix(message.text)
+    if fix is None:
+        return None
+    reply = offer_typed_fix(fix, reader, message.context, can_request=message.can_request)
+    for command in reply.commands:
+        problems = report_problems(Subject.from_objects([command.target]), reader)
+        reply = replace(
+            reply, statements=(*reply.statements, *problems.statements[:2]), subjects=problems.subjects
+        )
+    return reply
+
+
+def build_report(message: Message, reader: Reader, evidence: EvidenceList) -> tuple[Reply, Subject]:
+    """Return the report for a question, and what it is about."""
+    text, output = split_pasted_output(message.text)
+    attachment = message.quotes.get("question")
+    if attachment and not output:
+        output = extract_quoted_text(attachment, max_chars=None)
+    if not message.has_cluster:
+        lead, subject = Reply((Statement("No cluster is connected that you can read."),)), Subject()
+    elif refs := _find_named_objects(message, text, output, reader):
+        subject = Subject.from_objects(refs)
+        lead = report_problems(subject, reader)
+    elif not message.thread_objects and (post := message.quotes.get("app")):
+        lead = _triage_post(post, reader, evidence)
+        subject = Subject.from_objects(lead.subjects)
+    else:
+        subject = message.context
+        lead = report_problems(subject, reader)
+    reply = complete_report(lead, text or message.text, subject, reader)
+    return replace(reply, parts=(*_quote_first_error(output, attachment, evidence), *reply.parts)), subject
+
+
+def _find_named_objects(message: Message, text: str, output: str, reader: Reader) -> list[ObjectRef]:
+    """Look in the person's words, then in the output that they pasted, then in a thread that has no subject yet."""
+    preferred_namespaces = message.context.namespaces
+    if refs := list_named_objects(text, reader, preferred_namespaces):
+        return refs
+    if output and (refs := find_source_workloads(output, reader)):
+        return refs
+    if output and not find_main_error_line(output):
+        return list_named_objects(output, reader, preferred_namespaces)
+    thread = message.quotes.get("thread")
+    if thread and not message.thread_objects and "app" not in message.quotes:
+        return list_named_objects(extract_quoted_text(thread), reader, preferred_namespaces)
+    return []
+
+
+def _triage_post(post: Evidence, reader: Reader, evidence: EvidenceList) -> Reply:
+    reply = triage_alert(build_alert_from_quotes(post, reader), reader)
+    first_line = extract_quoted_text(post).strip().partition("\n")[0][:_MAX_LINE_LENGTH]
+    fact = Fact(quote_evidence_line(first_line), (evidence.get_display_id(post.id),))
+    return replace(reply, sections=(*reply.sections, Section("From the chat", (fact,))))
+
+
+def _quote_first_error(
+    output: str, attachment: Evidence | None, evidence: EvidenceList
+) -> tuple[Paragraph, ...]:
+    error_line = find_main_error_line(output)
+    if not error_line:
+        return ()
+    facts: list[Fact] = []
+    if attachment:
+        lines = (line for line in attachment.full_text.split("\n") if error_line in " ".join(line.split()))
+        facts = [Fact(quote_evidence_line(line), (evidence.get_display_id(attachment.id),)) for line in lines]
+    text = f"The first error in your text is “{shorten_with_ellipsis(error_line, _MAX_LINE_LENGTH)}”"
+    return (Paragraph("From your text", (Statement(text, tuple(facts[:1])),)),)

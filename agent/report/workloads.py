@@ -1,0 +1,84 @@
+"""Reports the state of the named workloads in a table, and the recent changes of a subject."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+from interlock.agent.answers.parts import Table
+from interlock.agent.context.objects import CitedObject
+from interlock.agent.context.reader import Reader
+from interlock.agent.report import wording
+from interlock.agent.report.reply import Paragraph, Statement
+from interlock.agent.report.subject import Subject
+from interlock.core.formats.image_names import shorten_image_name
+from interlock.core.text.wording import format_time_of_day
+
+MAX_WORKLOADS = 4
+_MAX_CHANGES = 3
+_CHANGE_WINDOW = timedelta(days=7)
+
+
+def build_workload_table(subject: Subject, reader: Reader) -> tuple[Table, ...]:
+    workloads = [reader.get_object(ref) for ref in subject.workloads[:MAX_WORKLOADS]]
+    if not workloads:
+        return ()
+    rows = []
+    evidence: list[str] = []
+    for workload in workloads:
+        ref = workload.ref
+        state, restarts, display_ids = _read_state(workload, reader)
+        images = ", ".join(
+            shorten_image_name(container.get_text("image")) for container in workload.containers
+        )
+        rows.append((f"{ref.kind.lower()}/{ref.name}", ref.namespace, state, restarts, images))
+        evidence += filter(None, (workload.display, *display_ids))
+    table = Table(
+        title="Workloads",
+        columns=("workload", "namespace", "state", "restarts", "image"),
+        rows=tuple(rows),
+        omitted=len(subject.workloads) - len(rows),
+        evidence=tuple(dict.fromkeys(evidence)),
+    )
+    return (table,)
+
+
+def _read_state(workload: CitedObject, reader: Reader) -> tuple[str, str, list[str]]:
+    """Return the cells for the state and the restarts, and the display ids of further evidence for them."""
+    if not workload.display:
+        return "not read", "-", []
+    if workload.ready is not None:
+        pods = reader.list_pods(workload)
+        state = (
+            "scaled to 0" if workload.is_paused else f"{workload.ready} of {workload.desired_replicas} ready"
+        )
+        restarts = str(sum(row.get_int("restarts") or 0 for row in pods.rows)) if pods.rows else "-"
+        return state, restarts, [pods.display_id]
+    states = ["suspended"] if workload.is_paused else []
+    runs = reader.list_job_runs(workload.ref)[:1]
+    for run in runs:
+        start = f" of {format_time_of_day(run.start, reader.now)}" if run.start else ""
+        states.append(f"run{start} {'goes on' if run.state == 'running' else run.state}")
+    display_ids = [display_id for run in runs for fact in run.facts for display_id in fact.evidence]
+    return ", ".join(states) or "-", "-", display_ids
+
+
+def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ...]:
+    """Return the newest changes of the workloads and their configuration, or else of the namespaces."""
+    minutes = _CHANGE_WINDOW // timedelta(minutes=1)
+    workloads = [reader.get_object(ref) for ref in subject.workloads[:MAX_WORKLOADS]]
+    watched_refs = {ref for workload in workloads for ref in (workload.ref, *workload.config_references)}
+    changes = [
+        cited
+        for namespace in subject.namespaces
+        for cited in reader.list_recent_changes(namespace, minutes)
+        if cited.change.subject in watched_refs or not workloads
+        if not cited.change.automatic and cited.change.kind != "creation"
+    ]
+    changes.sort(key=lambda cited: cited.change.at or reader.now, reverse=True)
+    statements = [
+        wording.describe_change(reader.add_edited_value_facts(cited), reader.now)
+        for cited in changes[:_MAX_CHANGES]
+    ]
+    if omitted_count := len(changes[_MAX_CHANGES:]):
+        statements.append(Statement(f"`interlock changes --since 7d` lists {omitted_count} more."))
+    return (Paragraph("Changes of the last 7 days", tuple(statements)),) if statements else ()
