@@ -157,6 +157,8 @@ def open_recipe_runner(folder):
             Path("plan.json" if line == "review" else os.devnull).open() as piped_input,
             mock.patch("sys.stdin", piped_input),
         ):
+            if line.startswith(("audit", "store")):
+                run_cli(["store", "migrate"])  # These commands refuse a database that does not exist.
             return run_cli(shlex.split(Template(line).safe_substitute(_CI_VARIABLES)))
 
     with (
