@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import date
 from typing import get_args
 
 import pytest
@@ -11,7 +12,10 @@ from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.errors import BadInput
 from interlock.core.own_files.file_format import matches_path
 from interlock.core.settings import SECTIONS, SETTINGS_FORMAT, import_section_model, load_settings
+from interlock.surfaces.cli.discovery.old_values import read_old_values
 from interlock.surfaces.cli.main import run_cli
+from interlock.surfaces.cli.settings_insertion import parse_settings_text
+from interlock.tools.iac.terraform.review.acceptance import read_acceptances
 
 REQUEST = """\
 description: Resume a job
@@ -117,3 +121,18 @@ def test_the_check_refuses_the_mistakes_of_the_settings_and_of_their_files(tmp_p
     error_text = capsys.readouterr().err
     assert "line 3: policy.access.ask has no value" in error_text
     assert "request.yaml: line 4: call.body.owner is ambiguous" in error_text
+
+
+@pytest.mark.parametrize(
+    "read_file",
+    [
+        read_old_values,
+        lambda file: read_acceptances(file, date(2027, 1, 1)),
+        lambda file: parse_settings_text(file.read_text()),
+    ],
+)
+def test_a_reader_with_its_own_message_for_bad_yaml_names_the_repeated_key(tmp_path, read_file):
+    file = tmp_path / "file.yaml"
+    file.write_text("owner: a\nowner: b\n")
+    with pytest.raises(BadInput, match="lines 1 and 2: owner is repeated"):
+        read_file(file)
