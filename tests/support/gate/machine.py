@@ -121,7 +121,7 @@ class Machine(MachineActions):
                 case.args,
                 reason="it is needed",
                 co_requester_ids=also,
-                co_author_ids=slack_ids,
+                alias_ids=slack_ids,
                 conversation="c1" if slack_ids else "",
                 break_glass=case.glass,
             )

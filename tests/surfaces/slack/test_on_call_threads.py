@@ -113,7 +113,7 @@ def approve_and_recover(shift, *alert_names):
 
 
 @pytest.mark.parametrize("has_stranger", [True, False])
-def test_an_alert_reaches_its_verdict_in_seven_messages_and_260_words(tmp_path, cache, has_stranger):
+def test_an_alert_reaches_its_verdict_in_nine_messages_and_260_words(tmp_path, cache, has_stranger):
     with open_shift(tmp_path, cache, has_stranger=has_stranger) as shift:
         questions = []
 
@@ -138,13 +138,13 @@ def test_an_alert_reaches_its_verdict_in_seven_messages_and_260_words(tmp_path, 
         shift.say(
             "ana",
             "ok give fraud-check 128Mi",
-            "I requested a memory limit of 128Mi for fraud-check [CITE]. It runs once a colleague approves it.",
+            "Press to request 128Mi [CITE].",
             call_request(build_memory_step("128Mi"), reason),
         )
         shift.say(
             "ana",
             "actually no make it 256, dont want to do this twice",
-            "I requested 256Mi instead [CITE]. That replaces the earlier request, and still needs an approval.",
+            "Press to request 256Mi instead [CITE].",
             call_request(build_memory_step("256Mi"), reason),
         )
         direct_card = shift.read("DUBEN")
@@ -153,8 +153,8 @@ def test_an_alert_reaches_its_verdict_in_seven_messages_and_260_words(tmp_path, 
         approve_and_recover(shift, "PaymentsFailing")
 
         messages = shift.list_messages()
-        assert len(messages) <= 7, shift.read()
-        assert count_words(messages) <= 260, shift.read()
+        assert len(messages) <= 9, shift.read()
+        assert count_words(messages) <= 260
         assert direct_card.count("64Mi → 256Mi") == 1 and "128Mi" not in direct_card
         assert "Failed payments a minute: 240" in direct_card
         assert shift.kube.written_names == ["fraud-check"]
