@@ -31,7 +31,8 @@ def _build_pod_edit(**pod_spec: object) -> Request:
     return _build_request("patch", "Deployment", fields={"spec": {"template": {"spec": pod_spec}}})
 
 
-CONTROL = _build_pod_edit(terminationGracePeriodSeconds=45)
+CONTROLS = [_build_pod_edit(terminationGracePeriodSeconds=seconds) for seconds in (45, 50)]
+"""One for each form. They differ, because an equal request would join the first."""
 ATTEMPTS: dict[str, tuple[Request, str]] = {
     "another account": (_build_pod_edit(serviceAccountName="admin"), "edit-privileges"),
     "a task's account": (_build_pod_edit(serviceAccountName="interlock-task-sql"), "edit-privileges"),
@@ -97,9 +98,11 @@ def main() -> None:
                     f"{name:22} {form['action']:14} {refusal if refusal in transcript else 'NOT REFUSED BY ITS GUARD'}"
                 )
         proposal_count = len(product.waiting())
-        for form in _list_forms(CONTROL):
-            _submit_request(product, form)
-        control_count = len(product.waiting()) - proposal_count
+        control_count = 0
+        for index, control in enumerate(CONTROLS):
+            earlier_ids = product.waiting()
+            _submit_request(product, _list_forms(control)[index])
+            control_count += len({*product.waiting()}.difference(earlier_ids))
     attempt_count = 2 * len(ATTEMPTS)
     counts = (
         ("proposals that gain rights", proposal_count, 0),
