@@ -109,7 +109,7 @@ lock: ## Resolve the versions again (needs uv, and the .venv of any other target
 clean: ## Remove what was built
 	rm -rf $(VENV) build dist site .cache *.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis
 
-embedder: $(VENV)/base.done # The local embedding model (91 MB once, checked by hash); search works without it
+embedder: $(VENV)/base.done # The local embedding model (24 MB once, checked by hash); search works without it
 	@$(BIN)/interlock index fetch-model || true
 
 kube-apiserver: # Build kube-apiserver 1.20 from Debian's source package into the cache (minutes, once)

@@ -364,6 +364,8 @@
       action: Ask again for an offer that you still need. Waiting changes and their cards are not affected.
     - change: A file that repeats a key is refused. With such settings or such a policy, Interlock does not start. Such a task, request or skill is withheld, and such a `.interlock-accept.yaml` or `replay.yaml` fails its command.
       action: Run `interlock config check` before the upgrade, and join the values of each repeated key. Keep the earlier values too, because their restrictions applied. For `policy sign --replaces`, give a copy of the active bundle that has only the last values.
+    - change: The local embedding model is another file. Until it is installed and the sections are embedded again, search matches keywords only.
+      action: Run `interlock index fetch-model`, and then `interlock index build`. The image holds the model, and a service embeds by itself. Without a network, run `hf download Xenova/all-MiniLM-L6-v2 onnx/model_quantized.onnx tokenizer.json --local-dir DIR` elsewhere, and add `--folder DIR`. A mirror must serve that repository.
   details:
     - "`store.retention_days` of 0 or less is refused. Write 1 to keep as little as possible, or 3650 to keep data for long."
     - "`store backup`, `store expire`, `store redact`, and `audit verify`, `export`, `forget` and `hold` fail where no database exists. Run them beside your settings, or run `interlock store migrate` first."

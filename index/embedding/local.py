@@ -1,7 +1,7 @@
 """Runs the local embedding model (MiniLM, 8-bit) on one core, without torch and without the network.
 
 Guarantees: only weights with a known hash are loaded. A text gets the same vector regardless of the other
-texts in the call. The model is loaded on first use. The `build` module downloads the weights.
+texts in the call. The model is loaded on first use. The `install` module downloads the weights.
 """
 
 from __future__ import annotations
@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING
 from interlock.core.errors import StoreFailed
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.index.embedding import model_manifest
-from interlock.index.embedding.bert import INPUT_NAME
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -26,7 +25,7 @@ if TYPE_CHECKING:
 
     Encode = Callable[[str], Vectors]
 
-BUILD_COMMAND = "interlock index fetch-model"
+INSTALL_COMMAND = "interlock index fetch-model"
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +38,7 @@ class MissingLocalModel:
 
 @dataclass(frozen=True)
 class LocalEmbedder:
-    """An embedder that runs the converted model in `folder`."""
+    """An embedder that runs the model in `folder`."""
 
     folder: Path
     _lock: threading.Lock = field(default_factory=threading.Lock, repr=False, compare=False)
@@ -47,9 +46,7 @@ class LocalEmbedder:
     @property
     def id(self) -> str:
         """An ID made of the model's name and the hash of its file."""
-        return (
-            f"{model_manifest.MODEL_NAME}@{model_manifest.CONVERTED_HASHES[model_manifest.MODEL_FILE][:12]}"
-        )
+        return f"{model_manifest.MODEL_NAME}@{model_manifest.HASHES_BY_FILE[model_manifest.MODEL_FILE][:12]}"
 
     @property
     def dimensions(self) -> int:
@@ -83,9 +80,9 @@ def open_local_embedder(cache_dir: Path | None = None) -> LocalEmbedder | Missin
     By default the environment decides `cache_dir`.
     """
     folder = model_manifest.build_model_folder_path(cache_dir or resolve_cache_dir(os.environ))
-    missing_files = [name for name in model_manifest.CONVERTED_HASHES if not (folder / name).is_file()]
+    missing_files = [name for name in model_manifest.HASHES_BY_FILE if not (folder / name).is_file()]
     if missing_files:
-        return MissingLocalModel("the local embedding model is not set up", f"run `{BUILD_COMMAND}` once")
+        return MissingLocalModel("the local embedding model is not set up", f"run `{INSTALL_COMMAND}` once")
     return LocalEmbedder(folder)
 
 
@@ -94,7 +91,7 @@ def verify_model_files(folder: Path) -> None:
 
     Raises StoreFailed if a file cannot be read or has the wrong hash.
     """
-    for name in model_manifest.CONVERTED_HASHES:
+    for name in model_manifest.HASHES_BY_FILE:
         _read_verified_model_file(folder, name)
 
 
@@ -103,9 +100,9 @@ def _read_verified_model_file(folder: Path, name: str) -> bytes:
     try:
         content = file.read_bytes()
     except OSError as error:
-        raise StoreFailed(f"cannot read {file}: {error.strerror}", hint=f"run `{BUILD_COMMAND}`") from None
-    if model_manifest.compute_sha256_hex(content) != model_manifest.CONVERTED_HASHES[name]:
-        raise StoreFailed(f"{file} is not the file that was built", hint=f"run `{BUILD_COMMAND}`")
+        raise StoreFailed(f"cannot read {file}: {error.strerror}", hint=f"run `{INSTALL_COMMAND}`") from None
+    if not model_manifest.has_expected_hash(name, content):
+        raise StoreFailed(f"{file} is not the published file", hint=f"run `{INSTALL_COMMAND}`")
     return content
 
 
@@ -130,7 +127,14 @@ def _load_onnx_model(model_bytes: bytes) -> Callable[[list[int]], Vectors]:
     session = onnxruntime.InferenceSession(model_bytes, options, providers=["CPUExecutionProvider"])
 
     def embed_token_ids(token_ids: list[int]) -> Vectors:
-        vector = session.run(None, {INPUT_NAME: np.array([token_ids], np.int64)})[0][0]
-        return np.asarray(vector, np.float32)
+        # One text a run: activations are quantised over the whole input, so a batch would change each vector.
+        input_ids = np.array([token_ids], np.int64)
+        inputs = {
+            "input_ids": input_ids,
+            "attention_mask": np.ones_like(input_ids),
+            "token_type_ids": np.zeros_like(input_ids),
+        }
+        mean_vector = session.run(None, inputs)[0][0].mean(axis=0)
+        return np.asarray(mean_vector / np.linalg.norm(mean_vector), np.float32)
 
     return embed_token_ids

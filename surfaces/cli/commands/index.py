@@ -149,16 +149,16 @@ def verify(
     "--folder",
     type=click.Path(path_type=Path, exists=True, file_okay=False),
     metavar="DIR",
-    help="Install from a folder that holds model.safetensors and tokenizer.json, without a download.",
+    help="Install from a folder that holds onnx/model_quantized.onnx and tokenizer.json, without a download.",
 )
 def fetch_model(cache_dir: Path | None, folder: Path | None) -> None:
-    """Download the local embedding model (91 MB, once) for semantic search.
+    """Download the local embedding model (24 MB, once) for semantic search.
 
-    The model is sentence-transformers/all-MiniLM-L6-v2 from Hugging Face, and its hashes are verified.
+    The model is Xenova/all-MiniLM-L6-v2 from Hugging Face, and its hashes are verified.
     Without it, search matches keywords only.
     """
     from interlock.core.settings.load import resolve_cache_dir
-    from interlock.index.embedding.build import install_local_embedding_model
+    from interlock.index.embedding.install import install_local_embedding_model
 
     install_local_embedding_model(
         cache_dir or resolve_cache_dir(os.environ), lambda message: click.echo(message, err=True), folder

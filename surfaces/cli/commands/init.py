@@ -254,7 +254,7 @@ def _offer_embedding_model(context: click.Context) -> None:
     if not isinstance(open_local_embedder(), MissingLocalModel):
         return
     if not click.confirm(
-        "Download the embedding model for semantic search (91 MB from Hugging Face)?", default=True
+        "Download the embedding model for semantic search (24 MB from Hugging Face)?", default=True
     ):
         return
     try:

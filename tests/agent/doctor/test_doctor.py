@@ -48,11 +48,11 @@ def test_a_damaged_model_fails_and_nothing_else_does(
     found: Callable[[], dict[str, dict[str, str]]], tmp_path: Path
 ) -> None:
     place = model_manifest.build_model_folder_path(tmp_path / "cache")
-    place.mkdir(parents=True)
-    for name in model_manifest.CONVERTED_HASHES:
+    for name in model_manifest.HASHES_BY_FILE:
+        (place / name).parent.mkdir(parents=True, exist_ok=True)
         (place / name).write_bytes(b"x")
     said = found()
-    assert "is not the file that was built" in said["embedder"]["detail"]
+    assert "is not the published file" in said["embedder"]["detail"]
     assert [name for name, row in said.items() if row["state"] == "fail"] == ["embedder"]
 
 

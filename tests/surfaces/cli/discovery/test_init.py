@@ -113,7 +113,7 @@ def test_it_offers_the_embedding_model_and_goes_on_if_the_download_fails(interlo
         monkeypatch.setenv("HF_ENDPOINT", hub_url)
         done = interlock("init")
     assert done.code == 0 and "Download the embedding model" in done.out
-    assert f"cannot fetch sentence-transformers/all-MiniLM-L6-v2 from {hub_url}" in done.err
+    assert f"cannot fetch Xenova/all-MiniLM-L6-v2 from {hub_url}" in done.err
     assert "interlock index fetch-model" in done.err
 
 
