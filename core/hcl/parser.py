@@ -20,8 +20,11 @@ _MAX_KEPT_SPACES = 200
 NON_ASCII_SPACE_PATTERN = re.compile(r"[^\S\x00-\x7f]")
 
 
-def parse_hcl(text: str) -> Node | None:
-    """Parse HCL and return the root node. Return None if the text has a syntax error or is too large."""
+def parse_hcl(text: str, *, allow_errors: bool = False) -> Node | None:
+    """Parse HCL and return the root node. Return None if the text is too large, or has a syntax error.
+
+    With `allow_errors`, the tree holds what the parser could make of such a text.
+    """
     if len(text) > MAX_PARSE_CHARS or (
         len(text) > MAX_UNBALANCED_CHARS and text.count("{") != text.count("}")
     ):
@@ -32,7 +35,7 @@ def parse_hcl(text: str) -> Node | None:
         root = _load_hcl_parser().parse(candidate.encode("utf-8", "replace")).root_node
         if not root.has_error:
             return root
-    return None
+    return root if allow_errors else None
 
 
 def find_body_node(node: Node) -> Node | None:

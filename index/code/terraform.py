@@ -1,7 +1,7 @@
 """Parses Terraform, OpenTofu and Terragrunt files with tree-sitter into blocks, attributes and references.
 
-A file with a syntax error is marked as not well formed. It still has blocks, because the HCL line scanner
-finds their bounds. Values are text and are never evaluated.
+A file with a syntax error is marked as not well formed. Its blocks have names and bounds, but no
+attributes. Values are text and are never evaluated.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def parse_hcl_file(path: str, text: str) -> ParsedFile:
         return ParsedFile(
             path,
             "hcl",
-            tuple(_scan_blocks_without_parser(lines)),
+            tuple(_iter_blocks_without_attributes(lines)),
             tuple(iter_terraform_references(lines)),
             is_well_formed=False,
         )
@@ -69,13 +69,12 @@ def _parse_reference_kind_and_name(match: re.Match[str]) -> tuple[str, str]:
     return "resource", f"{match['data'] or ''}{match['type']}.{match['resource']}"
 
 
-def _scan_blocks_without_parser(lines: Sequence[str]) -> Iterator[CodeBlock]:
-    from interlock.index.splitting import hcl_scanner
+def _iter_blocks_without_attributes(lines: Sequence[str]) -> Iterator[CodeBlock]:
+    from interlock.index.splitting.hcl import iter_titled_blocks
 
-    for block in hcl_scanner.scan_hcl_blocks(lines):
-        kind, _, name = block.title.partition(" ")
-        if kind:
-            yield CodeBlock(kind, name or kind, block.start, block.end)
+    for title, first_line, last_line in iter_titled_blocks(lines):
+        kind, _, name = title.partition(" ")
+        yield CodeBlock(kind, name or kind, first_line, last_line)
 
 
 def _iter_top_level_blocks(path: str, body: Node) -> Iterator[CodeBlock]:

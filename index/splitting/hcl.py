@@ -1,23 +1,24 @@
 """Splits Terraform, Terragrunt and other HCL files into top-level blocks, using tree-sitter.
 
-A file with a syntax error is split by brace depth instead (`hcl_scanner`), so a missing brace affects one
-block and not the whole file.
+A file that is too large or has a syntax error is parsed in parts, so a missing brace affects only one block.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from interlock.core.hcl.parser import find_body_node, parse_hcl, read_block_type_and_labels, read_node_text
 from interlock.index.chunks import Block, Outline
-from interlock.index.splitting import hcl_scanner
 from interlock.index.splitting.spans import split_and_trim_blocks
 
 if TYPE_CHECKING:
     from tree_sitter import Node
 
 _TITLED_ATTRIBUTES = frozenset({"inputs", "locals"})
+_PART_START_PATTERN = re.compile(r'[a-z_]+ +"|(?:locals|terraform) *\{')
 
 
 def split_hcl_blocks(lines: Sequence[str]) -> Outline:
@@ -25,25 +26,39 @@ def split_hcl_blocks(lines: Sequence[str]) -> Outline:
 
     The text between them forms separate blocks. A long block is split further.
     """
-    root = parse_hcl("\n".join(lines))
-    blocks = hcl_scanner.scan_hcl_blocks(lines) if root is None else _iter_top_level_blocks(lines, root)
-    return Outline(split_and_trim_blocks(lines, list(blocks)))
-
-
-def _iter_top_level_blocks(lines: Sequence[str], root: Node) -> Iterator[Block]:
-    body = find_body_node(root)
+    blocks = []
     next_free_line = 1  # the first line that is not in a block yet
-    for node in body.named_children if body is not None else ():
-        title = _format_block_title(node)
-        first_line, end = node.start_point[0] + 1, _find_node_last_line(node)
-        if not title or first_line < next_free_line:
+    for title, first_line, last_line in iter_titled_blocks(lines):
+        if first_line < next_free_line:
             continue
-        start = hcl_scanner.find_leading_comment_start(lines, next_free_line, first_line)
+        start = first_line
+        while start > next_free_line and lines[start - 2].lstrip().startswith(("#", "//")):
+            start -= 1
         if next_free_line < start:
-            yield Block(next_free_line, start - 1)
-        yield Block(start, end, title, (title,))
-        next_free_line = end + 1
-    yield Block(next_free_line, len(lines))
+            blocks.append(Block(next_free_line, start - 1))
+        blocks.append(Block(start, last_line, title, (title,)))
+        next_free_line = last_line + 1
+    return Outline(split_and_trim_blocks(lines, [*blocks, Block(next_free_line, len(lines))]))
+
+
+def iter_titled_blocks(lines: Sequence[str]) -> Iterator[tuple[str, int, int]]:
+    """Yield the title, first line and last line of each top-level block."""
+    for offset, root in _iter_parsed_parts(lines):
+        body = find_body_node(root)
+        for node in body.named_children if body is not None else ():
+            if title := _format_block_title(node):
+                yield title, offset + node.start_point[0] + 1, offset + _find_node_last_line(node)
+
+
+def _iter_parsed_parts(lines: Sequence[str]) -> Iterator[tuple[int, Node]]:
+    """Yield each tree with the number of lines above it."""
+    if root := parse_hcl("\n".join(lines)):
+        yield 0, root
+        return
+    starts = [index for index, line in enumerate(lines) if not index or _PART_START_PATTERN.match(line)]
+    for start, stop in pairwise([*starts, len(lines)]):
+        if root := parse_hcl("\n".join(lines[start:stop]), allow_errors=True):
+            yield start, root
 
 
 def _format_block_title(node: Node) -> str:

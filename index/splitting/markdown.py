@@ -1,26 +1,24 @@
 """Splits Markdown into sections, each with the trail of headings above it.
 
-A long section is split into pieces that an embedder can read whole. Both heading forms are recognised: `##
-Words`, and words underlined with `===` or `---`. Headings inside fenced code are treated as code. No other
-Markdown syntax is interpreted.
+A long section is split into pieces that an embedder can read whole.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from typing import TYPE_CHECKING
 
 from interlock.index.chunks import Block, Outline
 from interlock.index.splitting import frontmatter
 from interlock.index.splitting.passage import MAX_TOKENS, estimate_token_count
 from interlock.index.splitting.spans import Heading, iter_section_blocks, split_and_trim_blocks
 
+if TYPE_CHECKING:
+    from markdown_it.token import Token
+
 _MIN_TOKEN_BUDGET = 100.0  # a piece may have this many tokens of its own, however long its headings are
-_FENCE_PATTERN = re.compile(r" {0,3}(`{3,}(?=[^`]*$)|~{3,})")
-_ATX_HEADING_PATTERN = re.compile(r" {0,3}(#{1,6})(?:[ \t]+(.*))?$")
-_CLOSING_HASHES_PATTERN = re.compile(r"(?:^|[ \t])#+[ \t]*$")
-_UNDERLINE_PATTERN = re.compile(r" {0,3}(=+|-{2,})[ \t]*$")
-_PARAGRAPH_START_PATTERN = re.compile(r" {0,3}[^\s#>|\-*+`~]")
 _LINK_PATTERN = re.compile(r"!?\[([^\[\]]*)\]\([^()\s]*\)")
 
 
@@ -54,31 +52,30 @@ def _split_blocks_to_token_limit(lines: Sequence[str], blocks: Sequence[Block]) 
     )
 
 
+def list_code_fences(lines: Sequence[str]) -> list[tuple[range, Token]]:
+    """Return each fence with its line numbers. An indented one counts, since sites render it in an admonition."""
+    return [
+        (range(token.map[0] + 1, token.map[1] + 1), token)
+        for token in _parse_blocks(lines, disabled_rules=["code"])
+        if token.type == "fence" and token.map
+    ]
+
+
+def _parse_blocks(lines: Sequence[str], disabled_rules: Sequence[str] = ()) -> list[Token]:
+    """Sites render Markdown within HTML, so a tag hides nothing here."""
+    from markdown_it import MarkdownIt
+
+    parser = MarkdownIt("commonmark").disable(["inline", "html_block", "reference", *disabled_rules])
+    return parser.parse("\n".join(lines).replace("\r", " "))
+
+
 def _iter_headings(lines: Sequence[str], after_line: int) -> Iterator[Heading]:
-    open_fence = ""
-    previous_line = ""
-    for line_number, line in enumerate(lines[after_line:], start=after_line + 1):
-        fence_match = _FENCE_PATTERN.match(line)
-        if open_fence:
-            closes_fence = fence_match and fence_match[1].startswith(open_fence) and not line.strip(" \t`~")
-            open_fence = "" if closes_fence else open_fence
-            previous_line = ""
-        elif fence_match:
-            open_fence, previous_line = fence_match[1], ""
-        elif atx_match := _ATX_HEADING_PATTERN.match(line):
-            yield Heading(line_number, len(atx_match[1]), _strip_heading_markup(atx_match[2] or ""))
-            previous_line = ""
-        elif previous_line and (underline_match := _UNDERLINE_PATTERN.match(line)):
-            yield Heading(
-                line_number - 1,
-                1 if underline_match[1][0] == "=" else 2,
-                _strip_heading_markup(previous_line),
-            )
-            previous_line = ""
-        else:
-            previous_line = line if _PARAGRAPH_START_PATTERN.match(line) and len(line) < 300 else ""
-
-
-def _strip_heading_markup(heading: str) -> str:
-    without_hashes = _CLOSING_HASHES_PATTERN.sub("", heading[:300].strip())
-    return _LINK_PATTERN.sub(r"\1", without_hashes).strip(" \t*`")
+    """Of an underlined paragraph, only the last line is the heading. A quotation or a table row is none."""
+    for token, inline in pairwise(_parse_blocks(lines[after_line:])):
+        if token.type != "heading_open" or not inline.map:
+            continue
+        line_number = after_line + inline.map[1]
+        text = _LINK_PATTERN.sub(r"\1", inline.content.rpartition("\n")[2][:300])
+        has_hashes = lines[line_number - 1][:4].lstrip().startswith("#")
+        if has_hashes or not (token.level or text.startswith("|")):
+            yield Heading(line_number, int(token.tag[1]), text.strip(" \t*`"))

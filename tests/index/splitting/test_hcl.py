@@ -71,7 +71,7 @@ def test_an_escaped_quote_and_an_escaped_template_do_not_end_or_open_anything() 
 
 
 @pytest.mark.parametrize(("piece", "count"), [("a = <<A\n${\n", 40_000), ("\u2028", 90_000), ("x", 300_000)])
-def test_what_would_keep_the_parser_busy_is_split_by_its_braces_instead(piece: str, count: int) -> None:
+def test_what_would_keep_the_parser_busy_is_split_in_linear_time(piece: str, count: int) -> None:
     assert_linear_cost(lambda size: hcl.split_hcl_blocks((piece * size).split("\n")), count)
 
 
@@ -87,3 +87,8 @@ def test_inputs_of_terragrunt_are_a_piece_of_their_own() -> None:
         (1, 4, "inputs"),
         (6, 6, "terraform"),
     ]
+
+
+def test_a_file_that_is_too_large_for_one_parse_keeps_its_blocks() -> None:
+    text = "".join(f'variable "v{number}" {{\n  default = "{"x" * 300}"\n}}\n' for number in range(1000))
+    assert blocks(text)[-1] == (2998, 3000, "variable v999")

@@ -80,3 +80,18 @@ def test_a_long_section_is_cut_into_citable_pieces_with_the_same_trail() -> None
 
 def test_a_heading_without_words_stays_out_of_the_trail() -> None:
     assert outline("#\n## B\nx") == [(1, 1, ()), (2, 3, ("B",))]
+
+
+def test_indented_code_opens_no_fence_and_holds_no_heading() -> None:
+    assert outline("# A\n\n    # comment\n    ~~~~^^^\n# B") == [(1, 4, ("A",)), (5, 5, ("B",))]
+
+
+def test_a_heading_counts_below_a_tag_and_within_a_step_but_not_in_a_quotation() -> None:
+    text = "<details>\n# A\n> # quoted\n\n- step\n\n  # B"
+    assert outline(text) == [(1, 1, ()), (2, 5, ("A",)), (7, 7, ("B",))]
+
+
+def test_a_fence_is_found_in_an_admonition_and_in_a_quotation() -> None:
+    lines = ["!!! note", "", "    ```sh", "    ls", "    ```", "> ```", "> pwd", "> ```"]
+    fences = [(numbers, fence.content) for numbers, fence in markdown.list_code_fences(lines)]
+    assert fences == [(range(3, 6), "ls\n"), (range(6, 9), "pwd\n")]

@@ -15,6 +15,7 @@ import shlex
 from collections.abc import Iterator, Sequence
 
 from interlock.core.text.linear_regex import compile_linear
+from interlock.index.splitting.markdown import list_code_fences
 from interlock.tools.knowledge.runbook_lint.model import Command
 
 CHECKED_PROGRAMS = frozenset({"kubectl", "terraform", "helm", "git"})
@@ -23,7 +24,6 @@ SHELL_FENCE_LANGUAGES = frozenset(
 )
 _WRAPPER_PROGRAMS = frozenset({"sudo", "time", "nohup", "watch", "exec", "env", "xargs", "timeout", "nice"})
 _SHELL_KEYWORDS = frozenset({"do", "then", "else", "if", "elif", "while", "until", "!", "{", "$"})
-_CODE_FENCE_PATTERN = re.compile(r"\s*(?:>\s*)?(`{3,}|~{3,})\s*([\w+-]*)")
 _SHELL_PROMPT_PATTERN = re.compile(r"^\s*(?:\$|#|%|>)\s+(?=\S)")
 _PLACEHOLDER_PATTERN = compile_linear(r"<[A-Za-z][^<>|&;\n]{0,60}>|\{\{.*?\}\}")
 _ASSIGNMENT_PATTERN = re.compile(r"[A-Za-z_]\w*=")
@@ -91,24 +91,9 @@ def _extract_known_program_argv(words: list[str]) -> tuple[str, ...]:
 
 def _iter_shell_code_blocks(lines: Sequence[str]) -> Iterator[tuple[int, list[str]]]:
     """Yield each fenced shell code block as the number of its first line and its lines."""
-    open_fence, first_line_number, is_shell = "", 0, False
-    for line_number, line in enumerate(lines, start=1):
-        fence_match = _CODE_FENCE_PATTERN.match(line)
-        if not fence_match:
-            continue
-        if not open_fence:
-            open_fence, first_line_number, is_shell = (
-                fence_match[1],
-                line_number + 1,
-                fence_match[2].lower() in SHELL_FENCE_LANGUAGES,
-            )
-        elif fence_match[1].startswith(open_fence) and not fence_match[2]:
-            if is_shell:
-                yield (
-                    first_line_number,
-                    [line.removeprefix(">") for line in lines[first_line_number - 1 : line_number - 1]],
-                )
-            open_fence = ""
+    for numbers, fence in list_code_fences(lines):
+        if re.split(r"[^\w+-]", fence.info.strip().lower())[0] in SHELL_FENCE_LANGUAGES:
+            yield numbers.start + 1, fence.content.removesuffix("\n").split("\n")
 
 
 def _iter_complete_commands(first_line_number: int, block: Sequence[str]) -> Iterator[tuple[int, str]]:

@@ -12,9 +12,9 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from interlock.core.text.linear_regex import compile_linear
+from interlock.index.splitting.markdown import list_code_fences
 from interlock.tools.knowledge.runbook_lint.model import LintFinding, RunbookPage
 
-_CODE_FENCE_PATTERN = re.compile(r"\s*(`{3,}|~{3,})")
 _INLINE_CODE_PATTERN = compile_linear(r"```+.+?```+|``.+?``|`[^`]*`")
 _INLINE_LINK_PATTERN = compile_linear(
     r"(?:^|[^\\])\[(?:[^\[\]]|\[[^\]]*\])*\]\(\s*<?([^()\s<>]*(?:\([^()\s]*\)[^()\s<>]*)*)>?(?:\s+[\"'(][^)]*)?\s*\)"
@@ -79,12 +79,9 @@ def _is_uncheckable_link(target: str) -> bool:
 
 def iter_markdown_links(lines: Sequence[str]) -> Iterator[tuple[int, str]]:
     """Yield the line number and target of each link. Links inside code are skipped."""
-    open_fence = ""
+    fenced_lines = {number for numbers, _ in list_code_fences(lines) for number in numbers}
     for line_number, line in enumerate(lines, start=1):
-        fence_match = _CODE_FENCE_PATTERN.match(line)
-        if fence_match and (not open_fence or fence_match[1].startswith(open_fence)):
-            open_fence = "" if open_fence else fence_match[1]
-        if open_fence or fence_match:
+        if line_number in fenced_lines:
             continue
         line_without_code = _INLINE_CODE_PATTERN.sub("", line)
         for target in (
