@@ -121,7 +121,8 @@ def decode_text(raw_bytes: bytes, display_name: str) -> str:
 def detect_encoding(first_bytes: bytes) -> str:
     """Return the name of the Python codec for text that starts with `first_bytes`.
 
-    Return "utf-8" if the encoding is unclear.
+    Return "utf-8" if the encoding is unclear. chardet, charset-normalizer and `json.detect_encoding` can take
+    ASCII with a stray NUL for UTF-16, which would hide its secrets from the redactor.
     """
     for byte_order_mark, encoding in _BYTE_ORDER_MARKS:
         if first_bytes.startswith(byte_order_mark):

@@ -44,3 +44,13 @@ def test_an_unreadable_character_is_shown_and_said() -> None:
         "M\ufffdller",
         "not UTF-8 (byte 1); unreadable characters are shown as \ufffd",
     )
+
+
+@pytest.mark.parametrize("damage", [b"\0", b"\0" * 5000, b"\xff\0", b"\1\0\0\0\0\0\0?"], ids=len)
+@pytest.mark.parametrize("position", [0, 1, 9, 14])
+def test_stray_bytes_never_make_a_log_another_encoding(damage: bytes, position: int) -> None:
+    """Read as UTF-16, the secret would pass the redactor as Chinese characters."""
+    first_line = b"\x1b[31mstarted\x1b[0m\n"
+    log = first_line[:position] + damage + first_line[position:] + b"password=oyster-limpet\n"
+    assert decode_text_with_warning(log)[0].endswith("password=oyster-limpet\n")
+    assert wrap_as_utf8_stream(io.BytesIO(log)).read() == log
