@@ -37,7 +37,7 @@ from interlock.index.documents.model import (
     build_page_file_name,
     build_page_folder_name,
 )
-from interlock.index.store.lock import wait_for_file_lock
+from interlock.index.store.lock import build_file_lock
 from interlock.index.store.schema import hash_indexing_code
 
 _PAGES_PER_BATCH = 20
@@ -103,7 +103,7 @@ def open_page_mirror(source: RemoteSourceConfig, cache_dir: Path, *, fetch: bool
     if fetch or not (mirror_dir / _COMPLETE_MARKER_FILE).exists():
         try:
             mirror_dir.mkdir(parents=True, exist_ok=True, mode=0o700)
-            with wait_for_file_lock(mirror_dir / "lock"):
+            with build_file_lock(mirror_dir / "lock"):
                 has_stored_state = (mirror_dir / _STATE_FILE).is_file()
                 if fetch or not (mirror_dir / _COMPLETE_MARKER_FILE).exists():
                     sync_report = _sync_mirror_and_report_problems(

@@ -34,7 +34,7 @@ from interlock.index.git.repository import (
 )
 from interlock.index.git.tree_entries import list_tree_entries
 from interlock.index.store.folder_lease import delete_folder_unless_leased
-from interlock.index.store.lock import wait_for_file_lock
+from interlock.index.store.lock import build_file_lock
 
 FETCH_TIMEOUT_SECONDS = 600.0
 MAX_FILE_BYTES = 2_000_000
@@ -112,7 +112,7 @@ def opened(source: Remote, cache_dir: Path, *, fetch: bool = True) -> Checkout:
     protocol = _validate_remote_and_get_protocol(source)
     source_dir = build_source_dir_path(source, cache_dir)
     source_dir.mkdir(parents=True, exist_ok=True)
-    with wait_for_file_lock(source_dir / "lock"):
+    with build_file_lock(source_dir / "lock"):
         cached_commit = _read_cached_commit(source_dir)
         notes = (
             _fetch_into_mirror(source, protocol, source_dir, cached_commit)
@@ -152,7 +152,7 @@ def fetch_extra_refs(source: Remote, mirror: Repository, refs: Sequence[str]) ->
         _validate_remote_and_get_protocol(replace(source, ref=ref))
     refspecs = [f"+{ref}:{_LOCAL_REF}-extra-{index}" for index, ref in enumerate(refs)]
     source_dir = mirror.git_dir.parent
-    with wait_for_file_lock(source_dir / "lock"):
+    with build_file_lock(source_dir / "lock"):
         _fetch_refspecs(source, protocol, source_dir, refspecs)
 
 

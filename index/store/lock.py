@@ -1,21 +1,21 @@
 """Ensures that an index has one writer at a time, with an advisory lock on a file.
 
-The file names the lock holder. The kernel releases the lock when the holder dies.
+The kernel releases the lock when the holder dies.
 """
 
 from __future__ import annotations
 
-import fcntl
-import os
-import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from datetime import UTC, datetime
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from interlock.core.errors import InterlockError
 
-_POLL_SECONDS = 0.05
+if TYPE_CHECKING:
+    from filelock import BaseFileLock
+
+_HOLDER = "a process that shares the cache"
 
 
 class Busy(InterlockError):
@@ -28,65 +28,38 @@ class Busy(InterlockError):
         self.holder = holder
 
 
+def build_file_lock(file: Path) -> BaseFileLock:
+    """Return a lock whose `with` block waits for as long as it takes."""
+    from filelock import FileLock
+
+    # A soft lock would outlive a killed holder.
+    return FileLock(file, mode=0o600, thread_local=False, fallback_to_soft=False)
+
+
 @contextmanager
 def hold_file_lock(
     file: Path, *, wait_seconds: float = 0.0, on_wait: Callable[[str], None] = lambda _: None
 ) -> Iterator[None]:
     """Hold the lock for the duration of the block.
 
-    If another process has the lock, wait at most `wait_seconds` and call `on_wait` once with a description of
-    that process. Raises Busy if the lock is still taken after that.
+    If another process has the lock, call `on_wait` and wait at most `wait_seconds`. Then raise Busy.
     """
-    descriptor = os.open(file, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+    if wait_seconds and (holder := find_lock_holder(file)):
+        on_wait(holder)
     try:
-        _acquire_file_lock(descriptor, time.monotonic() + wait_seconds, on_wait)
-        os.ftruncate(descriptor, 0)
-        acquired_at = datetime.now(UTC).isoformat(timespec="seconds")
-        os.pwrite(descriptor, f"pid {os.getpid()} since {acquired_at}".encode(), 0)
+        acquired_lock = build_file_lock(file).acquire(timeout=wait_seconds)
+    except TimeoutError:
+        raise Busy(_HOLDER) from None
+    with acquired_lock:
         yield
-        os.ftruncate(descriptor, 0)
-    finally:
-        os.close(descriptor)
 
 
 def find_lock_holder(file: Path) -> str:
     """Return a description of the process that holds the lock, or an empty string if the lock is free."""
     try:
-        descriptor = os.open(file, os.O_RDWR | os.O_CLOEXEC)
-    except OSError:
+        with build_file_lock(file).acquire(timeout=0) if file.exists() else nullcontext():
+            return ""
+    except TimeoutError:
+        return _HOLDER
+    except OSError:  # the cache is read-only
         return ""
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except OSError:
-        return _read_lock_holder_description(descriptor)
-    finally:
-        os.close(descriptor)
-    return ""
-
-
-def _acquire_file_lock(descriptor: int, deadline: float, on_wait: Callable[[str], None]) -> None:
-    has_notified = False
-    while True:
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except OSError:
-            if time.monotonic() >= deadline:
-                raise Busy(_read_lock_holder_description(descriptor)) from None
-            if not has_notified:
-                on_wait(_read_lock_holder_description(descriptor))
-                has_notified = True
-            time.sleep(_POLL_SECONDS)
-        else:
-            return
-
-
-def _read_lock_holder_description(descriptor: int) -> str:
-    return os.pread(descriptor, 64, 0).decode("ascii", "replace") or "a process that is just starting"
-
-
-@contextmanager
-def wait_for_file_lock(path: Path) -> Iterator[None]:
-    """Wait for the lock on a file, and hold it during the block."""
-    with path.open("a") as handle:
-        fcntl.flock(handle, fcntl.LOCK_EX)
-        yield

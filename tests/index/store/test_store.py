@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import sqlite3
 from collections.abc import Callable
 from contextlib import ExitStack
@@ -95,13 +94,15 @@ def test_a_second_indexer_is_told_who_is_at_it(write: Write, ways: IndexOptions)
     source = Source(write({"a.md": "# A"}))
     place = place_of(ways, source)
     place.prepare_storage()
-    with place.hold_writer_lock(), pytest.raises(Busy, match=f"pid {os.getpid()}"):
-        maintenance.build_source_index(source, ways)
+    with place.hold_writer_lock():
+        assert place.current_writer
+        with pytest.raises(Busy, match="another process is indexing"):
+            maintenance.build_source_index(source, ways)
     assert place.current_writer == ""
     maintenance.build_source_index(source, ways)
 
 
-def test_who_waits_for_the_lock_is_told_for_whom_and_since_when(tmp_path: Path) -> None:
+def test_who_waits_for_the_lock_is_told_so_once(tmp_path: Path) -> None:
     said: list[str] = []
     with ExitStack() as first:
         first.enter_context(lock.hold_file_lock(tmp_path / "lock"))
@@ -111,7 +112,7 @@ def test_who_waits_for_the_lock_is_told_for_whom_and_since_when(tmp_path: Path) 
             first.close()
 
         with lock.hold_file_lock(tmp_path / "lock", wait_seconds=60, on_wait=waiting):
-            assert re.fullmatch(rf"pid {os.getpid()} since \d{{4}}-\d\d-\d\dT[\d:]+\+00:00", *said)
+            assert said == ["a process that shares the cache"]
 
 
 def test_a_search_while_somebody_indexes_shows_what_there_is_and_says_so(
@@ -124,7 +125,7 @@ def test_a_search_while_somebody_indexes_shows_what_there_is_and_says_so(
         library = open_library([source], redact=str, rules_id="r1", cache_dir=ways.cache_dir)
     assert library.index.search("limpet")
     assert not library.index.search("whelk")
-    assert "another process is indexing (pid" in library.limits[0]
+    assert "another process is indexing" in library.limits[0]
 
 
 def test_the_old_index_serves_until_the_new_one_is_whole(write: Write, ways: IndexOptions) -> None:
