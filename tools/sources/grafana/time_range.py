@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, tzinfo
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
+import durationpy
+
 from interlock.core.errors import BadInput
 from interlock.tools.sources.metrics.query import MAX_RANGE_MINUTES
 
@@ -58,9 +60,10 @@ def find_time_zone(name: str) -> tzinfo | None:
 
 def parse_interval_seconds(text: str) -> int:
     """Parse a minimum interval such as `>2m`. Return 0 if there is none."""
-    return sum(
-        int(count) * _UNIT_SECONDS[unit] for count, unit in re.findall(r"(\d{1,9})([smhdw])(?!s)", text)
-    )
+    try:
+        return max(int(durationpy.from_str(text.strip("<> ")).total_seconds()), 0)
+    except durationpy.DurationError:
+        return 0
 
 
 def resolve_time_range(start_text: str, end_text: str, now: datetime, shift: str = "") -> TimeRange:

@@ -12,6 +12,8 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import permutations
 
+import durationpy
+
 from interlock.core.clusters.flux_sources import FluxSource, parse_commit
 from interlock.core.clusters.gitops import HELM_RELEASES, KUSTOMIZATIONS, get_flux_owner
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
@@ -28,8 +30,6 @@ from interlock.tools.sources.platforms.gitops import (
 _USUAL_INTERVAL, _COMMIT_CLOCK_TOLERANCE = timedelta(minutes=10), timedelta(minutes=1)
 _MAX_HISTORY_ENTRIES = 50
 """Flux itself keeps five."""
-_GO_DURATION_PATTERN = compile_linear(r"(\d+(?:\.\d+)?)(ms|h|m|s)")
-_SECONDS_PER_UNIT = {"h": 3600.0, "m": 60.0, "s": 1.0, "ms": 0.001}
 _FLUX_FAILED_OBJECT_PATTERN = compile_linear(
     r"\b([A-Z]\w+)/([a-z0-9-]+)/([a-z0-9][a-z0-9.-]*[a-z0-9]) (?:dry-run|apply) failed"
 )
@@ -251,11 +251,7 @@ def iter_inventory_objects(kustomization: KubeObject) -> Iterator[ObjectRef]:
 
 def _parse_go_duration(text: str) -> timedelta:
     """Parse a duration in Go's format, such as `1m2.5s`. The result is at most one day."""
-    return timedelta(
-        seconds=min(
-            sum(
-                float(match[1]) * _SECONDS_PER_UNIT[match[2]] for match in _GO_DURATION_PATTERN.finditer(text)
-            ),
-            86_400,
-        )
-    )
+    try:
+        return min(abs(durationpy.from_str(text)), timedelta(days=1))
+    except durationpy.DurationError:
+        return timedelta()
