@@ -44,10 +44,17 @@ class HttpRefused(Unreachable):
     `body` is untrusted text from the service; never show it unredacted.
     """
 
-    def __init__(self, message: str, status: int, body: bytes) -> None:
+    def __init__(
+        self, message: str, status: int, body: bytes, headers: Mapping[str, str] | None = None
+    ) -> None:
         super().__init__(message)
         self.status = status
         self.body = body
+        self.headers = headers or {}
+
+
+class NotAnswered(Unreachable):
+    """The connection failed before a response began."""
 
 
 class OutboundClient:
@@ -139,38 +146,48 @@ class OutboundClient:
         headers: Mapping[str, str],
         max_bytes: int = MAX_RESPONSE_BYTES,
     ) -> bytes:
-        import httpx  # noqa: TID251 - the one room beside core/clusters that may
+        import tenacity
+
+        def compute_wait_seconds(state: tenacity.RetryCallState) -> float:
+            error = state.outcome.exception() if state.outcome else None
+            response_headers = error.headers if isinstance(error, HttpRefused) else {}
+            return compute_retry_delay(response_headers, state.attempt_number - 1, _MAX_RETRY_DELAY_SECONDS)
 
         require_secure_url(url, allow_plain_http=self._allow_plain_http)
-        problem, error_response = "", None
+        retrying = tenacity.Retrying(
+            retry=tenacity.retry_if_exception(_is_retryable),
+            stop=tenacity.stop_after_attempt(self._max_attempts),
+            wait=compute_wait_seconds,
+            sleep=self._sleep,
+            reraise=True,
+        )
         with self._build_http_client(url) as client:
-            for attempt in range(self._max_attempts):
-                try:
-                    request = client.build_request(
-                        method, url, content=body or None, headers={**self._headers, **headers}
-                    )
-                    response = client.send(request, stream=True)
-                except httpx.HTTPError as error:
-                    problem, error_response, retry_delay = (
-                        _describe_connection_error(error),
-                        None,
-                        compute_retry_delay({}, attempt, _MAX_RETRY_DELAY_SECONDS),
-                    )
-                else:
-                    response_body = _read_response_body(response, max_bytes)
-                    if response.is_success:
-                        return response_body
-                    problem, retry_delay = (
-                        f"HTTP {response.status_code}",
-                        compute_retry_delay(response.headers, attempt, _MAX_RETRY_DELAY_SECONDS),
-                    )
-                    error_response = response.status_code, response_body
-                    if response.status_code not in _RETRYABLE_STATUSES:
-                        break
-                if attempt + 1 < self._max_attempts:
-                    self._sleep(retry_delay)
-        message = f"{format_url_for_display(url)} did not take it: {problem}"
-        raise HttpRefused(message, *error_response) if error_response else Unreachable(message)
+            request = client.build_request(
+                method, url, content=body or None, headers={**self._headers, **headers}
+            )
+            return retrying(_send_request, client, request, max_bytes)
+
+
+def _send_request(client: httpx.Client, request: httpx.Request, max_bytes: int) -> bytes:
+    import httpx  # noqa: TID251 - the one room beside core/clusters that may
+
+    refusal = f"{format_url_for_display(str(request.url))} did not take it"
+    try:
+        response = client.send(request, stream=True)
+    except httpx.HTTPError as error:
+        raise NotAnswered(f"{refusal}: {_describe_connection_error(error)}") from None
+    body = _read_response_body(response, max_bytes)
+    if not response.is_success:
+        raise HttpRefused(
+            f"{refusal}: HTTP {response.status_code}", response.status_code, body, response.headers
+        )
+    return body
+
+
+def _is_retryable(error: BaseException) -> bool:
+    if isinstance(error, HttpRefused):
+        return error.status in _RETRYABLE_STATUSES
+    return isinstance(error, NotAnswered)
 
 
 def _describe_connection_error(error: Exception) -> str:
