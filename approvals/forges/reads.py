@@ -14,6 +14,7 @@ from functools import cached_property
 from typing import Literal
 from urllib.parse import quote
 
+from cachetools.func import ttl_cache
 from pydantic import JsonValue
 from typing_extensions import override
 
@@ -25,13 +26,13 @@ from interlock.approvals.framework.repositories import PullRequest, PushRule, Re
 from interlock.approvals.settings import ForgeSettings
 from interlock.core.drafts.model import MAX_REVERT_FILES
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, Unreachable
-from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http import azure_devops
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.core.process.confined_calls import CONFINED_CALLER, ConfinedCaller
 
 _GITLAB_PAGE_SIZE = 100
+_EXECUTABLE_PATHS_SECONDS = 300
 _ARCHIVE_MODULE = "interlock.approvals.forges.archive"
 
 
@@ -56,7 +57,7 @@ class ForgeRepository(ABC):
         self._environment = environment
         self._archives = archives
         self._caller = caller
-        self._get_cached_executable_paths = ExpiringCache[dict[str, frozenset[str]]](dict)
+        self._get_executable_paths = ttl_cache(ttl=_EXECUTABLE_PATHS_SECONDS)(self._list_executable_paths)
         self._api_path = build_repository_api_path(settings.kind, name)
 
     @cached_property
@@ -106,13 +107,13 @@ class ForgeRepository(ABC):
             return self._caller.call_function(f"{_ARCHIVE_MODULE}:unpack_snapshot", Snapshot, archive=archive)
 
     def fetch_executable_paths(self, commit: str) -> frozenset[str]:
-        paths_by_commit = self._get_cached_executable_paths()
-        if commit not in paths_by_commit:
-            with self.open_archive(commit) as archive:
-                paths_by_commit[commit] = self._caller.call_function(
-                    f"{_ARCHIVE_MODULE}:list_executable_paths", frozenset[str], archive=archive
-                )
-        return paths_by_commit[commit]
+        return self._get_executable_paths(commit)
+
+    def _list_executable_paths(self, commit: str) -> frozenset[str]:
+        with self.open_archive(commit) as archive:
+            return self._caller.call_function(
+                f"{_ARCHIVE_MODULE}:list_executable_paths", frozenset[str], archive=archive
+            )
 
     def fetch_file(self, commit: str, path: str) -> bytes | None:
         response = self._fetch_json(self._build_file_api_path(path), {"ref": commit})

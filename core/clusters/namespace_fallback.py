@@ -12,19 +12,18 @@ Guarantee: nothing is read that the cluster does not grant to this credential, a
 from __future__ import annotations
 
 import re
-import threading
-import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from cachetools.func import ttl_cache
 from pydantic import JsonValue
 
 from interlock.core.cancellation import map_in_threads
+from interlock.core.clusters.discovery import DISCOVERY_CACHE_SECONDS
 from interlock.core.clusters.reader import MAX_PAGE_SIZE, PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
 from interlock.core.clusters.tables import METADATA_MEDIA_TYPE
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Reply, Transport, encode_path_segment
 from interlock.core.errors import Forbidden, InterlockError, NotFound, NotServed
-from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.text.wording import join_first_names
@@ -39,28 +38,19 @@ _FORBIDDEN_PREFIX = "you may not"
 _PageFetcher = Callable[[str, str], JsonView | Forbidden | NotServed]
 
 
-class NamespaceCache:
-    """The names of a cluster's namespaces, read at most once in `NAMESPACE_CACHE_SECONDS`. Thread-safe."""
+def cache_namespace_names(transport: Transport) -> Callable[[], tuple[str, ...] | None]:
+    """Return a thread-safe function that lists the sorted names, at most once in `NAMESPACE_CACHE_SECONDS`.
 
-    def __init__(self, transport: Transport) -> None:
-        self._transport = transport
-        self._lock = threading.Lock()
-        self._read_at: float | None = None
-        self._names: tuple[str, ...] | None = None
+    It returns None if the credential may not list them or the server has no list.
+    """
 
-    def get_names(self) -> tuple[str, ...] | None:
-        """Return the sorted names, or None if the credential may not list them or the server has no list."""
-        with self._lock:
-            if self._read_at is None or time.monotonic() - self._read_at > NAMESPACE_CACHE_SECONDS:
-                self._names, self._read_at = self._fetch_names(), time.monotonic()
-            return self._names
-
-    def _fetch_names(self) -> tuple[str, ...] | None:
+    @ttl_cache(maxsize=1, ttl=NAMESPACE_CACHE_SECONDS)
+    def fetch_names() -> tuple[str, ...] | None:
         names: list[str] = []
         params = {"limit": str(MAX_PAGE_SIZE)}
         try:
             while True:
-                reply = self._transport.get("/api/v1/namespaces", params, accept=METADATA_MEDIA_TYPE)
+                reply = transport.get("/api/v1/namespaces", params, accept=METADATA_MEDIA_TYPE)
                 page = JsonView(reply.parse_document("items", "rows"))
                 names += [namespace.get_text("metadata", "name") for namespace in page.get_children("items")]
                 params["continue"] = page.get_text("metadata", "continue")
@@ -68,6 +58,8 @@ class NamespaceCache:
                     return tuple(sorted(names))
         except (Forbidden, NotServed, NotFound):
             return None
+
+    return fetch_names
 
 
 @dataclass
@@ -118,8 +110,10 @@ class PermittedTransport:
     def __init__(self, inner: Transport, namespaces: Sequence[str] = ()) -> None:
         self._inner = inner
         self._fallback_namespaces = tuple(sorted(set(namespaces)))
-        self._namespaces = NamespaceCache(inner)
-        self._get_resource_cache = ExpiringCache[dict[str, frozenset[str]]](dict)
+        self._list_namespaces = cache_namespace_names(inner)
+        self._list_namespaced_resources = ttl_cache(ttl=DISCOVERY_CACHE_SECONDS)(
+            self._fetch_namespaced_resources
+        )
 
     def get(
         self, path: str, params: Mapping[str, str] | None = None, *, accept: str = JSON_MEDIA_TYPE
@@ -156,7 +150,7 @@ class PermittedTransport:
 
         The response's status is 0 if this is the first page and no namespace could be read.
         """
-        listed_names = self._namespaces.get_names()
+        listed_names = self._list_namespaces()
         names = self._fallback_namespaces if listed_names is None else listed_names
         page = _MergedPage(int(request_params.get("limit", PAGE_SIZE)))
         params = {key: value for key, value in request_params.items() if key != "continue"}
@@ -188,27 +182,16 @@ class PermittedTransport:
 
     def _can_list_per_namespace(self, path: str) -> bool:
         match = _COLLECTION_PATH_PATTERN.match(path)
-        return (
-            bool(match) and match["plural"] in self._fetch_namespaced_resources(match["base"])
-            if match
-            else False
-        )
+        try:
+            return match is not None and match["plural"] in self._list_namespaced_resources(match["base"])
+        except InterlockError:
+            return False
 
     def _fetch_namespaced_resources(self, api_path: str) -> frozenset[str]:
-        """Return the names of the namespaced resources in one API group version.
-
-        The result is cached. Return an empty set if the server cannot be read.
-        """
-        resources_by_path = self._get_resource_cache()
-        if api_path not in resources_by_path:
-            try:
-                resources = JsonView(self._inner.get(api_path).parse_json()).get_children("resources")
-            except InterlockError:
-                return frozenset()
-            resources_by_path[api_path] = frozenset(
-                resource.get_text("name") for resource in resources if resource.get_bool("namespaced")
-            )
-        return resources_by_path[api_path]
+        resources = JsonView(self._inner.get(api_path).parse_json()).get_children("resources")
+        return frozenset(
+            resource.get_text("name") for resource in resources if resource.get_bool("namespaced")
+        )
 
 
 def _fill_merged_page(page: _MergedPage, starts: Sequence[tuple[str, str]], fetch_page: _PageFetcher) -> None:

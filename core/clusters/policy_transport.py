@@ -14,15 +14,17 @@ namespaces, whether or not they have matching objects.
 from __future__ import annotations
 
 import re
+import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass, field, replace
 
+from cachetools import TTLCache, cached
 from pydantic import JsonValue
 
 from interlock.core.authorization import EVERY_NAMESPACE, consult_policy
 from interlock.core.clusters.discovery import Discovery
-from interlock.core.clusters.namespace_fallback import NamespaceCache, format_forbidden_namespaces
+from interlock.core.clusters.namespace_fallback import cache_namespace_names, format_forbidden_namespaces
 from interlock.core.clusters.reader import MAX_PAGE_SIZE, PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, ParsedReply, Reply, Transport
 from interlock.core.errors import BadInput, Forbidden, InterlockError
@@ -41,6 +43,7 @@ _NAMESPACED_PATH_PATTERN = re.compile(
     r"^/(?:api/[^/]+|apis/[^/]+/[^/]+)/namespaces/(?P<namespace>[^/]+)(?P<rest>/.*)?$"
 )
 _COLLECTION_PATH_PATTERN = re.compile(r"^/(?:api|apis/(?P<group>[^/]+))/[^/]+/(?P<plural>[^/]+)$")
+_MAX_DISCOVERY_REPLIES = 1_000
 _DISCOVERY_PATH_PATTERN = re.compile(r"^/(?:api(?:/[^/]+)?|apis(?:/[^/]+/[^/]+)?)$")
 _READ_TOOL, _LOGS_TOOL = "kubernetes_get", "pod_logs"
 _LIST_REFUSAL = "the policy decides by namespace"
@@ -81,8 +84,10 @@ class PolicedTransport:
         self._cluster = cluster
         self._principal = principal
         self._discovery = Discovery(self)
-        self._discovery_replies: dict[tuple[str, str], tuple[float, Reply]] = {}
-        self._namespaces = NamespaceCache(inner)
+        # The reader and this transport need the same discovery documents, moments apart.
+        replies = TTLCache[Hashable, Reply](_MAX_DISCOVERY_REPLIES, _DISCOVERY_REUSE_SECONDS)
+        self._get_discovery_document = cached(replies, lock=threading.Lock())(inner.get)
+        self._list_namespaces = cache_namespace_names(inner)
         self._list_decisions = _ListDecisions()
 
     def get(
@@ -94,7 +99,7 @@ class PolicedTransport:
         Also raises Forbidden for a list of all namespaces that has to be read namespace by namespace.
         """
         if _DISCOVERY_PATH_PATTERN.match(path) and not params:
-            return self._get_discovery_document(path, accept)
+            return self._get_discovery_document(path, accept=accept)
         if match := _NAMESPACED_PATH_PATTERN.match(path):
             tool = _LOGS_TOOL if (match["rest"] or "").endswith("/log") else _READ_TOOL
             self._require_namespace_access(tool, match["namespace"])
@@ -112,7 +117,7 @@ class PolicedTransport:
         self, path: str, params: dict[str, str], accept: str, policy_version: str
     ) -> Reply:
         is_allowed = self._build_namespace_filter(policy_version)
-        namespaces = self._namespaces.get_names()
+        namespaces = self._list_namespaces()
         if namespaces is None:
             raise Forbidden(_LIST_REFUSAL)
         refused = [namespace for namespace in namespaces if not is_allowed(namespace)]
@@ -169,14 +174,6 @@ class PolicedTransport:
             return False
         resource = f"{match['plural']}.{match['group']}" if match["group"] else match["plural"]
         return self._discovery.resolve_resource_type(resource).namespaced
-
-    def _get_discovery_document(self, path: str, accept: str) -> Reply:
-        """Return a discovery document. The reader and this transport need the same ones, moments apart."""
-        cached = self._discovery_replies.get((path, accept))
-        if cached is None or time.monotonic() - cached[0] > _DISCOVERY_REUSE_SECONDS:
-            reply = self._inner.get(path, accept=accept)
-            cached = self._discovery_replies[path, accept] = time.monotonic(), reply
-        return cached[1]
 
 
 def _is_cheaper_by_namespace(params: Mapping[str, str], namespace_count: int, refused_count: int) -> bool:

@@ -9,10 +9,12 @@ Guarantee: a right is assumed only if the cluster confirmed it within the last `
 
 from __future__ import annotations
 
+import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from typing import TYPE_CHECKING
 
+from cachetools import TTLCache, cached
 from pydantic import JsonValue
 
 from interlock.core.errors import InterlockError
@@ -22,6 +24,7 @@ if TYPE_CHECKING:
     from interlock.core.clusters.http import HttpTransport
 
 REVIEW_CACHE_SECONDS = 10.0
+_MAX_DECISIONS = 10_000
 _REVIEW_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
 
 
@@ -29,8 +32,9 @@ class ReadRights:
     """The read rights of the user whom `transport` impersonates."""
 
     def __init__(self, transport: HttpTransport, monotonic: Callable[[], float] = time.monotonic) -> None:
-        self._transport, self._monotonic = transport, monotonic
-        self._decisions: dict[tuple[str, str], tuple[float, bool]] = {}
+        self._transport = transport
+        decisions = TTLCache[Hashable, bool](_MAX_DECISIONS, REVIEW_CACHE_SECONDS, monotonic)
+        self._is_allowed = cached(decisions, lock=threading.Lock())(self._review_access)
 
     def can_read(self, resource: str, namespace: str) -> bool:
         """Return whether the user may list a resource, or get a subresource such as `pods/log`.
@@ -38,13 +42,6 @@ class ReadRights:
         A namespace of '' means all namespaces. A review that fails counts as a refusal.
         """
         return self._is_allowed(resource, "") or (bool(namespace) and self._is_allowed(resource, namespace))
-
-    def _is_allowed(self, resource: str, namespace: str) -> bool:
-        now = self._monotonic()
-        decision = self._decisions.get((resource, namespace))
-        if decision is None or now - decision[0] > REVIEW_CACHE_SECONDS:
-            decision = self._decisions[resource, namespace] = now, self._review_access(resource, namespace)
-        return decision[1]
 
     def _review_access(self, resource: str, namespace: str) -> bool:
         full_name, _, subresource = resource.partition("/")

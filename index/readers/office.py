@@ -16,8 +16,11 @@ import json
 import sys
 import threading
 from collections.abc import Sequence
+from contextlib import suppress
 from importlib.util import find_spec
 from pathlib import Path
+
+from cachetools import LRUCache
 
 from interlock.core.errors import InterlockError
 from interlock.core.extensions.extras import format_install_command, is_extra_installed
@@ -30,29 +33,10 @@ _MAX_MEMORY_BYTES = 1_000_000_000
 _MAX_CACHED_CHARS = 32 * 1024 * 1024
 _SECONDS_PER_FILE = 30
 _PACKAGES = ("openpyxl", "pptx", "et_xmlfile", "lxml", "PIL", "xlsxwriter", "typing_extensions")
-
-
-class _RecentResults:
-    """The latest conversions, by the digest of their file."""
-
-    def __init__(self) -> None:
-        self._lock = threading.Lock()
-        self._results: dict[bytes, ExtractedText] = {}
-        self._char_count = 0
-
-    def find(self, content: bytes) -> ExtractedText | None:
-        return self._results.get(hashlib.sha256(content).digest())
-
-    def add(self, content: bytes, result: ExtractedText) -> None:
-        with self._lock:
-            if self._results.setdefault(hashlib.sha256(content).digest(), result) is result:
-                self._char_count += len(result.text or result.note)
-            while self._char_count > _MAX_CACHED_CHARS:
-                oldest = self._results.pop(next(iter(self._results)))
-                self._char_count -= len(oldest.text or oldest.note)
-
-
-_RECENT_RESULTS = _RecentResults()
+_RESULTS_BY_DIGEST = LRUCache[bytes, ExtractedText](
+    _MAX_CACHED_CHARS, lambda result: len(result.text or result.note)
+)
+_RESULTS_LOCK = threading.Lock()
 
 
 def convert_office_file(raw: bytes) -> ExtractedText:
@@ -65,7 +49,11 @@ def convert_office_files(contents: Sequence[bytes]) -> list[ExtractedText]:
     if not is_extra_installed("office"):
         note = f"not read: it needs the extra `office`: {format_install_command('openpyxl')}"
         return [ExtractedText(None, note) for _ in contents]
-    results = {content: result for content in contents if (result := _RECENT_RESULTS.find(content))}
+    digests = {content: hashlib.sha256(content).digest() for content in contents}
+    with _RESULTS_LOCK:
+        results = {
+            content: result for content in contents if (result := _RESULTS_BY_DIGEST.get(digests[content]))
+        }
     new_contents = [content for content in contents if content not in results]
     try:
         replies = _run_worker(new_contents) if new_contents else []
@@ -74,7 +62,8 @@ def convert_office_files(contents: Sequence[bytes]) -> list[ExtractedText]:
         return [results.get(content, ExtractedText(None, note)) for content in contents]
     for content, reply in zip(new_contents, replies, strict=True):
         results[content] = _parse_reply(reply)
-        _RECENT_RESULTS.add(content, results[content])
+        with _RESULTS_LOCK, suppress(ValueError):  # a result may be larger than the cache
+            _RESULTS_BY_DIGEST[digests[content]] = results[content]
     return [results[content] for content in contents]
 
 

@@ -7,10 +7,12 @@ inspected gets no answer.
 
 from __future__ import annotations
 
-import time
-from collections.abc import Collection, Iterator, Sequence
+import threading
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from contextlib import suppress
 from itertools import islice
+
+from cachetools import TTLCache, cached
 
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.visibility.places import bind_to_channel
@@ -24,6 +26,7 @@ from interlock.surfaces.slack.settings import ChannelSettings, SlackSettings
 MAX_READERS = 500
 """Maximum number of people whose permissions are checked before an answer is shown to a whole channel."""
 _MAX_MEMBER_PAGES = 500
+_MAX_CACHED_CHANNELS = 1_000
 _MEMBERSHIP_SECONDS = 10
 """One page checks many rows, and Slack allows 100 lists of members a minute."""
 
@@ -43,7 +46,8 @@ class SlackChannels:
         self._is_public_by_channel: dict[str, bool] = {}
         self._alerts = alerts or AlertsSettings.model_validate({})
         self.find_group_reader = self._alerts.find_group_reader
-        self._members_by_channel: dict[str, tuple[float, set[str]]] = {}
+        members_by_channel = TTLCache[Hashable, set[str]](_MAX_CACHED_CHANNELS, _MEMBERSHIP_SECONDS)
+        self._get_members = cached(members_by_channel, lock=threading.Lock())(self._fetch_members)
 
     def get_channel_settings(self, channel: str) -> ChannelSettings:
         """Return the settings of a channel, or the defaults if it has none."""
@@ -133,14 +137,14 @@ class SlackChannels:
 
     def has_member(self, channel: str, person_id: str) -> bool:
         """Look up only this person's accounts, so that the channel's size does not matter. Raises ChatAway."""
-        expires_at, members = self._members_by_channel.get(channel, (0.0, set()))
-        if time.monotonic() >= expires_at:
-            try:
-                members = set(self._iter_member_ids(channel))
-            except NotPosted:  # the channel is gone, or Interlock has left it
-                members = set()
-            self._members_by_channel[channel] = time.monotonic() + _MEMBERSHIP_SECONDS, members
-        return bool(self._find_person(person_id, members & self._people.find_user_ids(person_id)))
+        users = self._get_members(channel) & self._people.find_user_ids(person_id)
+        return bool(self._find_person(person_id, users))
+
+    def _fetch_members(self, channel: str) -> set[str]:
+        try:
+            return set(self._iter_member_ids(channel))
+        except NotPosted:  # the channel is gone, or Interlock has left it
+            return set()
 
     def _find_person(self, person_id: str, users: Collection[str]) -> str:
         principals = self._people.resolve_known_principals(users)

@@ -19,10 +19,9 @@ from __future__ import annotations
 import json
 import logging
 import threading
-import time
-from collections import OrderedDict
 from urllib.parse import parse_qs
 
+from cachetools import TTLCache
 from fastapi import FastAPI, Request
 from fastapi.responses import PlainTextResponse, Response
 from slack_bolt.adapter.starlette.async_handler import AsyncSlackRequestHandler
@@ -90,7 +89,7 @@ class SlackSignatureVerifier:
 
     def __init__(self, secret: str) -> None:
         self._verifier = SignatureVerifier(secret)
-        self._accepted_at_by_signature: OrderedDict[str, float] = OrderedDict()
+        self._used_signatures = TTLCache[str, None](_MAX_ACCEPTED_SIGNATURES, 2 * _SIGNATURE_MAX_AGE_SECONDS)
 
     def is_valid_and_unused(self, body: bytes, timestamp: str, signature: str) -> bool:
         """Return whether Slack signed this request in the last five minutes and it was not accepted before."""
@@ -98,21 +97,15 @@ class SlackSignatureVerifier:
             is_valid = self._verifier.is_valid(body, timestamp, signature)
         except ValueError:  # the timestamp is not a number, or the body is not text
             return False
-        return is_valid and signature not in self._accepted_at_by_signature
+        return is_valid and signature not in self._used_signatures
 
     def mark_signature_used(self, signature: str) -> None:
         """Remember the signature of an accepted request, so that a replay is rejected."""
-        now = time.monotonic()
-        self._accepted_at_by_signature[signature] = now
-        while self._accepted_at_by_signature and (
-            len(self._accepted_at_by_signature) > _MAX_ACCEPTED_SIGNATURES
-            or next(iter(self._accepted_at_by_signature.values())) < now - 2 * _SIGNATURE_MAX_AGE_SECONDS
-        ):
-            self._accepted_at_by_signature.popitem(last=False)
+        self._used_signatures[signature] = None
 
     def release_signature(self, signature: str) -> None:
         """Forget the signature of a request that failed, so that it can be sent again."""
-        self._accepted_at_by_signature.pop(signature, None)
+        self._used_signatures.pop(signature, None)
 
 
 def mount_slack(app: FastAPI, runtime: Runtime, queue: WorkQueue | None = None) -> BackgroundSlackService:

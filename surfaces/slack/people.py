@@ -10,9 +10,12 @@ Guarantee: nobody else gets an answer. A person with two Slack accounts is one p
 
 from __future__ import annotations
 
+import threading
 import time
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
 from dataclasses import dataclass
+
+from cachetools import TTLCache, cached
 
 from interlock.core.errors import PolicyDenied
 from interlock.core.formats.json_view import JsonView
@@ -27,6 +30,7 @@ from interlock.surfaces.slack.settings import SlackSettings
 
 SURFACE = "slack"
 _USER_IDS_MAX_AGE = 300.0
+_MAX_CACHED_PEOPLE = 50_000
 
 
 @dataclass(frozen=True)
@@ -73,8 +77,8 @@ class SlackPeople:
         self._trusted_team_ids = (team, *settings.workspaces)
         self._signins, self._public_url = signins, public_url
         self.accounts = SlackAccounts(api, clock)
-        self._clock = clock
-        self._users_by_person: dict[str, tuple[float, frozenset[str] | None]] = {}
+        users_by_person = TTLCache[Hashable, frozenset[str]](_MAX_CACHED_PEOPLE, _USER_IDS_MAX_AGE, clock)
+        self.find_user_ids = cached(users_by_person, lock=threading.Lock())(self._fetch_user_ids)
 
     def resolve_person(self, user: str) -> SlackPerson:
         """Return the principal and the ids of a Slack user.
@@ -116,17 +120,12 @@ class SlackPeople:
         except NotPosted:  # The user's message must still hold their change.
             return f"slack:{self._trusted_team_ids[0]}/{user}"
 
-    def find_user_ids(self, person_id: str) -> frozenset[str]:
+    def _fetch_user_ids(self, person_id: str) -> frozenset[str]:
         """Return the Slack users whom a person's ids and addresses name. The caller must resolve them to be sure."""
-        now = self._clock()
-        found_at, users = self._users_by_person.get(person_id, (0.0, None))
-        if users is None or now - found_at > _USER_IDS_MAX_AGE:
-            aliases = {person_id, *self._identity_map.list_ids_of_person(person_id)}
-            addresses = self._signins.list_verified_addresses() if self._signins else {}
-            aliases |= {addresses[alias] for alias in aliases & addresses.keys()}
-            users = frozenset(filter(None, map(self.accounts.find_user_id, aliases)))
-            self._users_by_person[person_id] = now, users
-        return users
+        aliases = {person_id, *self._identity_map.list_ids_of_person(person_id)}
+        addresses = self._signins.list_verified_addresses() if self._signins else {}
+        aliases |= {addresses[alias] for alias in aliases & addresses.keys()}
+        return frozenset(filter(None, map(self.accounts.find_user_id, aliases)))
 
     def resolve_ids_by_user(self, users: Collection[str]) -> dict[str, tuple[str, ...]]:
         """Return all ids of each user, whether or not the user is allowed.

@@ -5,13 +5,15 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
+
+from cachetools import TTLCache
 
 from interlock.approvals.framework.repositories import FileVersions, Forges, Repository, SourceEdit
 from interlock.core.content_cache import compute_content_key
 from interlock.core.drafts.preview import AddressChange, ChangePreview
-from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.process.confined_calls import CONFINED_CALLER, ConfinedCaller, Handler
 from interlock.tools.iac.terraform.settings import TerraformSettings
 from interlock.tools.iac.terraform.workspaces import Workspaces
@@ -25,9 +27,9 @@ if TYPE_CHECKING:
     from interlock.tools.iac.drafts.confined.handlers import PackageHandlers
     from interlock.tools.iac.repositories.evaluation_setups import EvaluationSetups
 
-_T = TypeVar("_T")
 _JOBS_MODULE = "interlock.tools.iac.drafts.confined.jobs"
 _MAX_CACHED_ANSWERS = 32
+_CACHE_SECONDS = 300
 
 
 class PreviewingEditor:
@@ -46,9 +48,12 @@ class PreviewingEditor:
         self._workspaces = workspaces or Workspaces(TerraformSettings.model_validate({}))
         self._setups = setups
         self._caller = caller
-        self._get_edits = ExpiringCache[dict[str, SourceEdit]](dict)
-        self._get_previews = ExpiringCache[dict[str, tuple[ChangePreview, "PackageHandlers | None"]]](dict)
-        self._get_address_changes = ExpiringCache[dict[str, list[AddressChange]]](dict)
+        self._lock = threading.Lock()
+        self._edits = TTLCache[str, SourceEdit](_MAX_CACHED_ANSWERS, _CACHE_SECONDS)
+        self._previews = TTLCache[str, tuple[ChangePreview, "PackageHandlers | None"]](
+            _MAX_CACHED_ANSWERS, _CACHE_SECONDS
+        )
+        self._address_changes = TTLCache[str, list[AddressChange]](_MAX_CACHED_ANSWERS, _CACHE_SECONDS)
 
     def find_source_edit(
         self, site: GitOpsSite, subject: KubeObject, changes: Sequence[FieldChange], forges: Forges
@@ -59,7 +64,9 @@ class PreviewingEditor:
         from interlock.tools.iac.edits.tracing import build_edit_job_for_object
 
         job = build_edit_job_for_object(site, subject, changes, forges)
-        if cached_edit := self._get_edits().get(job.cache_key):
+        with self._lock:
+            cached_edit = self._edits.get(job.cache_key)
+        if cached_edit:
             return cached_edit
         handlers = _list_rendering_handlers(forges)
         if root := job.search.terraform:
@@ -87,7 +94,8 @@ class PreviewingEditor:
             inputs=checked_edit.inputs,
             findings=checked_edit.findings,
         )
-        _store_answer(self._get_edits(), job.cache_key, edit)
+        with self._lock:
+            self._edits[job.cache_key] = edit
         return edit
 
     def preview_draft(
@@ -106,7 +114,8 @@ class PreviewingEditor:
         from interlock.tools.iac.rendering.settings import RenderingSettings
 
         key = repr((repository.forge, repository.name, commit, draft, environments, source_files, namespace))
-        cached_preview, packages = self._get_previews().get(key, (None, None))
+        with self._lock:
+            cached_preview, packages = self._previews.get(key, (None, None))
         with self._caller.confine_parsers():
             # The signature covers the digests of the packages, so a cached preview must not hide a new one.
             if cached_preview and (packages is None or packages.confirms_answers()):
@@ -132,7 +141,8 @@ class PreviewingEditor:
                 settings=settings,
                 can_fetch=packages is not None,
             )
-        _store_answer(self._get_previews(), key, (preview, packages))
+        with self._lock:
+            self._previews[key] = preview, packages
         return preview
 
     def list_file_owners(self, repository: Repository, commit: str, paths: Sequence[str]) -> Sequence[str]:
@@ -163,13 +173,15 @@ class PreviewingEditor:
         if not any(b"@" in content or b"%" in content for content in contents):  # a URL writes @ as %40
             return ()
         key = compute_content_key(repr(files)).hex()
-        changes = self._get_address_changes().get(key)
+        with self._lock:
+            changes = self._address_changes.get(key)
         if changes is None:
             handlers = _list_rendering_handlers(forges)
             changes = self._caller.call_function(
                 f"{_JOBS_MODULE}:list_address_changes", list[AddressChange], handlers, files=files
             )
-            _store_answer(self._get_address_changes(), key, changes)
+            with self._lock:
+                self._address_changes[key] = changes
         return changes
 
 
@@ -177,9 +189,3 @@ def _list_rendering_handlers(forges: Forges) -> list[Handler]:
     from interlock.tools.iac.drafts.confined.handlers import RenderingHandlers
 
     return RenderingHandlers(forges.redact_for_publishing).list_handlers()
-
-
-def _store_answer(answers: dict[str, _T], key: str, answer: _T) -> None:
-    if len(answers) >= _MAX_CACHED_ANSWERS:
-        answers.clear()
-    answers[key] = answer

@@ -7,13 +7,14 @@ others.
 from __future__ import annotations
 
 import threading
-import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from functools import cache, partial
 from typing import TYPE_CHECKING, Self, cast
+
+from cachetools import TTLCache
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
@@ -71,7 +72,8 @@ class LogSources(NamedSources[LogSourceSettings]):
         self._stores: dict[str, LogStore] = {}
         self._open_lock = threading.Lock()
         self._outages = {name: OutageTracker(name, min_failure_seconds=0) for name in self.configured}
-        self._samples: dict[str, tuple[float, StoreSample]] = {}
+        self._samples = TTLCache[str, "StoreSample"](len(self.configured), _SAMPLE_CACHE_SECONDS)
+        self._samples_lock = threading.Lock()
         self._budget: ScanBudget | None = None
         self._redaction: ReadRedaction | None = None
 
@@ -334,14 +336,16 @@ class LogSources(NamedSources[LogSourceSettings]):
 
         A search by a missing field finds nothing and gives no error. The sample is cached for five minutes.
         """
-        sampled_at, sample = self._samples.get(name, (0.0, None))
-        if sample is None or time.monotonic() - sampled_at > _SAMPLE_CACHE_SECONDS:
+        with self._samples_lock:
+            sample = self._samples.get(name)
+        if sample is None:
             try:
                 sample = self.fetch_sample_lines(name, query.end or datetime.now(UTC), query.budget)
             except InterlockError as error:  # the search itself succeeded
                 dismiss_failed_read(error)
                 return []
-            self._samples[name] = time.monotonic(), sample
+            with self._samples_lock:
+                self._samples[name] = sample
         return [*sample.explain_empty_result(query)]
 
 

@@ -43,6 +43,8 @@ from interlock.tools.sources.logs.neighbours import NARROW_GAP, WIDE_GAP
 from interlock.tools.sources.logs.traces import merge_stack_traces_newest_first
 from interlock.tools.sources.logs.windows import format_cut_time
 
+METADATA_CACHE_SECONDS = 300
+"""How long a store keeps what its server says about itself, such as its labels."""
 MAX_SCANNED_LINES = 20_000
 """Maximum number of lines that one search scans when the store cannot apply the requested filters."""
 MAX_UNFILTERED_LINES = 100_000

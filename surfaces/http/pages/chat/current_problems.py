@@ -11,9 +11,11 @@ from __future__ import annotations
 
 import threading
 import time
-from collections import OrderedDict, defaultdict
+from collections import defaultdict
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass
+
+from cachetools import TLRUCache
 
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_call_results
@@ -78,7 +80,9 @@ class CurrentProblemsCache:
         self._lock = threading.Lock()
         self._diagnosis_locks: defaultdict[str, threading.Lock] = defaultdict(threading.Lock)
         self._slots = DiagnosisSlots()
-        self._diagnoses: OrderedDict[Hashable, _Diagnosis] = OrderedDict()
+        self._diagnoses = TLRUCache[Hashable, _Diagnosis](
+            _MAX_CACHED_READERS, lambda _key, diagnosis, _now: diagnosis.made_at + CACHE_SECONDS, monotonic
+        )
 
     def get_cached_problems(self, reader: Principal, cluster: str = "") -> CurrentProblems | None:
         """Return what the reader was shown less than a minute ago, or None. This reads no cluster."""
@@ -134,15 +138,11 @@ class CurrentProblemsCache:
 
     def _get_recent_diagnosis(self, key: Hashable) -> _Diagnosis | None:
         with self._lock:
-            diagnosis = self._diagnoses.get(key)
-        return diagnosis if diagnosis and self._monotonic() - diagnosis.made_at < CACHE_SECONDS else None
+            return self._diagnoses.get(key)
 
     def _store_diagnosis(self, key: Hashable, diagnosis: _Diagnosis) -> None:
         with self._lock:
             self._diagnoses[key] = diagnosis
-            self._diagnoses.move_to_end(key)
-            while len(self._diagnoses) > _MAX_CACHED_READERS:
-                self._diagnoses.popitem(last=False)
 
     def _diagnose_cluster(self, tool_runner: ToolRunner, cluster: str) -> _Diagnosis:
         redact = self._runtime.redactor.clean_text

@@ -15,9 +15,10 @@ from datetime import UTC, datetime, timedelta
 from functools import cached_property
 from typing import Any, NoReturn
 
+from cachetools.func import ttl_cache
+
 from interlock.core.cancellation import Stopped, sleep_unless_stopped
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, Unreachable
-from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.extensions.extras import require_extra_for_import
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.rate_limits import get_shared_rate_limiter
@@ -32,6 +33,7 @@ from interlock.tools.sources.logs.search_terms import build_whole_words_regex
 from interlock.tools.sources.logs.settings import LogSourceSettings
 from interlock.tools.sources.logs.store import (
     MAX_SCANNED_LINES,
+    METADATA_CACHE_SECONDS,
     Capabilities,
     StoreRecord,
     add_notes_to_page,
@@ -66,7 +68,7 @@ class CloudWatchStore:
         self._rate_limiter = get_shared_rate_limiter(
             name, settings.url or settings.region, settings.requests_per_minute
         )
-        self._group_sizes = ExpiringCache(lambda: [*self._fetch_log_group_sizes()])
+        self._group_sizes = ttl_cache(ttl=METADATA_CACHE_SECONDS)(lambda: [*self._fetch_log_group_sizes()])
         self._log_groups = [
             group_name.strip().removesuffix(":*")
             for group_name in settings.index.split(",")

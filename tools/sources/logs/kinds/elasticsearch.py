@@ -17,11 +17,11 @@ from functools import partial
 from itertools import groupby
 from urllib.parse import quote
 
+from cachetools.func import ttl_cache
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, InterlockError, NotFound
 from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
-from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.http.response_shape import require_response_field
@@ -51,6 +51,7 @@ from interlock.tools.sources.logs.names import (
 from interlock.tools.sources.logs.paging import merge_page_streams
 from interlock.tools.sources.logs.settings import LogSourceSettings
 from interlock.tools.sources.logs.store import (
+    METADATA_CACHE_SECONDS,
     Capabilities,
     add_notes_to_page,
     build_store_record,
@@ -99,7 +100,7 @@ class ElasticStore:
             lambda: settings.build_auth_header(environment, auth_scheme),
             read_only_post_pattern=r"/[^/]+/_search",
         )
-        self._cached_mapping = ExpiringCache(self._fetch_field_mapping)
+        self._cached_mapping = ttl_cache(ttl=METADATA_CACHE_SECONDS)(self._fetch_field_mapping)
 
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest log lines that match the query."""

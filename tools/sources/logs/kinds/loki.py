@@ -16,9 +16,10 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import NamedTuple, cast
 
+from cachetools.func import ttl_cache
+
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
-from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView, quote_go_string
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.http.response_shape import require_response_field
@@ -51,6 +52,7 @@ from interlock.tools.sources.logs.sample import SAMPLE_SIZE
 from interlock.tools.sources.logs.search_terms import build_whole_words_regex
 from interlock.tools.sources.logs.settings import LogSourceSettings
 from interlock.tools.sources.logs.store import (
+    METADATA_CACHE_SECONDS,
     Capabilities,
     add_notes_to_page,
     build_store_record,
@@ -113,8 +115,8 @@ class LokiStore:
             lambda: settings.build_auth_header(environment) | tenant,
             proxy_read_paths=f"{_API_PATH}/(?:labels|index/stats|query_range)",
         )
-        self._cached_labels = ExpiringCache(self._fetch_label_names)
-        self._has_envelopes = ExpiringCache(self._detect_envelopes_in_sample)
+        self._cached_labels = ttl_cache(ttl=METADATA_CACHE_SECONDS)(self._fetch_label_names)
+        self._has_envelopes = ttl_cache(ttl=METADATA_CACHE_SECONDS)(self._detect_envelopes_in_sample)
         self._entry_limit = _MAX_PAGE_SIZE
         self._lock = threading.Lock()
 

@@ -12,9 +12,10 @@ from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache, partial
 
+from cachetools.func import ttl_cache
+
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput, Unreachable
-from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView, quote_go_string
 from interlock.core.formats.large_json import parse_large_json
 from interlock.core.http.response_shape import require_response_field
@@ -46,6 +47,7 @@ from interlock.tools.sources.logs.search_terms import build_whole_words_regex
 from interlock.tools.sources.logs.settings import LogSourceSettings
 from interlock.tools.sources.logs.store import (
     MAX_SCANNED_LINES,
+    METADATA_CACHE_SECONDS,
     Capabilities,
     add_notes_to_page,
     build_store_record,
@@ -93,7 +95,7 @@ class VictoriaStore:
             lambda: settings.build_auth_header(environment) | tenant,
             proxy_read_paths="/select/logsql/(?:field_names|query)",
         )
-        self._cached_field_names = ExpiringCache(self._fetch_field_names)
+        self._cached_field_names = ttl_cache(ttl=METADATA_CACHE_SECONDS)(self._fetch_field_names)
 
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
         """Return the newest log lines that match the query."""

@@ -5,11 +5,11 @@ Each page costs $0.01 and the figures change about once a day, so results are ca
 
 from __future__ import annotations
 
-import time
 from collections import defaultdict
 from collections.abc import Mapping
 from datetime import date
 
+from cachetools.func import ttl_cache
 from pydantic import JsonValue
 
 from interlock.tools.sources.platforms.aws import AwsPlatform
@@ -30,7 +30,7 @@ class CostExplorer(AwsPlatform):
 
     def __init__(self, name: str, settings: PlatformSettings, environment: Mapping[str, str]) -> None:
         super().__init__(name, settings, environment)
-        self._cache: dict[tuple[str, date, date], tuple[float, Found[Cost]]] = {}
+        self._get_costs = ttl_cache(ttl=_CACHE_TTL_SECONDS)(self._fetch_uncached_costs)
 
     def fetch_costs(self, group_by: CostKey, start: date, end: date) -> Found[Cost]:
         """Return the amortized cost of each service or team, from the cache if possible.
@@ -40,18 +40,7 @@ class CostExplorer(AwsPlatform):
         """
         if group_by == "namespace":
             return Found((), (f"{self.name} reports cost by service and team, not by namespace",))
-        now = time.monotonic()
-        self._cache = {
-            key: cache_entry
-            for key, cache_entry in self._cache.items()
-            if now - cache_entry[0] < _CACHE_TTL_SECONDS
-        }
-        cached = self._cache.get((group_by, start, end)) or (
-            now,
-            self._fetch_uncached_costs(group_by, start, end),
-        )
-        self._cache[group_by, start, end] = cached
-        return cached[1]
+        return self._get_costs(group_by, start, end)
 
     def _fetch_uncached_costs(self, group_by: CostKey, start: date, end: date) -> Found[Cost]:
         group: JsonValue = {"Type": "TAG", "Key": self.settings.team_label} if group_by == "team" else {"Type": "DIMENSION", "Key": "SERVICE"}  # fmt: skip
