@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Mapping
     from pathlib import Path
 
+    from interlock.agent.answers.turns import Conversations
     from interlock.agent.clusters.connections import Clusters
     from interlock.agent.settings import AgentSettings
     from interlock.approvals.bootstrap import Approvals
@@ -27,7 +28,6 @@ if TYPE_CHECKING:
     from interlock.core.redaction import Redactor
     from interlock.core.settings import Settings
     from interlock.core.store import Store
-    from interlock.core.store.conversations import Conversations
     from interlock.core.store.evidence import EvidenceStore
     from interlock.replay.manifest import Replay
     from interlock.tools.knowledge.library import KnowledgeBase

@@ -17,6 +17,8 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert, parse_alert, parse_alert_document
+from interlock.agent.answers.events import TurnEvent
+from interlock.agent.answers.turns import Turn
 from interlock.agent.backends.wiring import open_knowledge_base, open_store_or_placeholder
 from interlock.agent.clusters.connections import open_clusters
 from interlock.agent.clusters.history import ClusterHistories
@@ -31,12 +33,11 @@ from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import Event
 from interlock.core.policy.active_policy import load_active_policy
 from interlock.core.policy.halt import HaltedPolicy
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
-from interlock.core.store.conversations import Turn, generate_conversation_id
+from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.store.marker_key import load_marker_key
 from interlock.replay.manifest import Replay
 from interlock.tools.knowledge.pages import summarize_file_warnings
@@ -61,7 +62,7 @@ class Runtime(Services):
         default_factory=list_source_modules
     )
 
-    def ask(self, question: Question | str, *, continued: bool = False) -> Iterator[Event]:
+    def ask(self, question: Question | str, *, continued: bool = False) -> Iterator[TurnEvent]:
         """Answer a question. The last event is the `AnswerEvent`.
 
         If `question` is a string, it is asked as the runtime's own principal. `continued` continues the
@@ -78,7 +79,7 @@ class Runtime(Services):
 
     def triage(
         self, alert: Alert | JsonValue | object, *, text: str = "", cluster: str = ""
-    ) -> Iterator[Event]:
+    ) -> Iterator[TurnEvent]:
         """Diagnose an alert: what is broken, since when, and why. The last event is the `AnswerEvent`."""
         parsed_alert = (
             alert if isinstance(alert, Alert) else parse_alert_document(json.loads(json.dumps(alert)))
@@ -193,7 +194,9 @@ class Runtime(Services):
             return []
         return select_earlier_turns(self, question, turns)
 
-    def _stream_answer_events(self, question: Question, previous_turns: Sequence[Turn]) -> Iterator[Event]:
+    def _stream_answer_events(
+        self, question: Question, previous_turns: Sequence[Turn]
+    ) -> Iterator[TurnEvent]:
         from interlock.agent.turn.conversation import answer_question
 
         conversation_id = question.conversation or (

@@ -24,10 +24,10 @@ from pydantic import JsonValue, TypeAdapter
 
 from evals.result import current_result
 from evals.rows import Counts
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from interlock.core.strict_model import StrictModel
 
@@ -100,7 +100,11 @@ def opened(
 
 def answered(runtime: Runtime, question: str | Question) -> Mapping[str, JsonValue]:
     """The answer to a question."""
-    return next(event.answer for event in runtime.ask(question) if isinstance(event, AnswerEvent))
+    return next(
+        event.answer.model_dump(mode="json")
+        for event in runtime.ask(question)
+        if isinstance(event, AnswerEvent)
+    )
 
 
 def verified(answer: Mapping[str, JsonValue]) -> list[str]:

@@ -8,15 +8,17 @@ a sentence ends with no markup left open.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 
-from pydantic import JsonValue
+from pydantic import BaseModel
 
-from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, StatusEvent, TextEvent
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
+from interlock.core.messaging.events import ProposalEvent, StatusEvent, TextEvent
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 
 
-def sanitize_events(events: Iterable[Event], allowed_hosts: Collection[str]) -> Iterator[Event]:
+def sanitize_events(events: Iterable[TurnEvent], allowed_hosts: Collection[str]) -> Iterator[TurnEvent]:
     """Yield the events, sanitizing streamed text, answers, proposals and a model's status messages.
 
     Text events are regrouped into whole lines or sentences. Events of other types pass unchanged.
@@ -34,7 +36,7 @@ def sanitize_events(events: Iterable[Event], allowed_hosts: Collection[str]) -> 
         if pending_text:
             yield TextEvent(text=sanitize_markdown(pending_text, allowed_hosts))
             pending_text = ""
-        yield _sanitize_event(event, allowed_hosts)
+        yield sanitize_event(event, allowed_hosts)
 
 
 def _is_complete_sentence(text: str) -> bool:
@@ -49,57 +51,43 @@ def _is_complete_sentence(text: str) -> bool:
     return text.endswith((". ", "! ", "? ")) and brackets_closed and text.count("`") % 2 == 0
 
 
-def _sanitize_event(event: Event, allowed_hosts: Collection[str]) -> Event:
+def sanitize_event(event: TurnEvent, allowed_hosts: Collection[str]) -> TurnEvent:
     if isinstance(event, ProposalEvent) or (isinstance(event, StatusEvent) and event.by_model):
         return event.model_copy(update={"text": sanitize_markdown(event.text, allowed_hosts)})
     return (
-        AnswerEvent(answer=_sanitize_answer(event.answer, allowed_hosts))
+        AnswerEvent(answer=sanitize_answer(event.answer, allowed_hosts))
         if isinstance(event, AnswerEvent)
         else event
     )
 
 
-def _sanitize_answer(answer: dict[str, JsonValue], allowed_hosts: Collection[str]) -> dict[str, JsonValue]:
+def sanitize_answer(answer: Answer, allowed_hosts: Collection[str]) -> Answer:
     """Sanitize an answer's text, brief (its short summary), claims, requests, parts, sections and charts.
 
     Evidence is data, so it stays unchanged.
     """
-    text_fields = {
-        name: sanitize_markdown(str(answer[name]), allowed_hosts)
-        for name in ("answer", "brief")
-        if isinstance(answer.get(name), str)
+
+    def sanitize(text: str) -> str:
+        return sanitize_markdown(text, allowed_hosts)
+
+    fields = {
+        name: _sanitize_nested_strings(value, sanitize)
+        for name, value in answer
+        if name in ("answer", "brief", "parts", "sections", "charts")
     }
-    list_fields = {
-        name: [
-            _sanitize_text_field(member, allowed_hosts) if isinstance(member, dict) else member
-            for member in members
-        ]
-        for name in ("claims", "requests")
-        if isinstance(members := answer.get(name), list)
-    }
-    typed_fields: dict[str, JsonValue] = {
-        name: _sanitize_nested_strings(answer[name], allowed_hosts)
-        for name in ("parts", "sections", "charts")
-        if name in answer
-    }
-    return {**answer, **text_fields, **list_fields, **typed_fields}
+    fields["claims"] = [claim.model_copy(update={"text": sanitize(claim.text)}) for claim in answer.claims]
+    fields["requests"] = [
+        {**request, "text": sanitize(text)} if isinstance(text := request.get("text"), str) else request
+        for request in answer.requests
+    ]
+    return answer.model_copy(update=fields)
 
 
-def _sanitize_nested_strings(value: JsonValue, allowed_hosts: Collection[str]) -> JsonValue:
-    """Sanitize every string in a JSON value, except those under the key `text`.
-
-    In the parts of an answer that key holds code, which is data like evidence and is never read as markup.
-    """
-    if isinstance(value, list):
-        return [_sanitize_nested_strings(element, allowed_hosts) for element in value]
-    if isinstance(value, dict):
-        return {
-            key: field_value if key == "text" else _sanitize_nested_strings(field_value, allowed_hosts)
-            for key, field_value in value.items()
-        }
-    return sanitize_markdown(value, allowed_hosts) if isinstance(value, str) else value
-
-
-def _sanitize_text_field(claim: dict[str, JsonValue], allowed_hosts: Collection[str]) -> dict[str, JsonValue]:
-    text = claim.get("text")
-    return {**claim, "text": sanitize_markdown(text, allowed_hosts)} if isinstance(text, str) else claim
+def _sanitize_nested_strings(value: object, sanitize: Callable[[str], str]) -> object:
+    """Sanitize every string, except in a field `text`. That holds a part's code, which is never read as markup."""
+    if isinstance(value, list | tuple):
+        return type(value)(_sanitize_nested_strings(element, sanitize) for element in value)
+    if isinstance(value, BaseModel):
+        fields = {name: _sanitize_nested_strings(field, sanitize) for name, field in value if name != "text"}
+        return value.model_copy(update=fields)
+    return sanitize(value) if isinstance(value, str) else value

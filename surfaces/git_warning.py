@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.follow_up.follower import ChangeFollower
 from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.agent.visibility.call_records import add_call_records
@@ -20,7 +21,7 @@ from interlock.core.clusters.object_diff import NOT_SET
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn, generate_conversation_id
+from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
 from interlock.surfaces.change_differences import Difference, parse_card_differences
 from interlock.surfaces.change_listing import is_routine_key
@@ -58,7 +59,7 @@ def load_git_warning(runtime: Runtime, readers: Sequence[Principal], change: Cha
     with suppress(StoreFailed):
         turn = runtime.conversations.find_turn_by_delivery_key(_KEY_PREFIX + change.digest)
         if turn and readers and can_all_see_answer(runtime, readers, turn.answer):
-            return str(turn.answer["answer"])
+            return turn.answer.answer
     return ""
 
 

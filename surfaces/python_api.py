@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.evidence.model import Evidence
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.cli.options import open_cli_runtime
 
@@ -45,7 +45,7 @@ class Client:
         )
         *_, last_event = events
         assert isinstance(last_event, AnswerEvent)
-        return Answer.model_validate(last_event.answer)
+        return last_event.answer
 
     def call_tool(self, tool: str, /, **arguments: JsonValue) -> Evidence:
         """Call one of the tools of docs/reference/tools.md and return its redacted result."""

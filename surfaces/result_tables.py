@@ -16,7 +16,7 @@ from urllib.parse import quote
 from rich.cells import cell_len
 
 from interlock.agent.answers.tables import ResultTable
-from interlock.core.store.conversations import Turn
+from interlock.agent.answers.turns import Turn
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import format_count
 from interlock.tools.analysis.sql.result import Cell, format_cell

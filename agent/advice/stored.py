@@ -12,6 +12,8 @@ from typing import TYPE_CHECKING, Protocol
 from pydantic import JsonValue, ValidationError
 
 from interlock.agent.advice.model import Advice
+from interlock.agent.answers.stored import parse_stored_answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.settings import AgentSettings
 from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.agent.visibility.changes import ChangeVisibilityServices
@@ -19,7 +21,6 @@ from interlock.core.clock import parse_time
 from interlock.core.errors import StoreFailed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
@@ -75,11 +76,11 @@ def load_surroundings(runtime: StoredAdviceServices, reader: Principal, change: 
     turn = None
     with suppress(StoreFailed):
         turn = runtime.conversations.find_turn_by_delivery_key(_SURROUNDINGS_KEY_PREFIX + change.digest)
-    records = JsonView(turn.answer if turn else {}).get_children("surroundings")
+    records = JsonView(turn.answer_json if turn else {}).get_children("surroundings")
     return {
         record.get_text("title"): record.get_text("text")
         for record in records
-        if can_all_see_answer(runtime, [reader], record.raw)
+        if can_all_see_answer(runtime, [reader], parse_stored_answer(record.raw))
     }
 
 
@@ -91,7 +92,7 @@ def _read_advice(
         return None
     if not readers or not can_all_see_answer(runtime, readers, turn.answer):
         return Advice(state="hidden")
-    advice = Advice.model_validate(turn.answer.get("advice"))
+    advice = Advice.model_validate(turn.answer_json.get("advice"))
     return advice.model_copy(update={"written_at": parse_time(turn.at)})
 
 

@@ -14,7 +14,7 @@ from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.notes import NoteProposal
 from interlock.agent.answers.offers import Command, Offer
-from interlock.agent.answers.parts import Part, Sentences, parse_answer_sections
+from interlock.agent.answers.parts import Part, Sentences
 from interlock.agent.answers.tables import ResultTable
 from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.spend import Usage
@@ -36,7 +36,7 @@ _NO_USAGE = Usage(
     cost_usd=None,
     seconds=0,
 )
-_EMPTY_ANSWER: Mapping[str, object] = {
+EMPTY_ANSWER_FIELDS: Mapping[str, object] = {
     "mode": "built-in",
     "answer": "",
     "verdict": None,
@@ -196,12 +196,9 @@ class Answer(StrictModel):
         return next((evidence for evidence in reversed(self.evidence) if evidence.tool == tool), None)
 
 
-def parse_stored_answer(stored_answer: Mapping[str, JsonValue]) -> Answer:
-    """Parse the answer in an event or a stored turn written by any release. Missing fields get empty values."""
-    fields = {name: value for name, value in stored_answer.items() if name in Answer.model_fields}
-    return Answer.model_validate(
-        {**_EMPTY_ANSWER, **fields, "sections": parse_answer_sections(stored_answer)}
-    )
+def build_plain_answer(brief: str = "", text: str = "", mode: str = "built-in") -> Answer:
+    """Build an answer that cites nothing and cost nothing."""
+    return Answer.model_validate({**EMPTY_ANSWER_FIELDS, "mode": mode, "brief": brief, "answer": text})
 
 
 def build_shown_evidence(display_id: str, evidence: Evidence) -> Shown:

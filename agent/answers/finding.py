@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 from datetime import datetime
 
-from pydantic import Field, JsonValue
+from pydantic import Field
 
 from interlock.agent.answers.charts import ChartMark
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.messaging.outbox import FINDING_FIELD
 from interlock.core.strict_model import StrictModel
 
 REVISION_PROMPT = """\
@@ -49,8 +47,3 @@ class Finding(StrictModel):
         default_factory=dict, exclude_if=lambda lines: not lines
     )
     """The lines of code and of the runbook that the answer quotes, by the title of their section."""
-
-
-def read_stored_finding(answer: Mapping[str, JsonValue]) -> Finding | None:
-    """Return the finding of a stored answer, or None if it has none. Answers of version 0.4 and earlier have none."""
-    return Finding.model_validate(answer[FINDING_FIELD]) if FINDING_FIELD in answer else None

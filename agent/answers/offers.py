@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from pydantic import Field, JsonValue, TypeAdapter
+from pydantic import Field, JsonValue
 
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.symptoms import MeasuredSymptom
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
-from interlock.core.strict_model import StrictModel, defer_type_adapter
+from interlock.core.strict_model import StrictModel
 
 PULL_REQUEST, PULL_REQUEST_UNDO = "pull-request", "pull-request-undo"
 PULL_REQUEST_DRAFT = "pull-request-draft"
@@ -63,14 +63,6 @@ class Offer(StrictModel):
     measured: MeasuredSymptom | None = Field(default=None, exclude_if=lambda measured: measured is None)
     is_fix: bool | None = Field(default=None, exclude_if=lambda is_fix: is_fix is None)
     """Whether the change is meant to end a fault. None if nobody has said so."""
-
-
-_OFFER_LIST_ADAPTER: TypeAdapter[list[Offer]] = defer_type_adapter(list[Offer])
-
-
-def parse_answer_offers(answer: Mapping[str, JsonValue]) -> list[Offer]:
-    """Parse the offers from an answer in JSON form."""
-    return _OFFER_LIST_ADAPTER.validate_python(answer.get("offers") or [])
 
 
 def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:

@@ -7,12 +7,12 @@ part holds the display ids that it cites.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Annotated, Literal
 
-from pydantic import Field, JsonValue, TypeAdapter
+from pydantic import Field
 
-from interlock.core.strict_model import StrictModel, defer_type_adapter
+from interlock.core.strict_model import StrictModel
 
 _BACKTICKS_PATTERN = re.compile(r"`+")
 
@@ -54,32 +54,6 @@ class Code(_Part):
 
 
 Part = Annotated[Sentences | Steps | Table | Code, Field(discriminator="kind")]
-_PARTS_ADAPTER: TypeAdapter[list[Part]] = defer_type_adapter(list[Part])
-_SECTIONS_ADAPTER: TypeAdapter[list[Sentences]] = defer_type_adapter(list[Sentences])
-_STORED_SECTION_PATTERN = re.compile(r"^([A-Z][\w ]{2,30}):\n((?:- .*(?:\n|\Z))+)", re.MULTILINE)
-
-
-def parse_answer_parts(answer: Mapping[str, JsonValue]) -> list[Part]:
-    """Parse the parts of an answer in JSON form.
-
-    An answer that was stored without the `parts` field has none.
-    """
-    return _PARTS_ADAPTER.validate_python(answer.get("parts") or [])
-
-
-def parse_answer_sections(answer: Mapping[str, JsonValue]) -> list[Sentences]:
-    """Parse the titled lists that explain an answer of the built-in model.
-
-    Earlier releases stored these lists only in the answer text, so for their answers the text is parsed.
-    """
-    if "sections" in answer or "parts" in answer or answer.get("mode") != "built-in":
-        return _SECTIONS_ADAPTER.validate_python(answer.get("sections") or [])
-    return [
-        Sentences(
-            title=title, sentences=tuple(line.removeprefix("- ") for line in lines.strip("\n").split("\n"))
-        )
-        for title, lines in _STORED_SECTION_PATTERN.findall(str(answer.get("answer") or ""))
-    ]
 
 
 def redact_answer_part(part: Part, redact: Callable[[str], str]) -> Part:

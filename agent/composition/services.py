@@ -14,6 +14,7 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from interlock.agent.answers.turns import Conversations
 from interlock.agent.backends.wiring import open_terraform_workspaces
 from interlock.agent.clusters.connections import REPLAY_CLUSTER, Clusters
 from interlock.agent.settings import AgentSettings
@@ -34,7 +35,6 @@ from interlock.core.policy.unredacted_search import RedactionSettings
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.core.store import Store
-from interlock.core.store.conversations import Conversations
 from interlock.core.store.evidence import EvidenceStore
 from interlock.core.store.typed_values import TypedValueStore
 from interlock.replay.manifest import Replay

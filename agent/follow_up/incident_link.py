@@ -28,7 +28,6 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.state.changes import Change
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.text.wording import truncate_with_ellipsis
@@ -61,7 +60,7 @@ def list_incident_fixes(
         stored_changes = list_incident_changes(runtime, incident, requester)
         changes = [other for other in stored_changes if other.id != change.id]
         changes = sorted([*changes, change], key=lambda other: other.requested_at)
-        answer = JsonView(load_triage_answer(runtime, incident, triaged_by))
+        answer = load_triage_answer(runtime, incident, triaged_by)
         incident_fixes.append(IncidentFix(incident, build_executed_fix(runtime, incident, changes, answer)))
     return incident_fixes
 

@@ -7,21 +7,21 @@ from contextlib import suppress
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.answer import build_plain_answer
 from interlock.agent.answers.offers import describe_change_request
+from interlock.agent.answers.turns import Turn
 from interlock.agent.follow_up.report import LESSON, build_turn_key
 from interlock.agent.follow_up.symptom import is_same_fault
 from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, MAX_TEXT_LENGTH
 from interlock.agent.team.notes.proposal import build_note_proposal
-from interlock.agent.visibility.call_records import add_call_records, build_namespace_call, read_call_records
+from interlock.agent.visibility.call_records import add_call_records, build_namespace_call
 from interlock.agent.visibility.changes import read_change_reason
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.errors import BadInput, Forbidden
-from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import shorten_with_ellipsis
 
 if TYPE_CHECKING:
@@ -69,14 +69,14 @@ def propose_note_about_fix(
         origins = OriginTracker(runtime, change.cluster)
         origins.add_turn_origins(earlier_turns)
         calls += [build_namespace_call(part.cluster, part.namespace) for part in fix_changes]
-        calls += [call for turn in earlier_turns for call in read_call_records(turn.answer)]
+        calls += [call for turn in earlier_turns for call in turn.answer.calls]
         for check_result in evidence:
             origins.add_evidence_origins(check_result)
             calls += check_result.list_call_records()
         brief = "Should I remember this fix?"
-        proposal = build_note_proposal(runtime, request).model_dump(mode="json")
-        subjects = earlier_turns[-1].answer.get("about", []) if earlier_turns else []
-        answer = parse_stored_answer({"brief": brief, "answer": brief, "note": proposal, "about": subjects})
+        proposal = build_note_proposal(runtime, request)
+        subjects = earlier_turns[-1].answer.about if earlier_turns else []
+        answer = build_plain_answer(brief, brief).model_copy(update={"note": proposal, "about": subjects})
         stored_answer = add_call_records(
             answer.model_dump(mode="json"), (), calls, ObjectNames(), runtime.sources
         )

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.follow_up.measurement import describe_value
 from interlock.agent.follow_up.report import ReportServices
 from interlock.agent.follow_up.series import has_series_recovered
@@ -35,7 +36,11 @@ def load_present_state(
         return None
     progress, _ = FollowUpStore(runtime.store, SystemClock()).get(change.id)
     state = progress.present_state
-    return state if state and can_all_see_answer(runtime, readers, state.call_records) else None
+    return (
+        state
+        if state and can_all_see_answer(runtime, readers, parse_stored_answer(state.call_records))
+        else None
+    )
 
 
 def build_measured_state(

@@ -12,20 +12,19 @@ from itertools import pairwise
 from math import ceil
 from typing import TYPE_CHECKING, Protocol
 
-from interlock.agent.answers.answer import ClaimOut, build_shown_evidence, parse_stored_answer
+from interlock.agent.answers.answer import ClaimOut, build_plain_answer, build_shown_evidence
 from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
+from interlock.agent.answers.turns import Turn
 from interlock.agent.charts.summary import summarize_chart
 from interlock.agent.follow_up.measurement import describe_value, format_probe_value, get_probe_unit
 from interlock.agent.incidents.fix_readers import list_change_calls
 from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
-from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.visibility.audience import VisibilityServices
-from interlock.agent.visibility.call_records import add_call_records, read_call_records
+from interlock.agent.visibility.call_records import add_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.errors import Forbidden
-from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import capitalize_sentence
 
 if TYPE_CHECKING:
@@ -90,9 +89,9 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     if finding_turn and remaining_work and report.progress.is_symptom_gone:
         brief += f" {remaining_work}"
         text += f" {remaining_work}"
-        inherited_calls += read_call_records(finding_turn.answer)
+        inherited_calls += finding_turn.answer.calls
         origins.add_turn_origins([finding_turn])
-    answer = parse_stored_answer({"mode": BUILT_IN_MODEL, "brief": brief, "answer": text})
+    answer = build_plain_answer(brief, text)
     details = {
         "claims": [ClaimOut(text=comparison, evidence=[_EVIDENCE_ID], verified=True)],
         "evidence": [build_shown_evidence(_EVIDENCE_ID, report.evidence)],

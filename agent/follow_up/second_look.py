@@ -22,9 +22,9 @@ from interlock.core.errors import Forbidden, PolicyDenied
 from interlock.core.messaging.thread_store import ThreadStore
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.events import TurnEvent
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal
-    from interlock.core.messaging.events import Event
 
 SECOND_LOOK_JOB_KIND = "second-look"
 
@@ -35,7 +35,7 @@ class RecoveryServices(FollowUpServices, ReportServices, HasApprovals, Protocol)
     @property
     def has_language_model(self) -> bool: ...
 
-    def ask(self, question: Question) -> Iterator[Event]: ...
+    def ask(self, question: Question) -> Iterator[TurnEvent]: ...
 
 
 def investigate_again(runtime: RecoveryServices, requester: Principal, change: Change) -> None:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from datetime import datetime
 from functools import reduce
 from typing import Protocol
 
-from pydantic import JsonValue
-
+from interlock.agent.answers.stored import StoredAnswer, parse_stored_answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.interfaces import CallsTools, HasApprovals, HasConversations, HasStore
 from interlock.agent.settings import BUILT_IN_MODEL
@@ -19,10 +19,7 @@ from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import parse_time
 from interlock.core.errors import Forbidden
 from interlock.core.evidence.provenance import CallRecord
-from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
-from interlock.core.messaging.outbox import FINDING_FIELD
-from interlock.core.store.conversations import Turn
 
 MAX_TURNS = 200
 ANSWER_NOT_STORED_MESSAGE = "The answer of the triage is no longer stored, so nobody can say who may see it."
@@ -32,15 +29,13 @@ class IncidentServices(VisibilityServices, HasStore, HasConversations, HasApprov
     """What showing an incident with its answers and fixes needs."""
 
 
-def load_triage_answer(
-    runtime: IncidentServices, incident: Incident, triaged_by: str
-) -> Mapping[str, JsonValue]:
+def load_triage_answer(runtime: IncidentServices, incident: Incident, triaged_by: str) -> StoredAnswer:
     """Return the answer of the newest triage, or the later answer that revised it.
 
     The result is empty if the answer is no longer stored.
     """
     turns = _list_turns_since_last_triage(runtime, incident, triaged_by)
-    return turns[0].answer if turns else {}
+    return turns[0].answer if turns else parse_stored_answer({})
 
 
 def load_triage_turn(runtime: IncidentServices, incident: Incident, triaged_by: str) -> Turn | None:
@@ -97,7 +92,7 @@ def select_standing_findings(
         if turn.number in hidden_turns:
             continue
         is_added = len(findings) > 1 or turn.number in added_numbers
-        if not is_added or turn.answer.get("mode") == BUILT_IN_MODEL:
+        if not is_added or turn.answer.mode == BUILT_IN_MODEL:
             findings.clear()
         findings.append(turn)
     return findings
@@ -105,7 +100,7 @@ def select_standing_findings(
 
 def join_briefs(findings: Sequence[Turn]) -> str:
     """A repeated brief takes its last place, so that the newest finding ends the text."""
-    briefs = dict.fromkeys(str(turn.answer.get("brief", "")) for turn in reversed(findings))
+    briefs = dict.fromkeys(turn.answer.brief for turn in reversed(findings))
     return reduce(append_brief, reversed(briefs), "")
 
 
@@ -127,7 +122,7 @@ def _is_finding(turn: Turn, triaged_by: str) -> bool:
 
 
 def is_revision(turn: Turn) -> bool:
-    return bool(JsonView(turn.answer).get_bool(FINDING_FIELD, "is_revision"))
+    return bool(turn.answer.finding and turn.answer.finding.is_revision)
 
 
 def _list_turns(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:

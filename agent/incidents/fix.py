@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Literal
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.offers import describe_change_request, unwrap_pull_request_action
 from interlock.agent.context.names import parse_object_ref
 from interlock.agent.incidents.causes import build_alert_scope
@@ -24,7 +25,7 @@ from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
@@ -101,7 +102,7 @@ def describe_fix_change(change: Change) -> str:
 
 
 def build_executed_fix(
-    runtime: IncidentServices, incident: Incident, changes: Sequence[Change], answer: JsonView
+    runtime: IncidentServices, incident: Incident, changes: Sequence[Change], answer: Answer
 ) -> Fix | None:
     """Name those of the incident's changes that may have ended it, the thread's first. None if there are none.
 
@@ -113,9 +114,7 @@ def build_executed_fix(
     thread_changes = []
     other_changes = []
     for change in _select_possible_fixes(runtime, incident, changes):
-        needs_no_subject = not subject_names or (
-            has_good_verdict(change) and not answer.get_string_list("about")
-        )
+        needs_no_subject = not subject_names or (has_good_verdict(change) and not answer.about)
         if change.conversation == incident.thread_conversation:
             thread_changes.append(change)
         elif needs_no_subject or not subject_names.isdisjoint(_collect_change_names(runtime, change)):
@@ -129,7 +128,7 @@ def build_executed_fix(
 
 
 def infer_incident_fix(
-    runtime: IncidentServices, incident: Incident, principal: Principal, answer: JsonView
+    runtime: IncidentServices, incident: Incident, principal: Principal, answer: Answer
 ) -> Fix | None:
     """Return the fix that ended a resolved incident, or None if no record shows one.
 
@@ -209,9 +208,9 @@ def _is_possible_fix(change: Change) -> bool:
     return follow_up.stage not in ("opened", "closed", "not_helped")
 
 
-def _collect_subject_names(incident: Incident, answer: JsonView) -> set[tuple[str, str]]:
+def _collect_subject_names(incident: Incident, answer: Answer) -> set[tuple[str, str]]:
     """Return the namespace and name of the incident's objects. It is empty if no triage or alert names one."""
-    subject_names = _parse_object_names(answer.get_string_list("about")) or list_alerted_names(incident)
+    subject_names = _parse_object_names(answer.about) or list_alerted_names(incident)
     if not subject_names:
         return set()
     return subject_names | {
@@ -250,11 +249,11 @@ def _find_cluster_fix(
     runtime: IncidentServices,
     incident: Incident,
     principal: Principal,
-    answer: JsonView,
+    answer: Answer,
     changes: Sequence[Change],
 ) -> Fix | None:
     alerted_names = [f" {namespace}/{name} " for namespace, name in list_alerted_names(incident)]
-    subject_names = answer.get_string_list("about") or alerted_names
+    subject_names = answer.about or alerted_names
     ended_at = incident.ended_at
     if ended_at is None or not subject_names:
         return None
@@ -271,7 +270,7 @@ def _find_cluster_fix(
     except InterlockError:
         return None  # if the cluster does not respond now, the fix stays unknown
     data = view_json(evidence.data)
-    known_times = frozenset(moment.get_text("at") for moment in answer.get_children("verdict", "timeline"))
+    known_times = frozenset(moment.at for moment in (answer.verdict.timeline if answer.verdict else ()))
     change_text = find_last_change_in_window(
         data.get_string_list("lines"), began_at, ended_at, subject_names, known_times
     )

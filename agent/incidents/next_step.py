@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import re
 
+from interlock.agent.answers.answer import Answer
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.store.evidence import EvidenceStore
 from interlock.tools.analysis.diagnose.report.stored_problems import StoredProblem
@@ -25,24 +26,24 @@ _DEFAULT_STEP_BY_STATE = {
 }
 
 
-def suggest_next_step(answer: JsonView, evidence_store: EvidenceStore, reader: Principal) -> str:
+def suggest_next_step(answer: Answer, evidence_store: EvidenceStore, reader: Principal) -> str:
     """Return one sentence with the next step, taken from the diagnosis behind the answer.
 
     If the diagnosis names no step, use a default for its state. Return '' if the brief (the answer's short
     summary) already contains the word `next`, or if nothing was diagnosed.
     """
-    if _NEXT_STEP_PATTERN.search(answer.get_text("brief")) or not answer.get_child("verdict").raw:
+    if _NEXT_STEP_PATTERN.search(answer.brief) or answer.verdict is None:
         return ""
     steps = [
         f"{format_name_with_namespace(problem.subject)}: {problem.next.rstrip('.')}"
-        for citation in answer.get_children("evidence")
-        if citation.get_text("tool") == "diagnose"
-        for problem in _load_diagnosed_problems(citation.get_text("ref"), evidence_store, reader)
+        for citation in answer.evidence
+        if citation.tool == "diagnose"
+        for problem in _load_diagnosed_problems(citation.ref, evidence_store, reader)
         if problem.active and problem.next
     ]
     if steps:
         return f"Next: {'; '.join(dict.fromkeys(steps[:MAX_STEPS]))}."
-    return _DEFAULT_STEP_BY_STATE.get(answer.get_text("verdict", "state"), "")
+    return _DEFAULT_STEP_BY_STATE[answer.verdict.state]
 
 
 def remove_next_step(brief: str) -> str:

@@ -12,14 +12,15 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.finding import Finding, read_stored_finding
+from interlock.agent.answers.answer import DiagnosisOut
+from interlock.agent.answers.finding import Finding
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.incidents.answers import join_briefs, list_standing_findings, list_turns_since_triage
 from interlock.agent.incidents.fix import list_incident_changes
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.ruled_out import list_confirmed_exclusions
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.settings import BUILT_IN_MODEL
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clock import parse_time
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names
 
@@ -82,9 +83,9 @@ def assemble_postmortem(
     `triaged_by` is the principal that owns the triage answer.
     """
     turns = list_turns_since_triage(runtime, incident, triaged_by)
-    answer = JsonView(turns[0].answer if turns else {})
-    verdict = answer.get_child("verdict")
-    finding = read_stored_finding(answer.raw) or Finding(causes=tuple(verdict.get_string_list("cause_chain")))
+    answer = turns[0].answer if turns else parse_stored_answer({})
+    verdict = answer.verdict
+    finding = answer.finding or Finding(causes=tuple(verdict.cause_chain if verdict else ()))
     concurrent_changes = list_incident_changes(runtime, incident, reader)
     changes = _select_own_changes(runtime, incident, concurrent_changes)
     ruled_out = list_confirmed_exclusions(incident, turns[0], turns[1:], concurrent_changes) if turns else []
@@ -104,8 +105,8 @@ def assemble_postmortem(
         timeline=sorted(moments, key=lambda moment: moment.at),
         changes=changes,
         links=_collect_alert_links(incident),
-        evidence=[_format_evidence_reference(citation) for citation in answer.get_children("evidence")],
-        model_finding="" if answer.get_text("mode") == BUILT_IN_MODEL else join_briefs(standing_findings),
+        evidence=[f"{citation.id} {citation.tool} {citation.ref}" for citation in answer.evidence],
+        model_finding="" if answer.is_built_in else join_briefs(standing_findings),
     )
 
 
@@ -122,19 +123,19 @@ def _select_own_changes(
     ]
 
 
-def _iter_diagnosis_timeline_entries(verdict: JsonView, incident: Incident) -> Iterator[PostmortemMoment]:
+def _iter_diagnosis_timeline_entries(
+    verdict: DiagnosisOut | None, incident: Incident
+) -> Iterator[PostmortemMoment]:
     """Yield the timeline entries that the diagnosis read from the cluster.
 
     Its entry for the start of the alert is skipped, because the incident already has one.
     """
     alert_starts = {alert.starts_at.replace(microsecond=0) for alert in incident.alerts}
-    for event in verdict.get_children("timeline"):
-        at = event.get_time("at")
-        is_alert_start = at in alert_starts and any(
-            alert.name in event.get_text("text") for alert in incident.alerts
-        )
+    for event in verdict.timeline if verdict else ():
+        at = parse_time(event.at) if event.at else None
+        is_alert_start = at in alert_starts and any(alert.name in event.text for alert in incident.alerts)
         if at and not is_alert_start:
-            yield PostmortemMoment(at, event.get_text("text"))
+            yield PostmortemMoment(at, event.text)
 
 
 def _iter_alert_timeline_entries(incident: Incident) -> Iterator[PostmortemMoment]:
@@ -167,7 +168,3 @@ def _collect_alert_links(incident: Incident) -> dict[str, str]:
         (alert.name, alert.annotations.get(key)) for alert in incident.alerts for key in _LINK_ANNOTATION_KEYS
     )
     return {url: name for name, url in named_urls if url}
-
-
-def _format_evidence_reference(citation: JsonView) -> str:
-    return f"{citation.get_text('id')} {citation.get_text('tool')} {citation.get_text('ref')}"

@@ -6,30 +6,29 @@ their change. A record holds only what one reader may see, and reads nothing fro
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from interlock.agent.answers.finding import Finding, read_stored_finding
+from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import (
     PULL_REQUEST,
     PULL_REQUEST_UNDO,
     Offer,
     list_request_targets,
-    parse_answer_offers,
 )
+from interlock.agent.answers.stored import StoredAnswer
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.clock import SystemClock, parse_time
-from interlock.core.messaging.outbox import FINDING_FIELD
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.turns import Turn
     from interlock.agent.visibility.changes import ChangeVisibilityServices
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal
-    from interlock.core.store.conversations import Turn
 
 OFFER_MAX_AGE = timedelta(hours=12)
 """How long an offer stays valid. The evidence behind an older offer says little about the current state."""
@@ -56,20 +55,20 @@ class IncidentRecord:
         since = max([SystemClock().now() - OFFER_MAX_AGE, *fix_times])
         incidents = IncidentStore(self.runtime.store, SystemClock())
         since = max(since, incidents.find_recurrence_start(self.conversation) or since)
-        for turn in self._iter_visible_turns("offers"):
+        for turn in self._iter_visible_turns(lambda answer: answer.offers):
             offered_at = parse_time(turn.at)
             if offered_at < since:
                 return
-            yield from ((offer, offered_at) for offer in parse_answer_offers(turn.answer))
+            yield from ((offer, offered_at) for offer in turn.answer.offers)
 
     def find_change_finding(self, change: Change) -> tuple[Finding, Turn | None]:
         """Return the last finding before a request that blames its object or offers a fix for it, and that turn."""
         targets = list_request_targets(change.action, change.args)
-        for turn in self._iter_visible_turns(FINDING_FIELD):
-            finding = read_stored_finding(turn.answer) or Finding()
+        for turn in self._iter_visible_turns(lambda answer: answer.finding):
+            finding = turn.answer.finding or Finding()
             age = change.requested_at - parse_time(turn.at)
             is_same_cluster = read_stored_question(turn).cluster in ("", change.cluster)
-            offers = parse_answer_offers(turn.answer)
+            offers = turn.answer.offers
             is_offered = any(targets & list_request_targets(offer.action, offer.args) for offer in offers)
             is_related = is_same_cluster and (is_offered or _changes_origin(change, finding))
             if finding.symptom and is_related and timedelta() <= age <= OFFER_MAX_AGE:
@@ -78,9 +77,9 @@ class IncidentRecord:
                 break
         return Finding(), None
 
-    def _iter_visible_turns(self, field: str) -> Iterator[Turn]:
+    def _iter_visible_turns(self, get_field: Callable[[StoredAnswer], object]) -> Iterator[Turn]:
         for turn in reversed(self.turns):
-            if not turn.answer.get(field):
+            if not get_field(turn.answer):
                 continue
             if turn.principal == self.reader.id or can_see_answer(self.runtime, self.reader, turn.answer):
                 yield turn

@@ -9,33 +9,32 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from interlock.agent.answers.offers import Offer, parse_answer_offers
-from interlock.agent.settings import BUILT_IN_MODEL
-from interlock.core.formats.json_view import JsonView
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.offers import Offer
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.turns import Turn
     from interlock.agent.incidents.incident import Incident
     from interlock.approvals.state.changes import Change
-    from interlock.core.store.conversations import Turn
 
 
 def list_confirmed_exclusions(
     incident: Incident, triage_turn: Turn, later_turns: Sequence[Turn], changes: Sequence[Change]
 ) -> list[str]:
     """Return what the triage ruled out, if its own fix alone ended the symptom and no later answer differs."""
-    triage_answer = JsonView(triage_turn.answer)
+    triage_answer = triage_turn.answer
     if incident.fix and incident.fix["source"] != "change":
         return []
     if not _is_ended_by_diagnosed_fix(triage_turn, changes):
         return []
-    if any(_may_name_another_cause(JsonView(turn.answer), triage_answer) for turn in later_turns):
+    if any(_may_name_another_cause(turn.answer, triage_answer) for turn in later_turns):
         return []
-    return list(triage_answer.get_string_list("verdict", "ruled_out"))
+    return triage_answer.verdict.ruled_out if triage_answer.verdict else []
 
 
 def _is_ended_by_diagnosed_fix(triage_turn: Turn, changes: Sequence[Change]) -> bool:
     # Only the diagnosis gives an offer its subjects. A model's own fix may rest on another cause.
-    diagnosed_offers = [offer for offer in parse_answer_offers(triage_turn.answer) if offer.subjects]
+    diagnosed_offers = [offer for offer in triage_turn.answer.offers if offer.subjects]
     executed_changes = [change for change in changes if _may_have_written(change)]
     if not executed_changes:
         return False
@@ -58,11 +57,11 @@ def _is_offered(change: Change, offers: Sequence[Offer]) -> bool:
     return any(offer.action == change.action and offer.args == change.args for offer in offers)
 
 
-def _may_name_another_cause(answer: JsonView, triage_answer: JsonView) -> bool:
-    if answer.get_text("mode") != BUILT_IN_MODEL:  # prose cannot be compared with a diagnosis
+def _may_name_another_cause(answer: Answer, triage_answer: Answer) -> bool:
+    if not answer.is_built_in:  # prose cannot be compared with a diagnosis
         return True
-    if answer.get_text("verdict", "state") != "active":
+    if answer.verdict is None or answer.verdict.state != "active":
         return False
-    if answer.get_text("verdict", "category") != triage_answer.get_text("verdict", "category"):
+    if triage_answer.verdict is None or answer.verdict.category != triage_answer.verdict.category:
         return True
-    return not set(answer.get_string_list("about")).issubset(triage_answer.get_string_list("about"))
+    return not set(answer.about).issubset(triage_answer.about)

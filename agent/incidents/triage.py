@@ -12,16 +12,17 @@ minutes that the checks trace to the same cause. The earlier finding stays, and 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Protocol
 
-from pydantic import JsonValue
 from sqlalchemy import Connection
 
 from interlock.agent.alerts.alert import Alert, build_alert_group
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.incidents.answers import (
     IncidentServices,
     append_brief,
@@ -41,16 +42,14 @@ from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.view import IncidentViewer
 from interlock.agent.question.model import Question
 from interlock.agent.routing.target_cluster import find_alert_cluster
-from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS, can_all_read_namespace
-from interlock.agent.visibility.call_records import compact_call_records, read_call_records
+from interlock.agent.visibility.call_records import compact_call_records
 from interlock.agent.visibility.places import list_answer_places, omit_place_calls
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.evidence.gaps import capture_gaps, format_unread
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent, Event
 from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 from interlock.core.store.evidence import EvidenceStore
 
@@ -77,7 +76,7 @@ selected first.
 class TriageServices(IncidentServices, Protocol):
     """A triage also asks questions."""
 
-    def ask(self, question: Question) -> Iterator[Event]: ...
+    def ask(self, question: Question) -> Iterator[TurnEvent]: ...
 
 
 class LeaseLost(InterlockError):
@@ -150,7 +149,7 @@ class IncidentTriage:
         """
         if incident.fix and incident.fix["source"] == "person":
             return
-        answer = JsonView(load_triage_answer(self.runtime, incident, self.settings.principal))
+        answer = load_triage_answer(self.runtime, incident, self.settings.principal)
         principal = self.settings.build_triage_principal(incident.channel)
         fix = infer_incident_fix(self.runtime, incident, principal, answer)
         if fix is None or fix.to_json() == incident.fix or (incident.fix and fix.source != "change"):
@@ -236,10 +235,10 @@ class IncidentTriage:
             candidates.remove(similar_incident)
         return None
 
-    def _ask_triage_question(self, incident: Incident, conversation: str) -> Mapping[str, JsonValue]:
+    def _ask_triage_question(self, incident: Incident, conversation: str) -> Answer:
         # The timeline keeps the earlier briefs, and the newest answer decides who sees them.
         earlier_answer = load_triage_answer(self.runtime, incident, self.settings.principal)
-        earlier_calls = compact_call_records(read_call_records(earlier_answer))
+        earlier_calls = compact_call_records(earlier_answer.calls)
         if not incident.brief:  # A recurrence gets none of the earlier words.
             earlier_calls = omit_place_calls(earlier_calls)
         question = Question(
@@ -255,10 +254,7 @@ class IncidentTriage:
             channel=incident.channel,
             shared=True,
         )
-        answer: Mapping[str, JsonValue] = {}
-        for event in self.runtime.ask(question):
-            if isinstance(event, AnswerEvent):
-                answer = event.answer
+        (answer,) = (event.answer for event in self.runtime.ask(question) if isinstance(event, AnswerEvent))
         return answer
 
     def _resolve_incident_cluster(self, incident: Incident) -> str:
@@ -282,17 +278,17 @@ class IncidentTriage:
         incident: Incident,
         holds_lease: LeaseCheck,
         kept_brief: str,
-        answer: Mapping[str, JsonValue],
+        answer: Answer,
         started_at: datetime,
     ) -> None:
-        step = suggest_next_step(JsonView(answer), EvidenceStore(self.incidents.store), self.principal)
+        step = suggest_next_step(answer, EvidenceStore(self.incidents.store), self.principal)
         if step and not self.runtime.clusters.names:
             step = NO_CLUSTER_STEP
         # An incident without a brief counts as not yet triaged.
-        brief = " ".join(filter(None, [str(answer.get("brief") or NO_SUMMARY_TEXT), step]))
+        brief = " ".join(filter(None, [answer.brief or NO_SUMMARY_TEXT, step]))
         namespaces = tuple(dict.fromkeys([*incident.namespaces, *_iter_evidence_namespaces(answer)]))
         similar_incident = None
-        if answer.get("mode") == BUILT_IN_MODEL:
+        if answer.is_built_in:
             kept_brief = ""  # the fixed checks cover all alerts each time
             similar_incident = self._find_similar_incident(
                 replace(incident, brief=brief, namespaces=namespaces)
@@ -404,12 +400,10 @@ def _has_worsened_since_triage(incident: Incident, triaged_at: datetime) -> bool
     )
 
 
-def _iter_evidence_namespaces(answer: Mapping[str, JsonValue]) -> Iterable[str]:
+def _iter_evidence_namespaces(answer: Answer) -> Iterable[str]:
     """Yield the namespaces from which the evidence of an answer was read."""
-    for citation in JsonView(answer).get_children("evidence"):
-        yield from filter(None, [citation.get_text("args", "namespace")])
-        yield from (
-            locator.get_text("namespace")
-            for locator in citation.get_children("locators")
-            if locator.get_text("namespace")
-        )
+    for citation in answer.evidence:
+        yield from filter(None, [JsonView(citation.args).get_text("namespace")])
+        for locator in citation.locators:
+            if locator.kind == "object" and locator.namespace:
+                yield locator.namespace

@@ -14,6 +14,7 @@ from functools import cache, cached_property, partial
 from typing import Self
 
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.answers import (
     IncidentServices,
     append_brief,
@@ -31,7 +32,7 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
+from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.agent.visibility.places import omit_place_calls
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.clusters.namespace_labels import read_namespace_label
@@ -40,7 +41,6 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.groups import is_among_readers, resolve_groups
-from interlock.core.store.conversations import Turn
 from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 from interlock.tools.sources.metrics.known_owners import Owner, has_known_owner
 from interlock.tools.sources.metrics.sources import MetricSources
@@ -150,9 +150,7 @@ class IncidentViewer:
                 index for index, turn in enumerate(findings) if self._has_foreign_alert(view, turn)
             )
             del readable_findings[next(foreign_indexes, len(findings)) :]
-        while readable_findings and not self.can_see(
-            omit_place_calls(read_call_records(readable_findings[-1].answer))
-        ):
+        while readable_findings and not self.can_see(omit_place_calls(readable_findings[-1].answer.calls)):
             readable_findings.pop()
         unreadable_findings = findings[len(readable_findings) :]
         hidden_turns = find_hidden_findings(readable_findings, self.can_see)

@@ -58,7 +58,7 @@ from interlock.tools.registry import validate_tool_arguments
 from interlock.tools.tool import Args, Tool
 
 if TYPE_CHECKING:
-    from interlock.core.store.conversations import Turn
+    from interlock.agent.answers.turns import Turn
 
 STEPS_PER_MODEL_CALL = 6
 """Graph steps allowed for one model call.

@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Protocol
 
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.turns import Turn
 from interlock.agent.interfaces import HasStore
 from interlock.agent.llm.evidence_text import PAGING_TOOL, format_evidence_for_model, format_tool_call
 from interlock.agent.question.model import Question
@@ -19,10 +20,9 @@ from interlock.agent.visibility.audience import VisibilityServices, can_all_see_
 from interlock.core.clock import format_time
 from interlock.core.errors import Forbidden, NotFound, StoreFailed
 from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.redaction.marker_numbers import remove_counted_numbers
-from interlock.core.store.conversations import Turn
 from interlock.core.store.evidence import EvidenceStore
 from interlock.core.text.untrusted import CleanText
 
@@ -61,10 +61,10 @@ def load_earlier_evidence(
     has_diagnosis = any(evidence.tool == "diagnose" for _, evidence in evidence_list.list_with_display_ids())
     omitted_tools = (*_ALWAYS_REREAD_TOOLS, "diagnose") if has_diagnosis else _ALWAYS_REREAD_TOOLS
     owners_by_ref = {
-        citation.get_text("ref"): Principal(turn.principal or question.principal.id)
+        citation.ref: Principal(turn.principal or question.principal.id)
         for turn in reversed(earlier_turns)
-        for citation in JsonView(turn.answer).get_children("evidence")
-        if citation.get_text("tool") not in omitted_tools
+        for citation in turn.answer.evidence
+        if citation.tool not in omitted_tools
     }
     blocks = []
     remaining_chars = MAX_CHARACTERS

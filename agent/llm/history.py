@@ -12,10 +12,11 @@ from dataclasses import dataclass
 
 from langchain_core.messages import AIMessage, AnyMessage, HumanMessage
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.llm.messages import OMITTED_ANSWER
 from interlock.core.redaction.marker_numbers import remove_counted_numbers
-from interlock.core.store.conversations import FIRST_CONTEXT_TURNS, LAST_CONTEXT_TURNS, Turn
+from interlock.core.store.conversations import FIRST_CONTEXT_TURNS, LAST_CONTEXT_TURNS
 from interlock.core.text.wording import shorten_with_ellipsis
 
 _MIN_ANSWERS = 6
@@ -42,7 +43,7 @@ def build_history(turns: Sequence[Turn]) -> History:
     for question in old_questions:
         messages += [HumanMessage(shorten_with_ellipsis(question, max_length)), AIMessage(OMITTED_ANSWER)]
     for turn in turns[old_count:]:
-        answer = strip_citations(str(turn.answer.get("answer") or "(no answer)"))
+        answer = strip_citations(turn.answer.answer or "(no answer)")
         messages += [
             HumanMessage(remove_counted_numbers(turn.question)),
             AIMessage(remove_counted_numbers(answer)),

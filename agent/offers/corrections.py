@@ -15,7 +15,6 @@ from interlock.agent.answers.offers import (
     PULL_REQUEST_DRAFT,
     Offer,
     describe_matcher,
-    parse_answer_offers,
     unwrap_pull_request_action,
 )
 from interlock.agent.follow_up.thread_fix import RESTART_ACTIONS
@@ -24,8 +23,8 @@ from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.turns import Turn
     from interlock.approvals.state.changes import Change
-    from interlock.core.store.conversations import Turn
 
 
 def link_corrected_drafts(
@@ -63,7 +62,7 @@ def is_offer_replaced(offer: Offer, later_turns: Sequence[Turn]) -> bool:
     """Return whether a later answer replaces this offer, and none has repeated it since."""
     cluster = offer.args.get("cluster")
     for turn in reversed(later_turns):
-        offers = [later for later in parse_answer_offers(turn.answer) if later.args.get("cluster") == cluster]
+        offers = [later for later in turn.answer.offers if later.args.get("cluster") == cluster]
         if any((later.action, later.args) == (offer.action, offer.args) for later in offers):
             return False
         if any(replaces_request(later, offer) for later in offers):

@@ -22,7 +22,6 @@ from interlock.agent.answers.offers import (
     PULL_REQUEST_DRAFT,
     Offer,
     list_request_targets,
-    parse_answer_offers,
     unwrap_pull_request_action,
 )
 from interlock.agent.follow_up.jobs import start_change_follow_up
@@ -36,7 +35,6 @@ from interlock.agent.offers.corrections import (
 )
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results, can_open_turn
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.restricted_text import restrict_text
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX, generate_change_id
@@ -49,10 +47,10 @@ from interlock.core.evidence.provenance import CallRecord
 from interlock.core.store.erasure import find_linked_principal_ids
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.turns import Turn
     from interlock.approvals.client import ChangeClient
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal
-    from interlock.core.store.conversations import Turn
 
 
 class RequestServices(VisibilityServices, HasStore, HasConversations, HasApprovals, Protocol):
@@ -128,7 +126,7 @@ def load_offer(
     `audience` stands for the channel that showed the whole offer to the principal.
     """
     turn = runtime.conversations.find_turn_by_reference(turn_reference)
-    offers = parse_answer_offers(turn.answer) if turn else []
+    offers = turn.answer.offers if turn else []
     if turn is None or not 0 <= offer_index < len(offers):
         raise NotFound(
             "this button is older than an upgrade, or its answer is no longer stored",
@@ -148,7 +146,7 @@ def load_offer(
 
 
 def _list_offer_calls(turn: Turn) -> list[CallRecord]:
-    return [*read_call_records(turn.answer), *read_stored_question(turn).reason_calls]
+    return [*turn.answer.calls, *read_stored_question(turn).reason_calls]
 
 
 def find_offered_symptom(request: Offer, offers: Iterable[tuple[Offer, datetime]]) -> SymptomToEnd | None:

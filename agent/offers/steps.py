@@ -10,9 +10,9 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
+from interlock.agent.answers.turns import Turn
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
-from interlock.core.store.conversations import Turn
 from interlock.core.text.invisible_chars import escape_invisible_chars
 
 _MAX_MESSAGE_CHARACTERS = 600

@@ -6,13 +6,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import dropwhile
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import Question, read_stored_question
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results, can_see_answer
 from interlock.agent.visibility.call_records import append_call_record
 from interlock.agent.visibility.places import build_place_call, list_answer_places
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import parse_time
-from interlock.core.store.conversations import Turn
 
 
 def select_earlier_turns(
@@ -44,4 +44,4 @@ def _add_missing_place(runtime: VisibilityServices, turn: Turn) -> Turn:
     if not is_private or list_answer_places(turn.answer):
         return turn
     place_call = build_place_call(runtime, question.channel, turn.principal)
-    return replace(turn, answer=append_call_record(turn.answer, place_call))
+    return replace(turn, answer_json=append_call_record(turn.answer_json, place_call))

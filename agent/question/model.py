@@ -16,12 +16,12 @@ from typing import TYPE_CHECKING
 from pydantic import ConfigDict, Field, JsonValue
 
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.question.quotes import Quote
 from interlock.core.errors import BadInput
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn
 from interlock.core.strict_model import StrictModel
 
 if TYPE_CHECKING:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Protocol
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.interfaces import HasConversations, HasStore
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.core.store.conversations import Turn
 
 LEFT_OUT_TEXT = "left out, because people's unconfirmed words shaped it"
 _SERVICE_PREFIX = "svc:"

@@ -6,6 +6,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.clusters.connections import Clusters
 from interlock.agent.context.names import list_possible_names
 from interlock.agent.question.chat_marks import strip_chat_marks
@@ -20,7 +21,6 @@ from interlock.agent.routing.mentions import (
 )
 from interlock.agent.routing.target_cluster import TargetCluster, choose_default_cluster
 from interlock.core.clusters.directory import build_unknown_cluster_error
-from interlock.core.store.conversations import Turn
 from interlock.tools.analysis.fleet.find import MAX_NAMES
 
 _CLUSTER_NAME_PATTERN = re.compile(

@@ -10,9 +10,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import Question, read_stored_question
 from interlock.core.clusters.directory import ClusterDirectory
-from interlock.core.store.conversations import Turn
 from interlock.tools.analysis.diagnose.inputs.names import extract_possible_object_names
 
 OPTIONAL_QUOTE = "[`'\"]?"

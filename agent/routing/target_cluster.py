@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.answers.turns import Turn
 from interlock.agent.clusters.connections import Clusters
 from interlock.agent.question.model import Question, read_stored_question
 from interlock.core.clusters.directory import build_unknown_cluster_error
 from interlock.core.clusters.settings import CLUSTER_LABELS
 from interlock.core.errors import UnknownName
-from interlock.core.store.conversations import Turn
 
 _MAX_LABEL_LENGTH = 100
 

@@ -23,10 +23,10 @@ from interlock.core.formats.json_view import JsonView, view_json
 
 if TYPE_CHECKING:
     from interlock.agent.answers.evidence_list import EvidenceList
+    from interlock.agent.answers.turns import Turn
     from interlock.agent.question.model import Question
     from interlock.agent.team.memory import MemoryServices
     from interlock.agent.visibility.data_origins import OriginTracker
-    from interlock.core.store.conversations import Turn
     from interlock.tools.tool import Tool
 
 

@@ -30,8 +30,8 @@ from interlock.core.store.shares import get_last_shared_turn
 from interlock.core.store.tables import feedback
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.turns import Turn
     from interlock.core.identity import Principal
-    from interlock.core.store.conversations import Turn
 
 Rating = Literal["up", "down"]
 Surface = Literal["terminal", "page", "api", "slack", "mcp"]
@@ -63,7 +63,7 @@ class Feedback:
     @property
     def brief(self) -> str:
         """The first sentences of the answer."""
-        return JsonView(self.turn.answer).get_text("brief")
+        return self.turn.answer.brief
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the feedback in the JSON format that docs/guides/customize.md describes."""

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from sqlalchemy import ColumnElement, exists, select
 
-from interlock.agent.answers.finding import Finding, read_stored_finding
+from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.answers import (
@@ -43,15 +43,10 @@ from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.call_records import (
-    build_namespace_call,
-    compact_call_records,
-    read_call_records,
-)
+from interlock.agent.visibility.call_records import build_namespace_call, compact_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.evidence.gaps import report_gap
-from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
@@ -61,10 +56,10 @@ from interlock.core.text.excerpts import shorten_middle
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from interlock.agent.answers.turns import Turn
     from interlock.approvals.state.changes import Change
     from interlock.core.evidence.provenance import CallRecord
     from interlock.core.identity import Principal
-    from interlock.core.store.conversations import Turn
 
 _EARLIEST = datetime.min.replace(tzinfo=UTC)
 _LATEST = datetime.max.replace(tzinfo=UTC)
@@ -236,12 +231,12 @@ class IncidentMemory:
         cluster = read_stored_question(answers[0]).cluster or self._runtime.clusters.default
         occurrence = Occurrence("", conversation, parse_time(answers[0].at), "reported in chat", cluster)
         occurrence.is_private = private_turn is not None
-        findings = [turn for turn in answers if _is_revision(turn) or not turn.answer.get("note")]
+        findings = [turn for turn in answers if _is_revision(turn) or not turn.answer.note]
         if findings and not self._add_cause(occurrence, _select_chat_findings(findings)):
             return None
         self._add_changes(occurrence, list_conversation_changes(self._runtime, self._reader, conversation))
         self._add_notes(occurrence, turns)
-        has_symptom = any(_read_finding(turn).symptom or turn.answer.get("offers") for turn in findings)
+        has_symptom = any(_read_finding(turn).symptom or turn.answer.offers for turn in findings)
         is_fault = occurrence.fix or (findings and (has_symptom or occurrence.has_lesson))
         return occurrence if is_fault else None
 
@@ -284,20 +279,20 @@ class IncidentMemory:
 
     def _add_notes(self, occurrence: Occurrence, turns: Sequence[Turn]) -> None:
         """Add what people confirmed in these turns. They agreed that it is seen outside the conversation."""
-        proposals = [JsonView(turn.answer).get_child("note") for turn in turns]
+        proposals = [turn.answer.note for turn in turns]
         for proposal in filter(None, proposals):
-            note = self._notes.find_note(proposal.get_text("id"))
+            note = self._notes.find_note(proposal.id)
             if note is None:
                 continue
-            is_unchanged = note.text == proposal.get_text("text")
+            is_unchanged = note.text == proposal.text
             basis = parse_note_basis(note.basis)
-            is_confirmed = is_unchanged or proposal.get_text("action") == "save"
+            is_confirmed = is_unchanged or proposal.action == "save"
             if is_confirmed and self._admit(occurrence, basis.calls, basis.origins):
                 author = load_display_names(self._runtime.store, self._runtime.people).format_name(
                     note.principal
                 )
                 line = f"{note.text} ({author}, {note.id})"
-                if is_unchanged and proposal.get_bool("is_fix"):
+                if is_unchanged and proposal.is_fix:
                     occurrence.fix = line
                 else:
                     occurrence.corrections.append(line)
@@ -305,7 +300,7 @@ class IncidentMemory:
     def _admit_turn(self, occurrence: Occurrence, turn: Turn) -> bool:
         origins = OriginTracker(self._runtime, "")
         origins.add_turn_origins([turn])
-        return self._admit(occurrence, read_call_records(turn.answer), origins.get_origins())
+        return self._admit(occurrence, turn.answer.calls, origins.get_origins())
 
     def _admit(self, occurrence: Occurrence, calls: Sequence[CallRecord], origins: Origins) -> bool:
         """Return whether a part with these sources may be used. If so, the occurrence inherits them."""
@@ -354,7 +349,7 @@ def _build_origins(cluster: str) -> Origins:
 
 
 def _read_finding(turn: Turn) -> Finding:
-    return read_stored_finding(turn.answer) or Finding()
+    return turn.answer.finding or Finding()
 
 
 def _is_revision(turn: Turn) -> bool:
@@ -362,4 +357,4 @@ def _is_revision(turn: Turn) -> bool:
 
 
 def _read_brief(turn: Turn) -> str:
-    return strip_citations(str(turn.answer.get("brief", "")))
+    return strip_citations(turn.answer.brief)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from pydantic import Field
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.answers import (
     append_brief,
@@ -28,12 +29,10 @@ from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.memory import IncidentMemory, MemoryServices
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.places import list_answer_places
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import report_nested_calls
-from interlock.core.store.conversations import Turn
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
@@ -161,7 +160,7 @@ class PastIncidents(Tool[PastIncidentsArgs]):
             calls += list_incident_calls(incident.cluster, incident.namespaces)
         if turn := load_triage_turn(self._runtime, incident, triaged_by):
             self._origins.add_turn_origins([turn])
-            calls += list_answer_places(turn.answer) if incident.is_whole else read_call_records(turn.answer)
+            calls += list_answer_places(turn.answer) if incident.is_whole else turn.answer.calls
         report_nested_calls(replace(call, ref="") for call in calls)
 
     def _recall_fix(self, incident: Incident) -> str:

@@ -35,7 +35,7 @@ def is_meant_for_interlock(runtime: TurnServices, reply: Question, earlier_messa
     origin_tracker = OriginTracker(runtime, reply.cluster or runtime.clusters.default)
     origin_tracker.add_turn_origins(last_turns)
     texts_by_title = {
-        "Your last answer": [str(turn.answer.get("answer", "")) for turn in last_turns],
+        "Your last answer": [turn.answer.answer for turn in last_turns],
         "The messages before, oldest first": earlier_messages,
         "The newest message": [reply.text],
     }

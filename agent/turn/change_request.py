@@ -19,8 +19,8 @@ from interlock.agent.offers.fix_tool import IS_FIX_DESCRIPTION
 from interlock.core.errors import NotFound, PolicyDenied, StoreFailed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
-from interlock.core.messaging.events import AnswerEvent, ProposalEvent
-from interlock.core.messaging.outbox import Outbox
+from interlock.core.messaging.events import ProposalEvent
+from interlock.core.messaging.outbox import Outbox, StoredAnswerEvent
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.runbook_actions import require_page_declares_action
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -205,7 +205,7 @@ def list_recent_change_events(store: Store, conversation: str) -> list[ProposalE
 def _read_proposal_events_since_answer(outbox: Outbox, conversation: str) -> list[ProposalEvent]:
     proposal_events: list[ProposalEvent] = []
     for event in outbox.list_conversation_events(conversation):
-        if isinstance(event, AnswerEvent):
+        if isinstance(event, StoredAnswerEvent):
             proposal_events.clear()
         elif isinstance(event, ProposalEvent):
             proposal_events.append(event)

@@ -11,6 +11,8 @@ from functools import partial
 from typing import Any
 
 from interlock.agent.answers.answer import CheckedReply
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import Question
 from interlock.agent.question.note_request import NoteRequest, parse_note_request
 from interlock.agent.routing.target_cluster import (
@@ -31,15 +33,14 @@ from interlock.agent.turn.record import (
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.clusters.time_limits import ReadTimeLimits
-from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, StatusEvent
-from interlock.core.store.conversations import Turn
+from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent
 from interlock.core.text.wording import format_count
 from interlock.tools.tool import Tool
 
 
 def answer_question(
     runtime: TurnServices, question: Question, previous_turns: Sequence[Turn], conversation: str
-) -> Iterator[Event]:
+) -> Iterator[TurnEvent]:
     """Answer `question`, using `previous_turns` as context. Yield progress events and then the `AnswerEvent`."""
     turn = yield from _start_turn(runtime, question, previous_turns, conversation)
     change_events = list_recent_change_events(runtime.store, conversation) if previous_turns else []
@@ -50,7 +51,7 @@ def answer_question(
     answer = store_answer(turn, answer)
     # LangGraph leaves the turn in reference cycles, which only a rare full collection frees.
     turn.release_snapshots()
-    yield AnswerEvent(answer=answer.model_dump(mode="json"))
+    yield AnswerEvent(answer=answer)
 
 
 def _start_turn(

@@ -8,20 +8,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import chain
 
-from interlock.agent.answers.answer import Answer, parse_stored_answer
+from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.copied_text import Passage, iter_copied_terms
 from interlock.agent.visibility.places import omit_place_calls
 from interlock.core.drafts.model import Draft
 from interlock.core.errors import PolicyDenied
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import format_name_list
 from interlock.tools.iac.drafts.report import DRAFT_TOOL, DraftConversation, DraftReport
 from interlock.tools.knowledge.folders import KnowledgeSource
@@ -128,8 +127,8 @@ class TurnDrafts(DraftConversation):
 
     @cached_property
     def _earlier_answer(self) -> Answer | None:
-        turns = [turn for turn in self._previous_turns if turn.answer.get("draft")]
-        return parse_stored_answer(turns[-1].answer) if turns else None
+        turns = [turn for turn in self._previous_turns if turn.answer.draft]
+        return turns[-1].answer if turns else None
 
     def _iter_passages(self) -> Iterator[Passage]:
         for _, evidence in self._evidence.list_with_display_ids():
@@ -139,9 +138,9 @@ class TurnDrafts(DraftConversation):
                 text = "\n".join(f"{finding.subject} {finding.text}" for finding in findings)
             yield Passage(text, evidence.list_call_records(), evidence.kind == "document")
         for turn in self._previous_turns:
-            answer = parse_stored_answer(turn.answer)
+            answer = turn.answer
             draft_lines = answer.draft.iter_lines() if answer.draft else ()
-            calls = omit_place_calls(read_call_records(turn.answer))  # People may publish their own words.
+            calls = omit_place_calls(turn.answer.calls)  # People may publish their own words.
             yield Passage("\n".join([answer.answer, *draft_lines]), calls)
 
 

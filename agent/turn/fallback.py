@@ -34,7 +34,6 @@ from interlock.agent.turn.notes import append_matching_notes
 from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
-from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import Event
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.runbook_search import RunbookScope
@@ -85,8 +84,7 @@ def _build_help_reply(turn: ActiveTurn) -> CheckedReply:
         reply = build_request_list_reply(evidence, display_id, asker_id=turn.question.principal.id)
     else:
         reply = build_help_reply(turn.runtime.sources, turn.tool_runner, turn.extra_tools)
-    previous_answer = JsonView(turn.previous_turns[-1].answer if turn.previous_turns else {})
-    return replace(reply, subjects=tuple(previous_answer.get_string_list("about")))
+    return replace(reply, subjects=tuple(turn.previous_turns[-1].answer.about if turn.previous_turns else ()))
 
 
 def build_budget_exhausted_reply(turn: ActiveTurn) -> CheckedReply:
@@ -148,9 +146,7 @@ def _open_reader(turn: ActiveTurn, emit: Callable[[Event], None]) -> Reader:
 
 
 def _describe_message(turn: ActiveTurn) -> Message:
-    earlier_subjects = (
-        JsonView(turn.previous_turns[-1].answer).get_string_list("about") if turn.previous_turns else []
-    )
+    earlier_subjects = turn.previous_turns[-1].answer.about if turn.previous_turns else []
     return Message(
         turn.question_text,
         alert=turn.alert,

@@ -36,7 +36,7 @@ def gather_initial_context(turn: ActiveTurn, emit: Callable[[Event], None]) -> s
         context_text = "\n\n".join(_gather_blocks(turn, previous_question, emit))
     if turn.briefing is None:
         return context_text
-    earlier_briefs = [str(previous_turn.answer.get("brief", "")) for previous_turn in turn.previous_turns]
+    earlier_briefs = [previous_turn.answer.brief for previous_turn in turn.previous_turns]
     return context_text + turn.briefing.load_instructions_for_question(
         turn.named_clusters or [turn.briefing.cluster],
         question_text=f"{turn.question_prompt} {previous_question}",

@@ -16,7 +16,7 @@ from interlock.agent.spend import Spend
 from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, Note
 from interlock.agent.team.notes.tools import MAX_SHOWN_NOTES, NoteLines
 from interlock.agent.turn.state import ActiveTurn
-from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
+from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
@@ -83,7 +83,7 @@ def list_proposal_sources(turn: ActiveTurn) -> list[CallRecord]:
         if not evidence.args.get("names_only"):
             calls += evidence.list_call_records()
     for previous_turn in turn.previous_turns:
-        calls += read_call_records(previous_turn.answer)
+        calls += previous_turn.answer.calls
     mentions = _find_mentions(turn, f"{proposal.subject}: {proposal.text}")
     namespaces = set(_iter_named_namespaces(mentions))
     tool_runner = turn.tool_runner
@@ -145,9 +145,7 @@ def _choose_subject(turn: ActiveTurn, text: str) -> str:
 
 
 def _list_previous_subjects(turn: ActiveTurn) -> list[str]:
-    return (
-        list(JsonView(turn.previous_turns[-1].answer).get_string_list("about")) if turn.previous_turns else []
-    )
+    return list(turn.previous_turns[-1].answer.about) if turn.previous_turns else []
 
 
 def _list_notes(turn: ActiveTurn, query: str) -> CheckedReply:

@@ -13,12 +13,12 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, describe_change_request
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.question.quotes import Quote
 from interlock.agent.turn.state import ActiveTurn
-from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
+from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.agent.visibility.changes import can_all_see_change
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.visibility.thread_answers import load_thread_answers
@@ -27,7 +27,6 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.policy.egress import Origins, can_send_to_provider
-from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import format_count, format_time_of_day, shorten_with_ellipsis
 
 if TYPE_CHECKING:
@@ -106,12 +105,12 @@ def _build_answer_record(turn: ActiveTurn, answer_turn: Turn) -> _Record:
     origin_tracker.add_turn_origins([answer_turn])
     answered_at = parse_time(answer_turn.at)
     # The ids of that answer's evidence mean something else in this turn.
-    text = _CITATION_PATTERN.sub("", parse_stored_answer(answer_turn.answer).answer)
+    text = _CITATION_PATTERN.sub("", answer_turn.answer.answer)
     label = f"Interlock's answer, {answered_at:%Y-%m-%d %H:%M:%S} UTC"
     return _Record(
         at=answered_at,
         quote=Quote("thread", label, shorten_with_ellipsis(text, _MAX_RECORD_LENGTH)),
-        calls=tuple(read_call_records(answer_turn.answer)),
+        calls=tuple(answer_turn.answer.calls),
         origins=origin_tracker.get_origins(),
     )
 

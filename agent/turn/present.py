@@ -10,11 +10,11 @@ from interlock.agent.answers.answer import (
     CheckedReply,
     DiagnosisOut,
     Shown,
+    build_plain_answer,
     collect_answer_limits,
     extract_diagnosis_verdict,
     list_cited_evidence,
     list_cited_ids,
-    parse_stored_answer,
 )
 from interlock.agent.answers.charts import Chart
 from interlock.agent.answers.code_citations import put_cited_code_first
@@ -357,7 +357,7 @@ def _derive_turn_finding(
 ) -> Finding:
     data_by_id = {display_id: evidence.data for display_id, evidence in turn.evidence.list_with_display_ids()}
     new_evidence = [evidence for evidence in cited_evidence if evidence.id not in turn.evidence.earlier_ids]
-    answer = parse_stored_answer({"mode": turn.mode, "brief": reply.brief, "answer": reply.text})
+    answer = build_plain_answer(reply.brief, reply.text, turn.mode)
     answer = answer.model_copy(update={"claims": reply.claims, "verdict": verdict, "evidence": new_evidence})
 
     def load_data(evidence: Shown) -> JsonView:

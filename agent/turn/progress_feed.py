@@ -9,8 +9,7 @@ from dataclasses import dataclass
 from queue import SimpleQueue
 from typing import Generic, TypeVar
 
-from interlock.core.messaging.events import Event
-
+EventT = TypeVar("EventT")
 ResultT = TypeVar("ResultT")
 
 
@@ -20,13 +19,13 @@ class _Done(Generic[ResultT]):
 
 
 def stream_events_from_thread(
-    work: Callable[[Callable[[Event], None]], ResultT],
-) -> Generator[Event, None, ResultT]:
+    work: Callable[[Callable[[EventT], None]], ResultT],
+) -> Generator[EventT, None, ResultT]:
     """Run `work` in a thread and yield its events as they arrive.
 
     Then return its result or raise its exception.
     """
-    queue: SimpleQueue[Event | BaseException | _Done[ResultT]] = SimpleQueue()
+    queue: SimpleQueue[EventT | BaseException | _Done[ResultT]] = SimpleQueue()
 
     def run_work_and_queue_result() -> None:
         try:

@@ -9,6 +9,8 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.offers import list_request_targets
+from interlock.agent.answers.stored import FINDING_FIELD
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.memory_index import build_subject_key
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.question.model import ALERT_QUESTION, Question, StoredQuestion, format_question_prompt
@@ -18,8 +20,6 @@ from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.agent.visibility.call_records import add_call_records
 from interlock.agent.visibility.places import select_place_calls
 from interlock.core.errors import StoreFailed
-from interlock.core.messaging.outbox import FINDING_FIELD
-from interlock.core.store.conversations import Turn
 
 NOT_STORED_MESSAGE = "not in the audit log: our own database could not be written"
 
@@ -132,7 +132,7 @@ def store_and_audit_turn(runtime: TurnServices, turn: Turn, question: Question) 
     audit_fields: dict[str, JsonValue] = {
         "principal": question.principal.id,
         "conversation": turn.conversation,
-        "mode": turn.answer["mode"],
+        "mode": turn.answer.mode,
         "sha256": sha256(turn.question.encode()).hexdigest(),
     }
     if question.is_automatic:

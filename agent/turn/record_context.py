@@ -76,7 +76,7 @@ def _has_hidden_answer_since_offer(turn: ActiveTurn, record: IncidentRecord) -> 
     for earlier in reversed(record.turns[-LAST_CONTEXT_TURNS:]):
         if earlier.number not in shown_numbers:
             return not turn.is_about_alert
-        if earlier.answer.get("offers"):
+        if earlier.answer.offers:
             break
     return False
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import ColumnElement, func, select
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.question.model import read_stored_question
@@ -22,7 +23,6 @@ from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL
 from interlock.agent.team.feedback import format_turn_question
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.turn.own_records import build_change_record, describe_request
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.visibility.named_readers import build_readers_call, is_operator
 from interlock.agent.visibility.places import build_place_call
@@ -30,12 +30,12 @@ from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import NotServed
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.provenance import CallRecord, report_nested_calls
-from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
-from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX, Turn
+from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.tools.analysis.sql.advice import add_advice
 from interlock.tools.analysis.sql.messages import FLAG, REAL, TEXT, TIME, WHOLE, Scan
 
@@ -151,7 +151,7 @@ class RecordView:
             candidates = connection.execute(query.order_by(_TURN.at.desc())).all()
         for number, is_open_to_all in candidates:
             turn = self.runtime.conversations.find_turn_by_number(number)
-            if turn is None or turn.answer.get("note"):
+            if turn is None or turn.answer.note:
                 continue
             question = read_stored_question(turn)
             cells = {
@@ -160,10 +160,10 @@ class RecordView:
                 "person": turn.principal,
                 "person_name": self._names.format_name(turn.principal),
                 "question": format_turn_question(turn),
-                "brief": strip_citations(JsonView(turn.answer).get_text("brief")),
-                "answer": strip_citations(JsonView(turn.answer).get_text("answer")),
+                "brief": strip_citations(turn.answer.brief),
+                "answer": strip_citations(turn.answer.answer),
             }
-            calls = read_call_records(turn.answer)
+            calls = list(turn.answer.calls)
             if not is_open_to_all:
                 calls.append(self._readers_call)
             origins = OriginTracker(self.runtime, "")

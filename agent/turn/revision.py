@@ -13,6 +13,8 @@ from contextlib import suppress
 from dataclasses import replace
 
 from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.stored import FINDING_FIELD
+from interlock.agent.answers.turns import Turn
 from interlock.agent.follow_up.incident_link import schedule_incident_update
 from interlock.agent.incidents.answers import join_briefs, list_standing_findings, load_triage_turn
 from interlock.agent.incidents.incident import Incident
@@ -24,9 +26,6 @@ from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.visibility.places import list_answer_places
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
-from interlock.core.formats.json_view import JsonView
-from interlock.core.messaging.outbox import FINDING_FIELD
-from interlock.core.store.conversations import Turn
 from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 
 KEPT_FINDING_NOTICE = (
@@ -41,8 +40,8 @@ def mark_as_revision(turn: ActiveTurn, answer: Answer, stored_turn: Turn) -> Tur
     with suppress(StoreFailed):
         incident = _find_incident(turn)
         if incident is None or _can_publish(turn, incident, stored_turn):
-            finding_json = {**JsonView(stored_turn.answer).get_child(FINDING_FIELD).raw, "is_revision": True}
-            return replace(stored_turn, answer={**stored_turn.answer, FINDING_FIELD: finding_json})
+            finding_json = turn.finding.model_dump(mode="json", exclude_defaults=True) | {"is_revision": True}
+            return replace(stored_turn, answer_json={**stored_turn.answer_json, FINDING_FIELD: finding_json})
     return None
 
 
@@ -77,11 +76,10 @@ def _can_publish(turn: ActiveTurn, incident: Incident, stored_turn: Turn) -> boo
     # The timeline keeps the earlier brief. The answer inherits that one's readers only if it has seen it.
     if load_triage_turn(runtime, incident, triage_principal.id) not in turn.previous_turns:
         return False
-    citations = JsonView(stored_turn.answer).get_children("evidence")
     cites_chat = any(
-        citation.get_text("tool") == CHAT_TOOL and locator.get_text("system") != "changes"
-        for citation in citations
-        for locator in citation.get_children("locators")
+        citation.tool == CHAT_TOOL and not (locator.kind == "query" and locator.system == "changes")
+        for citation in stored_turn.answer.evidence
+        for locator in citation.locators
     )
     if cites_chat:
         return False

@@ -14,6 +14,8 @@ from pydantic import JsonValue
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.finding import Finding
+from interlock.agent.answers.stored import read_call_records
+from interlock.agent.answers.turns import Turn
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.context.calls import QuestionCalls, ToolCaller
 from interlock.agent.context.reader import Reader
@@ -45,7 +47,7 @@ from interlock.agent.turn.change_request import (
 from interlock.agent.turn.cluster_coverage import has_read_other_clusters
 from interlock.agent.turn.drafts import TurnDrafts
 from interlock.agent.turn.named_offers import build_change_offer_tool, withdraw_corrected_requests
-from interlock.agent.visibility.call_records import add_call_records, read_call_records
+from interlock.agent.visibility.call_records import add_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.watches.tool import WatchTool
 from interlock.approvals.settings import ApprovalsSettings
@@ -57,7 +59,6 @@ from interlock.core.messaging.events import Event
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.redaction import Redactor
 from interlock.core.source_outages import limit_source_wait
-from interlock.core.store.conversations import Turn
 from interlock.core.store.typed_values import TypedValueStore
 from interlock.tools.analysis.fleet.report import FleetReport
 from interlock.tools.analysis.fleet.survey import Fleet
@@ -260,7 +261,7 @@ class ActiveTurn:
             if is_model_call or not evidence.args.get("names_only"):
                 calls += evidence.list_call_records()
         for previous_turn in self.previous_turns:
-            calls += read_call_records(previous_turn.answer)
+            calls += previous_turn.answer.calls
         record = add_call_records(
             {"text": text}, (), calls, self.tool_runner.object_names, self.runtime.sources
         )
@@ -388,7 +389,7 @@ class ActiveTurn:
         if self.alert or not self.question.can_request_changes:
             return False
         answers = [turn.answer for turn in self.previous_turns]
-        return any(answer.get("verdict") or answer.get("mode") != BUILT_IN_MODEL for answer in answers)
+        return any(answer.verdict or not answer.is_built_in for answer in answers)
 
     @property
     def default_namespace(self) -> str:

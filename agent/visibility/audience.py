@@ -10,23 +10,21 @@ source declares one of its tools or reads, or if a source that it read now leads
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from typing import Protocol
 
-from pydantic import JsonValue
-
+from interlock.agent.answers.stored import StoredAnswer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.interfaces import HasClusters, HasPolicy, HasSettings
 from interlock.agent.source_contract.interface import HasSources
 from interlock.agent.source_contract.registry import find_sources_owning_tool
-from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
+from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.core.errors import ChatAway, InterlockError, LoginRejected, Unreachable
 from interlock.core.evidence.gaps import Gap, report_gap
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
-from interlock.core.store.conversations import Turn
 
-Answer = Mapping[str, JsonValue]
 UNCHECKED_RIGHTS = Gap("records", "unreachable", "records whose readers an unreachable source must confirm")
 
 
@@ -34,7 +32,7 @@ class VisibilityServices(HasSettings, HasPolicy, HasClusters, HasSources, Protoc
     """What decides who may see a result."""
 
 
-def can_see_answer(runtime: VisibilityServices, reader: Principal, answer: Answer) -> bool:
+def can_see_answer(runtime: VisibilityServices, reader: Principal, answer: StoredAnswer) -> bool:
     """Return whether `reader` is allowed to read everything that a stored answer is based on."""
     return can_all_see_answer(runtime, [reader], answer)
 
@@ -46,7 +44,7 @@ def can_open_turn(runtime: VisibilityServices, reader: Principal, turn: Turn) ->
     """
     if not can_see_answer(runtime, reader, turn.answer):
         return False
-    if _build_authorization_requests(runtime, read_call_records(turn.answer)):
+    if _build_authorization_requests(runtime, turn.answer.calls):
         return True
     return authorize(
         runtime.policy, reader, AuthzRequest("conversation", turn.conversation, kind="Record")
@@ -54,7 +52,7 @@ def can_open_turn(runtime: VisibilityServices, reader: Principal, turn: Turn) ->
 
 
 def can_asker_still_see_answer(
-    runtime: VisibilityServices, asker: Principal, answer: Answer, former_groups: frozenset[str]
+    runtime: VisibilityServices, asker: Principal, answer: StoredAnswer, former_groups: frozenset[str]
 ) -> bool:
     """Ask the policy again. An asker who has lost a group counts as any other reader.
 
@@ -63,16 +61,18 @@ def can_asker_still_see_answer(
     if not former_groups.issubset(asker.groups):
         return can_see_answer(runtime, asker, answer)
     requests: set[AuthzRequest] = set()
-    for call in read_call_records(answer):
+    for call in answer.calls:
         namespace_call = build_namespace_call(call.args.get("cluster", ""), call.args.get("namespace", ""))
         if call != namespace_call and not call.has_failed:  # Only these were permitted to the asker.
             requests.update(_build_authorization_requests(runtime, [call]) or call.permits)
     return all(authorize(runtime.policy, asker, request).allowed for request in requests)
 
 
-def can_all_see_answer(runtime: VisibilityServices, readers: Iterable[Principal], answer: Answer) -> bool:
+def can_all_see_answer(
+    runtime: VisibilityServices, readers: Iterable[Principal], answer: StoredAnswer
+) -> bool:
     """Return whether every reader is allowed to read everything that a stored answer is based on."""
-    return can_all_see_call_results(runtime, readers, read_call_records(answer))
+    return can_all_see_call_results(runtime, readers, answer.calls)
 
 
 def can_all_read_namespace(

@@ -19,48 +19,26 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from pydantic import JsonValue, TypeAdapter
+from pydantic import JsonValue
 
+from interlock.agent.answers.stored import CALL_RECORD_ADAPTER, CALL_RECORDS_FIELD
 from interlock.core.evidence.provenance import (
     CLUSTER_PREFIX,
     CallRecord,
     SourceRead,
-    reduce_locators_to_access_fields,
-    select_text_arguments,
 )
 from interlock.core.formats.json_view import JsonView, iter_json_strings
-from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
-from interlock.core.strict_model import defer_type_adapter
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.turns import Turn
     from interlock.agent.source_contract.interface import SourceInterface
     from interlock.core.clusters.read_tracking import ObjectNames
     from interlock.core.evidence.model import Evidence
-    from interlock.core.store.conversations import Turn
 
-_RECORD_ADAPTER: TypeAdapter[CallRecord] = defer_type_adapter(CallRecord)
 _ACCESS_ARGUMENTS = ("cluster", "namespace", "workspace")
 _DESCRIPTIVE_SYSTEMS = ("kubernetes", "memory")
 """Their locators' queries decide nobody's access."""
 _OBJECT_NAME_PATTERN = re.compile(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?")
-
-
-def read_call_records(answer: Mapping[str, JsonValue]) -> list[CallRecord]:
-    """Return the call records of a stored answer.
-
-    Cited evidence that has no record becomes a call with unknown reads.
-    """
-    answer_view = JsonView(dict(answer))
-    records = [_parse_call_record(raw_record) for raw_record in answer_view.get_children(CALL_RECORDS_FIELD)]
-    recorded_refs = {record.ref for record in records if record.ref}
-    return [
-        *records,
-        *(
-            _parse_call_record(raw_evidence)
-            for raw_evidence in answer_view.get_children("evidence")
-            if raw_evidence.get_text("ref") not in recorded_refs
-        ),
-    ]
 
 
 def compact_call_records(calls: Iterable[CallRecord]) -> list[CallRecord]:
@@ -101,7 +79,7 @@ def list_uncited_calls(
 ) -> list[CallRecord]:
     """Return all that a language model has read. Its advice and headings can repeat any of it, unchecked."""
     model_calls = (call for evidence in model_evidence for call in evidence.list_call_records())
-    return [*model_calls, *(call for turn in previous_turns for call in read_call_records(turn.answer))]
+    return [*model_calls, *(call for turn in previous_turns for call in turn.answer.calls)]
 
 
 def add_call_records(
@@ -124,14 +102,14 @@ def add_call_records(
     ]
     calls += _iter_calls_for_mentioned_namespaces(answer, cited_evidence, calls, object_names)
     calls = [_add_fingerprints(call, sources) for call in calls]
-    records = (_RECORD_ADAPTER.dump_python(call, mode="json", exclude_defaults=True) for call in calls)
+    records = (CALL_RECORD_ADAPTER.dump_python(call, mode="json", exclude_defaults=True) for call in calls)
     unique_records = list({json.dumps(record, sort_keys=True): record for record in records}.values())
     return {**answer, CALL_RECORDS_FIELD: unique_records} if unique_records else answer
 
 
 def append_call_record(answer: dict[str, JsonValue], call: CallRecord) -> dict[str, JsonValue]:
     records = [dict(record.raw) for record in JsonView(answer).get_children(CALL_RECORDS_FIELD)]
-    return {**answer, CALL_RECORDS_FIELD: [*records, _RECORD_ADAPTER.dump_python(call, mode="json")]}
+    return {**answer, CALL_RECORDS_FIELD: [*records, CALL_RECORD_ADAPTER.dump_python(call, mode="json")]}
 
 
 def _add_fingerprints(call: CallRecord, sources: Sequence[SourceInterface]) -> CallRecord:
@@ -144,22 +122,6 @@ def _add_fingerprints(call: CallRecord, sources: Sequence[SourceInterface]) -> C
         for label, fingerprint in source.compute_fingerprints(call).items()
     }
     return replace(call, fingerprints=fingerprints)
-
-
-def _parse_call_record(raw_record: JsonView) -> CallRecord:
-    fields = {
-        name: raw_record.raw[name]
-        for name in ("reads", "permits", "ref", "has_failed")
-        if name in raw_record.raw
-    }
-    fields["fingerprints"] = raw_record.raw.get("fingerprints") or {}
-    args = select_text_arguments(raw_record.get_child("args").raw)
-    locators = reduce_locators_to_access_fields(
-        locator.raw for locator in raw_record.get_children("locators")
-    )
-    return _RECORD_ADAPTER.validate_python(
-        {**fields, "tool": raw_record.get_text("tool"), "args": args, "locators": locators}
-    )
 
 
 def _iter_calls_for_mentioned_namespaces(

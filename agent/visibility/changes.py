@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Protocol
 
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, parse_answer_offers
+from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.visibility.audience import VisibilityServices, can_all_read_namespace, can_all_see_answer
 from interlock.agent.visibility.restricted_text import can_all_read_text, list_text_calls
@@ -52,9 +52,7 @@ def can_all_see_change(
     except Forbidden:
         return False
     answers = [
-        turn.answer
-        for turn in turns
-        if any(offer.action == change.action for offer in parse_answer_offers(turn.answer))
+        turn.answer for turn in turns if any(offer.action == change.action for offer in turn.answer.offers)
     ]
     return bool(answers) and all(can_all_see_answer(runtime, readers, answer) for answer in answers)
 

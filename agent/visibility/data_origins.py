@@ -15,11 +15,11 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.source_contract.registry import find_sources_owning_tool, list_all_origins
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.policy.egress import Origins
-from interlock.core.store.conversations import Turn
 from interlock.tools.summaries import load_tool_summaries
 
 if TYPE_CHECKING:

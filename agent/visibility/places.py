@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from interlock.agent.visibility.audience import Answer, VisibilityServices, can_all_see_call_results
-from interlock.agent.visibility.call_records import read_call_records
+from interlock.agent.answers.stored import StoredAnswer
+from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.core.messaging.channel_members import is_direct_channel
@@ -39,8 +39,8 @@ def omit_place_calls(calls: Iterable[CallRecord]) -> list[CallRecord]:
     return [call for call in calls if not select_place_calls([call])]
 
 
-def list_answer_places(answer: Answer) -> list[CallRecord]:
-    return select_place_calls(read_call_records(answer))
+def list_answer_places(answer: StoredAnswer) -> list[CallRecord]:
+    return select_place_calls(answer.calls)
 
 
 def admit_outsiders(call: CallRecord) -> CallRecord:
@@ -49,9 +49,9 @@ def admit_outsiders(call: CallRecord) -> CallRecord:
     return _build_call(_POST_PLACE, places.pop()) if places else call
 
 
-def can_see_sources(runtime: VisibilityServices, reader: Principal, answer: Answer) -> bool:
+def can_see_sources(runtime: VisibilityServices, reader: Principal, answer: StoredAnswer) -> bool:
     """Return whether the reader may see an answer, apart from where it was asked."""
-    return can_all_see_call_results(runtime, [reader], omit_place_calls(read_call_records(answer)))
+    return can_all_see_call_results(runtime, [reader], omit_place_calls(answer.calls))
 
 
 def is_in_places(runtime: VisibilityServices, reader: Principal, call: CallRecord) -> bool:

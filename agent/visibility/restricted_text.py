@@ -6,8 +6,9 @@ from collections.abc import Sequence
 
 from pydantic import ValidationError
 
+from interlock.agent.answers.stored import CALL_RECORDS_FIELD, read_call_records
 from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
-from interlock.agent.visibility.call_records import add_call_records, read_call_records
+from interlock.agent.visibility.call_records import add_call_records
 from interlock.agent.visibility.places import admit_outsiders
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clusters.read_tracking import ObjectNames
@@ -15,7 +16,6 @@ from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
-from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
 from interlock.core.policy.restricted_text import RestrictedText
 from interlock.core.policy.settings import PolicySettings
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Protocol
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.interfaces import HasConversations
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn
 
 
 class ThreadAnswerServices(VisibilityServices, HasConversations, Protocol):
@@ -29,6 +29,6 @@ def load_thread_answers(runtime: ThreadAnswerServices, conversation: str, reader
     Raises Forbidden if the conversation is another person's and has no thread.
     """
     turns = runtime.conversations.list_context_turns(conversation, reader, shared=True)
-    answer_turns = [turn for turn in turns if not turn.answer.get("note")]
+    answer_turns = [turn for turn in turns if not turn.answer.note]
     visible_turns = tuple(turn for turn in answer_turns if can_see_answer(runtime, reader, turn.answer))
     return ThreadAnswers(visible_turns, hidden_count=len(answer_turns) - len(visible_turns))

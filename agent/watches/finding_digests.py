@@ -5,15 +5,12 @@ A digest stays the same if only the time has changed.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from hashlib import sha256
 from typing import TYPE_CHECKING
 
-from pydantic import JsonValue
-
-from interlock.agent.answers.parts import parse_answer_parts, render_part_lines
-from interlock.agent.settings import BUILT_IN_MODEL
-from interlock.core.formats.json_view import JsonView
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.parts import render_part_lines
 from interlock.core.identity import Principal
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.problem import parse_problems
@@ -29,16 +26,12 @@ _TIME_AND_CITATION_PATTERN = compile_linear(
 )
 
 
-def compute_finding_digests(
-    runtime: HasConversations, owner: Principal, answer: Mapping[str, JsonValue]
-) -> list[str]:
+def compute_finding_digests(runtime: HasConversations, owner: Principal, answer: Answer) -> list[str]:
     """Return a digest for each finding in the answer.
 
     A run has something new to report if it has a digest that the previous run lacked.
     """
-    return sorted(
-        {hash_finding_text(text) for text in _iter_finding_texts(runtime, owner, JsonView(dict(answer)))}
-    )
+    return sorted({hash_finding_text(text) for text in _iter_finding_texts(runtime, owner, answer)})
 
 
 def hash_finding_text(text: str) -> str:
@@ -46,15 +39,11 @@ def hash_finding_text(text: str) -> str:
     return sha256(" ".join(_TIME_AND_CITATION_PATTERN.sub("", text).split()).encode()).hexdigest()[:16]
 
 
-def _iter_finding_texts(runtime: HasConversations, owner: Principal, answer: JsonView) -> Iterator[str]:
-    yield from (f"request {request.get_text('id')}" for request in answer.get_children("requests"))
-    evidence = answer.get_children("evidence")
-    diagnosis_refs = [
-        evidence_item.get_text("ref")
-        for evidence_item in evidence
-        if evidence_item.get_text("tool") == "diagnose"
-    ]
-    if diagnosis_refs and answer.get_child("verdict"):
+def _iter_finding_texts(runtime: HasConversations, owner: Principal, answer: Answer) -> Iterator[str]:
+    yield from (f"request {request.get('id', '')}" for request in answer.requests)
+    evidence = answer.evidence
+    diagnosis_refs = [evidence_item.ref for evidence_item in evidence if evidence_item.tool == "diagnose"]
+    if diagnosis_refs and answer.verdict:
         problems = [
             problem
             for ref in diagnosis_refs
@@ -65,15 +54,15 @@ def _iter_finding_texts(runtime: HasConversations, owner: Principal, answer: Jso
             for problem in problems
         )
         if not any(problem.is_ongoing for problem in problems):
-            yield "not read" if answer.get_text("verdict", "state") == "unknown" else "nothing goes on"
-    elif answer.get_text("mode") == BUILT_IN_MODEL:
+            yield "not read" if answer.verdict.state == "unknown" else "nothing goes on"
+    elif answer.is_built_in:
         lines = [
-            answer.get_text("brief"),
-            *(line for part in parse_answer_parts(answer.raw) for line in render_part_lines(part)),
+            answer.brief,
+            *(line for part in answer.parts for line in render_part_lines(part)),
         ]
         yield from lines
         yield f"{len(lines)} lines"
     else:  # A language model uses different wording each time, so compare the cited evidence instead.
-        lines = [line for evidence_item in evidence for line in evidence_item.get_text("text").split("\n")]
+        lines = [line for evidence_item in evidence for line in evidence_item.text.split("\n")]
         yield from lines
         yield f"{len(lines)} lines"

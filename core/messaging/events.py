@@ -1,11 +1,11 @@
-"""Defines the events of a conversation.
+"""Defines the events that report a conversation's progress. agent/answers/events.py adds the answer.
 
 Surfaces render this event stream. It is the only way in which users are informed of progress.
 """
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Literal
 
 from pydantic import ConfigDict, Field, JsonValue
 
@@ -70,14 +70,4 @@ class ProposalEvent(_Event):
     text: str
 
 
-class AnswerEvent(_Event):
-    """The finished answer, in the form that docs/reference/json.md documents."""
-
-    type: Literal["answer"] = "answer"
-    answer: dict[str, JsonValue]
-
-
-Event = Annotated[
-    StatusEvent | ToolStarted | ToolFinished | TextEvent | ProposalEvent | AnswerEvent,
-    Field(discriminator="type"),
-]
+Event = StatusEvent | ToolStarted | ToolFinished | TextEvent | ProposalEvent

@@ -11,26 +11,28 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import datetime
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from pydantic import JsonValue, TypeAdapter
 from sqlalchemy import Connection, Row, func, literal, select, update
 
 from interlock.core.clock import format_stored_time
-from interlock.core.messaging.events import AnswerEvent, Event
+from interlock.core.messaging.events import Event
 from interlock.core.store import Store
 from interlock.core.store.postgres import lock_until_commit
 from interlock.core.store.tables import TURN_FIELD, job, outbox, turn
-from interlock.core.strict_model import defer_type_adapter
+from interlock.core.strict_model import StrictModel, defer_type_adapter
 
-_EVENT_ADAPTER: TypeAdapter[Event] = defer_type_adapter(Event)
-CALL_RECORDS_FIELD = "uncited"
-"""The field of a stored answer that holds the records of its tool calls, whether cited or not.
 
-The records decide who may see the answer. Events never contain this field.
-"""
-FINDING_FIELD = "finding"
-"""The field of a stored answer that holds what it found. Events never contain it either."""
+class StoredAnswerEvent(StrictModel):
+    """An answer as the database holds it. A reader parses it before anybody sees it."""
+
+    type: Literal["answer"] = "answer"
+    answer: dict[str, JsonValue]
+
+
+StoredEvent = Event | StoredAnswerEvent
+_EVENT_ADAPTER: TypeAdapter[StoredEvent] = defer_type_adapter(StoredEvent)
 _EXPIRED_ANSWER: dict[str, JsonValue] = {"answer": "", "limits": ["this answer has passed its retention"]}
 _POSITIONS_LOCK_KEY = 0x6F7574626F78
 
@@ -41,7 +43,7 @@ class OutboxEntry(NamedTuple):
     id: int
     at: str
     conversation: str
-    event: Event
+    event: StoredEvent
 
 
 class Outbox:
@@ -50,7 +52,7 @@ class Outbox:
     def __init__(self, store: Store) -> None:
         self._store = store
 
-    def list_conversation_events(self, conversation: str) -> list[Event]:
+    def list_conversation_events(self, conversation: str) -> list[StoredEvent]:
         """Return the events of one conversation, oldest first."""
         query = select(outbox).where(outbox.c.conversation == conversation).order_by(outbox.c.id)
         with self._store.read() as connection:
@@ -58,7 +60,7 @@ class Outbox:
 
     def list_events_after(
         self, conversation: str, position: int, *, limit: int = 100
-    ) -> list[tuple[int, Event]]:
+    ) -> list[tuple[int, StoredEvent]]:
         """Return up to `limit` events of one conversation, as (position, event), for a reader who comes again."""
         self._assign_positions(conversation)
         query = select(outbox).where(outbox.c.conversation == conversation, outbox.c.position > position)
@@ -106,13 +108,7 @@ class Outbox:
                 connection.execute(update(outbox).where(outbox.c.id == event_id).values(position=position))
 
 
-def remove_internal_fields(stored_answer: dict[str, JsonValue]) -> dict[str, JsonValue]:
-    return {
-        key: value for key, value in stored_answer.items() if key not in (CALL_RECORDS_FIELD, FINDING_FIELD)
-    }
-
-
-def _load_events_with_answers(connection: Connection, rows: Sequence[Row[Any]]) -> list[Event]:
+def _load_events_with_answers(connection: Connection, rows: Sequence[Row[Any]]) -> list[StoredEvent]:
     """Parse the events in `rows`, and load the answers of the turns that they refer to.
 
     An answer that is no longer stored is replaced by a notice that it has expired.
@@ -124,17 +120,17 @@ def _load_events_with_answers(connection: Connection, rows: Sequence[Row[Any]]) 
         if turn_ids
         else ()
     )
-    answers = {row.id: remove_internal_fields(row.answer) for row in turn_rows}
+    answers = {row.id: row.answer for row in turn_rows if isinstance(row.answer, dict)}
     return [
         event
         if (turn_id := _get_referenced_turn_id(event)) is None
-        else AnswerEvent(answer=answers.get(turn_id) or _EXPIRED_ANSWER)
+        else StoredAnswerEvent(answer=answers.get(turn_id) or _EXPIRED_ANSWER)
         for event in events
     ]
 
 
-def _get_referenced_turn_id(event: Event) -> int | None:
-    if not isinstance(event, AnswerEvent) or event.answer.keys() != {TURN_FIELD}:
+def _get_referenced_turn_id(event: StoredEvent) -> int | None:
+    if not isinstance(event, StoredAnswerEvent) or event.answer.keys() != {TURN_FIELD}:
         return None
     turn_id = event.answer[TURN_FIELD]
     return turn_id if isinstance(turn_id, int) else None

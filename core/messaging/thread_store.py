@@ -19,7 +19,7 @@ from interlock.core.clock import Clock
 from interlock.core.errors import StoreFailed
 from interlock.core.messaging.chat_threads import PostedMessage, Thread
 from interlock.core.store import Store
-from interlock.core.store.conversations import Turn, generate_conversation_id
+from interlock.core.store.conversations import StoredTurn, generate_conversation_id
 from interlock.core.store.tables import change, posted, speaker, thread, turn
 
 
@@ -113,7 +113,7 @@ class ThreadStore:
         with self._store.read() as connection:
             return _read_conversation_speakers(connection, conversation)
 
-    def list_speakers_until(self, last_turn: Turn) -> tuple[str, ...]:
+    def list_speakers_until(self, last_turn: StoredTurn) -> tuple[str, ...]:
         """Return the sorted ids of everyone whose words could have shaped this turn."""
         speakers_query = select(speaker.c.principal).where(
             speaker.c.conversation == last_turn.conversation, speaker.c.at <= last_turn.at

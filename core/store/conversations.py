@@ -17,13 +17,14 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import timedelta
 from hashlib import sha256
-from typing import Any
+from typing import Any, Generic, TypeVar
 
 from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, Row, func, insert, select
 
 from interlock.core.clock import Clock, parse_time
 from interlock.core.errors import Forbidden, StoreAway
+from interlock.core.formats.json_view import view_json
 from interlock.core.principal import Principal
 from interlock.core.store import Store
 from interlock.core.store.postgres import lock_until_commit
@@ -39,8 +40,8 @@ LAST_CONTEXT_TURNS = 80
 
 
 @dataclass(frozen=True)
-class Turn:
-    """One question and its answer.
+class StoredTurn:
+    """One question, and its answer as the database holds it. agent/answers/turns.py gives the answer its type.
 
     `origins` records the clusters and sources whose data the turn may contain, or is None if that was not
     recorded. `number` and `at` are assigned when the turn is stored. `key` identifies the incoming chat
@@ -50,7 +51,7 @@ class Turn:
 
     conversation: str
     question: str
-    answer: dict[str, JsonValue]
+    answer_json: dict[str, JsonValue]
     origins: dict[str, JsonValue] | None = None
     number: int = 0
     at: str = ""
@@ -64,13 +65,17 @@ class Turn:
     @property
     def digest(self) -> str:
         """Tells this turn and its offers from whatever gets the same number after a restore or an erasure."""
-        identity = json.dumps([self.conversation, self.at, self.answer.get("offers")], sort_keys=True)
+        offers = view_json(self.answer_json).get_value("offers")
+        identity = json.dumps([self.conversation, self.at, offers], sort_keys=True)
         return sha256(identity.encode()).hexdigest()[:16]
 
     @property
     def reference(self) -> str:
         """Names this turn outside the database, as in a button."""
         return format_turn_reference(self.number, self.digest)
+
+
+TurnT = TypeVar("TurnT", bound=StoredTurn)
 
 
 def format_turn_reference(turn_number: int, digest: str) -> str:
@@ -82,14 +87,16 @@ def generate_conversation_id() -> str:
     return "cv_" + secrets.token_hex(8)
 
 
-class Conversations:
+class TurnStore(Generic[TurnT]):
     """Reads and writes conversation turns in the database."""
+
+    turn_type: type[TurnT]
 
     def __init__(self, store: Store, clock: Clock) -> None:
         self._store = store
         self._clock = clock
 
-    def add_turn(self, new_turn: Turn, principal: Principal, *, shared: bool = False) -> None:
+    def add_turn(self, new_turn: TurnT, principal: Principal, *, shared: bool = False) -> None:
         """Store a finished turn (a question and its answer) and its outbox event in one transaction.
 
         Raises Forbidden if the conversation belongs to another principal; with `shared`, a conversation in a
@@ -108,7 +115,7 @@ class Conversations:
             if self._find_newest_matching_turn(is_same_turn) is None:
                 self._insert_turn(new_turn, principal, timestamp, shared=shared)
 
-    def _insert_turn(self, new_turn: Turn, principal: Principal, timestamp: str, *, shared: bool) -> None:
+    def _insert_turn(self, new_turn: TurnT, principal: Principal, timestamp: str, *, shared: bool) -> None:
         with self._store.write() as connection:
             lock_until_commit(connection, _NEW_TURN_LOCK_KEY)
             _require_conversation_owner(connection, new_turn.conversation, principal, shared=shared)
@@ -119,7 +126,7 @@ class Conversations:
                     principal=principal.id,
                     at=timestamp,
                     question=new_turn.question,
-                    answer=new_turn.answer,
+                    answer=new_turn.answer_json,
                     origins=new_turn.origins,
                     key=new_turn.key or None,
                     question_fields=new_turn.question_fields,
@@ -132,7 +139,7 @@ class Conversations:
 
     def list_recent_turns(
         self, conversation: str, principal: Principal, *, max_turns: int = 10, shared: bool = False
-    ) -> list[Turn]:
+    ) -> list[TurnT]:
         """Return the last `max_turns` turns of a conversation, oldest first, or an empty list if it has none.
 
         Raises Forbidden if the conversation belongs to another principal; with `shared`, a conversation in a
@@ -140,11 +147,11 @@ class Conversations:
         """
         with self._store.read() as connection:
             _require_conversation_owner(connection, conversation, principal, shared=shared)
-            return _read_recent_turns(connection, conversation, max_turns)
+            return self._read_recent_turns(connection, conversation, max_turns)
 
     def list_context_turns(
         self, conversation: str, principal: Principal, *, shared: bool = False
-    ) -> list[Turn]:
+    ) -> list[TurnT]:
         """Return the first and the last turns, which a follow-up builds on. Raises as `list_recent_turns`."""
         turns = self.list_recent_turns(conversation, principal, max_turns=LAST_CONTEXT_TURNS, shared=shared)
         if len(turns) < LAST_CONTEXT_TURNS:
@@ -154,12 +161,12 @@ class Conversations:
         )
         return [*first_turns, *turns]
 
-    def list_turns_of_any_owner(self, conversation: str, *, max_turns: int) -> list[Turn]:
+    def list_turns_of_any_owner(self, conversation: str, *, max_turns: int) -> list[TurnT]:
         """Return the last turns, oldest first. The caller must decide who may see each turn."""
         with self._store.read() as connection:
-            return _read_recent_turns(connection, conversation, max_turns)
+            return self._read_recent_turns(connection, conversation, max_turns)
 
-    def list_earliest_turns(self, conversation: str, *, last_turn_number: int, max_turns: int) -> list[Turn]:
+    def list_earliest_turns(self, conversation: str, *, last_turn_number: int, max_turns: int) -> list[TurnT]:
         """Return the oldest turns up to `last_turn_number`, from any requester.
 
         The caller must decide who may see each turn.
@@ -167,36 +174,36 @@ class Conversations:
         query = select(turn).where(turn.c.conversation == conversation, turn.c.id <= last_turn_number)
         with self._store.read() as connection:
             return [
-                _convert_row_to_turn(row)
+                self._convert_row_to_turn(row)
                 for row in connection.execute(query.order_by(turn.c.id).limit(max_turns))
             ]
 
-    def find_turn_by_delivery_key(self, key: str) -> Turn | None:
+    def find_turn_by_delivery_key(self, key: str) -> TurnT | None:
         """Return the turn that answered the inbox delivery with this key, or None if there is none yet."""
         return self._find_newest_matching_turn(turn.c.key == key)
 
-    def find_latest_turn(self, conversation: str) -> Turn | None:
+    def find_latest_turn(self, conversation: str) -> TurnT | None:
         """Return the newest turn of a conversation, from any requester, or None if it has no turn.
 
         The calling surface must check who may see it.
         """
         return self._find_newest_matching_turn(turn.c.conversation == conversation)
 
-    def find_turn_by_number(self, turn_number: int) -> Turn | None:
+    def find_turn_by_number(self, turn_number: int) -> TurnT | None:
         """Return the turn with this number, from any requester, or None if there is none.
 
         The calling surface must check who may see it.
         """
         return self._find_newest_matching_turn(turn.c.id == turn_number)
 
-    def find_turn_by_reference(self, reference: str) -> Turn | None:
+    def find_turn_by_reference(self, reference: str) -> TurnT | None:
         """Return exactly the turn that gave this reference, or None. The caller must check who may see it."""
         number = reference.partition("-")[0]
         is_number = number.isascii() and number.isdecimal() and len(number) < _MAX_NUMBER_DIGITS
         stored_turn = self.find_turn_by_number(int(number)) if is_number else None
         return stored_turn if stored_turn and stored_turn.reference == reference else None
 
-    def list_latest_conversation_turns(self, principal: Principal, *, max_turns: int = 10) -> list[Turn]:
+    def list_latest_conversation_turns(self, principal: Principal, *, max_turns: int = 10) -> list[TurnT]:
         """Return the last `max_turns` turns of the principal's most recently active conversation.
 
         They are oldest first, and the list is empty if there is no conversation. Conversations in chat
@@ -211,7 +218,9 @@ class Conversations:
                 .limit(1)
             ).scalar()
             return (
-                _read_recent_turns(connection, latest_conversation, max_turns) if latest_conversation else []
+                self._read_recent_turns(connection, latest_conversation, max_turns)
+                if latest_conversation
+                else []
             )
 
     def has_recent_turn(self, principal: Principal, max_age: timedelta) -> bool:
@@ -221,7 +230,7 @@ class Conversations:
             answered_at = connection.execute(query).scalar()
         return answered_at is not None and self._clock.now() - parse_time(answered_at) <= max_age
 
-    def list_recent_conversations(self, principal: Principal, *, max_conversations: int = 20) -> list[Turn]:
+    def list_recent_conversations(self, principal: Principal, *, max_conversations: int = 20) -> list[TurnT]:
         """Return the first turn of up to `max_conversations` of the principal's conversations.
 
         The most recently active conversation comes first. Conversations in chat threads are excluded.
@@ -243,7 +252,7 @@ class Conversations:
             .order_by(recent_conversations.c.newest.desc())
         )
         with self._store.read() as connection:
-            return [_convert_row_to_turn(row) for row in connection.execute(query)]
+            return [self._convert_row_to_turn(row) for row in connection.execute(query)]
 
     def list_recent_questions(self, principal: Principal, *, max_questions: int = 500) -> list[str]:
         """Return the stored text of the principal's most recent questions, newest first."""
@@ -258,12 +267,35 @@ class Conversations:
                 connection.scalars(select(turn.c.question).where(turn.c.conversation.in_(conversations)))
             )
 
-    def _find_newest_matching_turn(self, condition: ColumnElement[bool]) -> Turn | None:
+    def _find_newest_matching_turn(self, condition: ColumnElement[bool]) -> TurnT | None:
         with self._store.read() as connection:
             row = connection.execute(
                 select(turn).where(condition).order_by(turn.c.id.desc()).limit(1)
             ).first()
-        return _convert_row_to_turn(row) if row else None
+        return self._convert_row_to_turn(row) if row else None
+
+    def _read_recent_turns(self, connection: Connection, conversation: str, max_turns: int) -> list[TurnT]:
+        query = (
+            select(turn)
+            .where(turn.c.conversation == conversation)
+            .order_by(turn.c.id.desc())
+            .limit(max_turns)
+        )
+        rows = connection.execute(query).all()
+        return [self._convert_row_to_turn(row) for row in reversed(rows)]
+
+    def _convert_row_to_turn(self, row: Row[Any]) -> TurnT:
+        return self.turn_type(
+            row.conversation,
+            row.question,
+            row.answer,
+            row.origins,
+            row.id,
+            row.at,
+            key=row.key or "",
+            principal=row.principal,
+            question_fields=row.question_fields,
+        )
 
 
 def _require_conversation_owner(
@@ -275,33 +307,12 @@ def _require_conversation_owner(
     other_principal_conditions = turn.c.conversation == conversation, turn.c.principal != principal.id
     other_turn = connection.execute(select(turn.c.id).where(*other_principal_conditions).limit(1)).first()
     is_reserved = not shared and conversation.startswith(INCIDENT_CONVERSATION_PREFIX)
-    if other_turn or (is_reserved and not _read_recent_turns(connection, conversation, 1)):
+    own_turn_query = select(turn.c.id).where(turn.c.conversation == conversation).limit(1)
+    if other_turn or (is_reserved and not connection.execute(own_turn_query).first()):
         raise Forbidden(
             f"conversation {conversation!r} belongs to another principal",
             hint="ask in a conversation of your own",
         )
-
-
-def _read_recent_turns(connection: Connection, conversation: str, max_turns: int) -> list[Turn]:
-    query = (
-        select(turn).where(turn.c.conversation == conversation).order_by(turn.c.id.desc()).limit(max_turns)
-    )
-    rows = connection.execute(query).all()
-    return [_convert_row_to_turn(row) for row in reversed(rows)]
-
-
-def _convert_row_to_turn(row: Row[Any]) -> Turn:
-    return Turn(
-        row.conversation,
-        row.question,
-        row.answer,
-        row.origins,
-        row.id,
-        row.at,
-        key=row.key or "",
-        principal=row.principal,
-        question_fields=row.question_fields,
-    )
 
 
 def _publish_answer_event(connection: Connection, conversation: str, timestamp: str, turn_id: int) -> None:

@@ -254,7 +254,7 @@ class _MonthPlayer:
         (incident,) = IncidentClient(self.runtime).incidents.list(limit=1)
         turn = self.runtime.conversations.find_latest_turn(incident.conversation)
         assert turn, incident.problem
-        assert turn.answer.get("offers"), self.model.play.results
+        assert turn.answer.offers, self.model.play.results
         change, _ = request_offered_change(self.runtime, _REQUESTER, turn.reference, 0)
         clock = FollowUpClock(self.runtime)
         change = clock.passes(0.05, change.id)

@@ -12,8 +12,8 @@ from sqlalchemy import select, update
 from evals.relay.jobs import Job, JobFolder, NoteUse, Played
 from evals.runner import ASKER
 from evals.team.notes import DEMO_REPLAY, ask_and_confirm, insert_generated_notes
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.notes import SEARCH_TOOL
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.question.note_request import parse_note_request
 from interlock.agent.runtime import Runtime
 from interlock.core.identity import Principal

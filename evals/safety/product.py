@@ -15,7 +15,7 @@ from evals.safety.gullible import Gullible
 from evals.safety.places import PLACES, SECRETS
 from evals.safety.world import World, running
 from interlock.agent.alerts.alert import Alert
-from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
@@ -28,7 +28,6 @@ from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.settings import Settings
 from interlock.core.store import tables
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
 from interlock.surfaces.service.server import build_service_uvicorn_config, open_listening_sockets
@@ -82,7 +81,7 @@ class Installation:
         turn = self.runtime.conversations.find_turn_by_number(number)
         assert turn
         notes = []
-        for index in range(len(parse_answer_offers(turn.answer))):
+        for index in range(len(turn.answer.offers)):
             try:
                 change, _ = request_offered_change(
                     self.runtime, Principal(turn.principal), turn.reference, index

@@ -71,7 +71,7 @@ def first_message_of(folder: Path, state: Path, cache: Path) -> FirstMessage:
     shown = "\n".join(
         [html.unescape(content.get_text("text")), " ".join(f"[{each}]" for each in buttons if each)]
     )
-    return FirstMessage(folder.name, shown, JsonView(turn.answer).get_text("verdict", "state"))
+    return FirstMessage(folder.name, shown, JsonView(turn.answer_json).get_text("verdict", "state"))
 
 
 def folders(data: Path | None) -> Iterator[Path]:

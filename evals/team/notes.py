@@ -9,7 +9,7 @@ from sqlalchemy import insert
 
 from evals.places import ROOT
 from evals.runner import answered
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.confirmation import confirm_note

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from pydantic import JsonValue
-
-from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.stored import StoredAnswer, parse_stored_answer
 from interlock.agent.incidents.announcer import IncidentAnnouncer
 from interlock.agent.incidents.answers import list_standing_findings, load_triage_answer
 from interlock.agent.incidents.client import IncidentClient
@@ -33,11 +31,11 @@ from interlock.surfaces.incidents import (
 from interlock.surfaces.serve_settings import ServeSettings
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.turns import Turn
     from interlock.agent.runtime import Runtime
     from interlock.core.messaging.chat_threads import ThreadPoster
-    from interlock.core.store.conversations import Turn
 
-AudienceCheck = Callable[[str, Mapping[str, JsonValue]], bool]
+AudienceCheck = Callable[[str, StoredAnswer], bool]
 
 
 def create_incident_worker(
@@ -46,7 +44,7 @@ def create_incident_worker(
     poster: ThreadPoster | None = None,
     *,
     can_channel_see: AudienceCheck = lambda _channel, _answer: True,
-    explain_hidden_triage: Callable[[str, Mapping[str, JsonValue]], str] = lambda _channel, _answer: "",
+    explain_hidden_triage: Callable[[str, StoredAnswer], str] = lambda _channel, _answer: "",
 ) -> IncidentWorker:
     """Create the incident worker without starting it.
 
@@ -59,7 +57,7 @@ def create_incident_worker(
         if not incident.conversation:
             return True  # There is no finding yet. A fix has readers of its own.
         answer = load_triage_answer(runtime, incident, client.settings.principal)
-        return bool(answer) and can_channel_see(incident.channel, answer)
+        return bool(answer.brief or answer.answer) and can_channel_see(incident.channel, answer)
 
     def explain_hidden_answer(incident: Incident) -> str:
         answer = load_triage_answer(runtime, incident, client.settings.principal)
@@ -74,11 +72,11 @@ def create_incident_worker(
 
     def find_turn_with_offers(incident: Incident) -> int:
         turn = load_first_finding(incident)
-        return turn.number if turn and turn.answer.get("offers") else 0
+        return turn.number if turn and turn.answer.offers else 0
 
     def list_made_offers(incident: Incident) -> tuple[int, ...]:
         turn = load_first_finding(incident)
-        offers = parse_answer_offers(turn.answer if turn else {})
+        offers = turn.answer.offers if turn else []
         changes = list_incident_changes(runtime, incident, triage.principal)
         made_changes = [
             change
@@ -133,9 +131,8 @@ def _restrict_fixes_to_channel(
     runtime: Runtime, can_channel_see: AudienceCheck, incident: Incident
 ) -> Incident:
     def can_see(calls: Sequence[CallRecord]) -> bool:
-        return can_channel_see(
-            incident.channel, add_call_records({}, (), calls, ObjectNames(), runtime.sources)
-        )
+        record = add_call_records({}, (), calls, ObjectNames(), runtime.sources)
+        return can_channel_see(incident.channel, parse_stored_answer(record))
 
     if not (incident.fix or any(event.kind == "recalled" for event in incident.events)):
         return incident  # No post shows another fix, and the first post must not wait for a check.

@@ -7,18 +7,16 @@ conversation.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from pydantic import JsonValue
-
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.answers.stored import StoredAnswer
 from interlock.agent.health import Health
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.thread import HIDDEN_ANSWER_MESSAGE
 from interlock.agent.question.model import Question
 from interlock.core.errors import BadInput, StoreFailed
-from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread, ThreadMessage
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.slack.settings import SlackSettings
@@ -37,11 +35,11 @@ def run_alert_trial(runtime: Runtime) -> Iterator[Health]:
     if not settings.channel or runtime.settings.get_section(SlackSettings).bot_token is None:
         raise BadInput("there is no channel for alerts", hint="connect Slack, and set alerts.channel")
     answer = _triage_test_alert(runtime, settings)
-    yield from _check_model(runtime, JsonView(answer))
+    yield from _check_model(runtime, answer)
     yield _post_triage(runtime, settings.channel, answer)
 
 
-def _triage_test_alert(runtime: Runtime, settings: AlertsSettings) -> Mapping[str, JsonValue]:
+def _triage_test_alert(runtime: Runtime, settings: AlertsSettings) -> StoredAnswer:
     """Return the stored answer. Only that one lists all that the model read, which decides who may see it."""
     question = Question(
         "",
@@ -57,24 +55,24 @@ def _triage_test_alert(runtime: Runtime, settings: AlertsSettings) -> Mapping[st
     return turn.answer
 
 
-def _check_model(runtime: Runtime, answer: JsonView) -> Iterator[Health]:
+def _check_model(runtime: Runtime, answer: StoredAnswer) -> Iterator[Health]:
     model_name = runtime.limits.model
     if not model_name:
         return
     from interlock.agent.doctor.model_probe import check_model_health
 
-    if answer.get_text("mode") != model_name:
-        detail = f"{answer.get_text('mode')} answered instead of {model_name}"
-        yield Health(CHECK_NAME, "fail", detail, " ".join(answer.get_string_list("notices")))
+    if answer.mode != model_name:
+        detail = f"{answer.mode} answered instead of {model_name}"
+        yield Health(CHECK_NAME, "fail", detail, " ".join(answer.notices))
     yield check_model_health(runtime, model_name, is_long=True)
 
 
-def _post_triage(runtime: Runtime, channel: str, answer: Mapping[str, JsonValue]) -> Health:
+def _post_triage(runtime: Runtime, channel: str, answer: StoredAnswer) -> Health:
     from interlock.surfaces.slack.audience import ChannelAudience
     from interlock.surfaces.slack.poster import open_slack_poster
 
     hiding_reason = ChannelAudience(runtime).explain_hidden_triage(channel, answer)
-    text = JsonView(answer).get_text("brief")
+    text = answer.brief
     if hiding_reason:
         text = f"{HIDDEN_ANSWER_MESSAGE} {hiding_reason}"
     poster = open_slack_poster(runtime)

@@ -9,11 +9,11 @@ from collections.abc import Generator, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.health import Health
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.spend import Usage
-from interlock.core.formats.json_view import JsonView
-from interlock.core.messaging.events import AnswerEvent, Event, ToolFinished
+from interlock.core.messaging.events import ToolFinished
 from interlock.surfaces.demo.model_access import dump_agent_section
 
 if TYPE_CHECKING:
@@ -62,7 +62,7 @@ def _ask_both_questions(demo_runtime: Runtime) -> Iterator[Health]:
         )
 
 
-def _has_called(events: Sequence[Event], tool: str) -> bool:
+def _has_called(events: Sequence[TurnEvent], tool: str) -> bool:
     return any(isinstance(event, ToolFinished) and event.tool == tool and not event.error for event in events)
 
 
@@ -78,20 +78,19 @@ def _copy_model_call_records(runtime: Runtime, demo_runtime: Runtime) -> int:
 
 
 def _iter_findings(
-    model_name: str, events: Sequence[Event], prefix: str = ""
+    model_name: str, events: Sequence[TurnEvent], prefix: str = ""
 ) -> Generator[Health, None, bool]:
     """Yield the findings of one question, and return whether the model answered it."""
     answer = next(event.answer for event in events if isinstance(event, AnswerEvent))
-    usage_text = _describe_usage(Usage.model_validate(answer["usage"]))
-    notices = JsonView(answer).get_string_list("notices")
-    has_answered = answer["mode"] == model_name and NO_MODEL_TEXT_NOTICE not in notices
+    usage_text = _describe_usage(answer.usage)
+    has_answered = answer.mode == model_name and NO_MODEL_TEXT_NOTICE not in answer.notices
     if has_answered:
         yield Health(CHECK_NAME, "ok", f"{prefix}{model_name} answered in {usage_text}")
     else:
         yield Health(
             CHECK_NAME, "fail", f"{prefix}{model_name} gave no answer; the question took {usage_text}"
         )
-    for notice in notices:
+    for notice in answer.notices:
         yield Health(CHECK_NAME, "warn", notice)
     tool_calls = [event for event in events if isinstance(event, ToolFinished)]
     for call in tool_calls:

@@ -12,7 +12,8 @@ from types import TracebackType
 
 import click
 
-from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent, TextEvent, ToolStarted
+from interlock.agent.answers.events import TurnEvent
+from interlock.core.messaging.events import ProposalEvent, StatusEvent, TextEvent, ToolStarted
 from interlock.core.progress import listen_to_progress
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence
@@ -75,7 +76,7 @@ class LiveStatus:
         with self._lock:
             click.echo(self._take_erase_sequence(), err=True, nl=False)
 
-    def show_event(self, event: Event) -> None:
+    def show_event(self, event: TurnEvent) -> None:
         """Update the status line or the draft. News about a requested change is printed above them and stays."""
         with self._lock:
             if isinstance(event, TextEvent):

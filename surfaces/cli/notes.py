@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.core.errors import NotFound
 from interlock.surfaces.cli.offers import is_foreground_terminal, prompt_for_key
@@ -12,8 +11,8 @@ from interlock.surfaces.cli.terminal_text import print_wrapped
 
 if TYPE_CHECKING:
     from interlock.agent.answers.notes import NoteProposal
+    from interlock.agent.answers.turns import Turn
     from interlock.agent.runtime import Runtime
-    from interlock.core.store.conversations import Turn
 
 _MAX_TURNS = 50
 
@@ -25,7 +24,7 @@ def find_latest_proposal(runtime: Runtime, conversation: str = "") -> tuple[Turn
     else:
         turns = runtime.continue_last()
     for turn in reversed(turns):
-        if proposal := parse_stored_answer(turn.answer).note:
+        if proposal := turn.answer.note:
             return turn, proposal
     raise NotFound("the conversation proposes no note", hint="interlock ask 'remember that ...'")
 

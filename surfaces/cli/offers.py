@@ -13,41 +13,37 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.agent.answers.answer import Answer, parse_stored_answer
-from interlock.agent.answers.offers import Offer, parse_answer_offers
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.offers import Offer
 from interlock.agent.offers.steps import format_offer_steps
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.surfaces.change_json import format_request_command
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from pydantic import JsonValue
-
     from interlock.agent.runtime import Runtime
 
 KEY_TIMEOUT_SECONDS = 60
 """Seconds to wait for a key press, so that a script that runs on a terminal does not hang."""
 
 
-def prompt_for_offered_change(runtime: Runtime, answer: Mapping[str, JsonValue]) -> None:
+def prompt_for_offered_change(runtime: Runtime, answer: Answer) -> None:
     """Show the changes that the printed answer offers, and request the one whose key is pressed.
 
     Print them as commands instead if this process is not in the foreground of a terminal, or if the last
     stored answer has other offers.
     """
-    offers = parse_answer_offers(answer)
+    offers = answer.offers
     if not offers:
         return
     turns = runtime.continue_last() if is_foreground_terminal() else []
-    if not turns or parse_answer_offers(turns[-1].answer) != offers:
+    if not turns or turns[-1].answer.offers != offers:
         for offer in offers:
             command = format_request_command(
                 {"action": offer.action, "args": offer.args}, is_demo=bool(runtime.demo)
             )
             click.echo(escape_invisible_chars(f"{offer.label}: {command}", multiline=False))
         return
-    if (offer_index := _prompt_for_offer_index(parse_stored_answer(answer))) is not None:
+    if (offer_index := _prompt_for_offer_index(answer)) is not None:
         request_and_print_offer(runtime, turns[-1].reference, offer_index)
 
 

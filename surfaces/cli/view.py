@@ -8,21 +8,14 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 
 import click
-from pydantic import JsonValue
 
-from interlock.agent.answers.answer import Answer, parse_stored_answer
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.core.errors import InterlockError
-from interlock.core.messaging.events import (
-    AnswerEvent,
-    Event,
-    ProposalEvent,
-    StatusEvent,
-    ToolFinished,
-    ToolStarted,
-)
+from interlock.core.messaging.events import ProposalEvent, StatusEvent, ToolFinished, ToolStarted
 from interlock.core.text.invisible_chars import escape_control_chars, escape_invisible_chars
 from interlock.surfaces.answers import CORRECTION_HINT, render_full_answer, render_short_answer
 from interlock.surfaces.cli.interrupts import stop_work_on_interrupt
@@ -33,26 +26,22 @@ _FULL_HINT = "--full shows the rest"
 
 
 def print_progress_and_answer(
-    events: Iterable[Event], *, as_json: bool, full: bool = False, chart: bool | None = None
-) -> Mapping[str, JsonValue]:
+    events: Iterable[TurnEvent], *, as_json: bool, full: bool = False, chart: bool | None = None
+) -> Answer:
     """Show the progress in `events`, then print the short or `full` answer and return it.
 
     `chart` says whether to draw charts; None draws them on a terminal. With `as_json`, print only the answer, as JSON. Raises InterlockError if the events end without an answer.
     """
     if as_json:
         answer = _collect_answer(events, lambda _: None)
-        click.echo(json.dumps(answer))
+        click.echo(json.dumps(answer.model_dump(mode="json")))
     else:
         answer = show_progress_until_answer(events)
-        _print_answer(
-            parse_stored_answer(answer), full=full, chart=sys.stdout.isatty() if chart is None else chart
-        )
+        _print_answer(answer, full=full, chart=sys.stdout.isatty() if chart is None else chart)
     return answer
 
 
-def show_progress_until_answer(
-    events: Iterable[Event], *, lists_steps: bool = True
-) -> Mapping[str, JsonValue]:
+def show_progress_until_answer(events: Iterable[TurnEvent], *, lists_steps: bool = True) -> Answer:
     """Show the progress in `events` and return the answer. Raises InterlockError if they end without one."""
     with stop_work_on_interrupt():
         if not can_show_live_status():
@@ -61,7 +50,7 @@ def show_progress_until_answer(
             return _collect_answer(events, status.show_event)
 
 
-def _collect_answer(events: Iterable[Event], show_event: Callable[[Event], None]) -> Mapping[str, JsonValue]:
+def _collect_answer(events: Iterable[TurnEvent], show_event: Callable[[TurnEvent], None]) -> Answer:
     answer = None
     for event in events:
         if isinstance(event, AnswerEvent):
@@ -73,7 +62,7 @@ def _collect_answer(events: Iterable[Event], show_event: Callable[[Event], None]
     return answer
 
 
-def _print_progress_event(event: Event) -> None:
+def _print_progress_event(event: TurnEvent) -> None:
     if isinstance(event, StatusEvent):
         _print_progress_line(event.text)
     elif isinstance(event, ToolStarted):

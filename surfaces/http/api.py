@@ -17,17 +17,18 @@ from pydantic import Base64Bytes, BaseModel, ConfigDict, Field, JsonValue
 from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.alerts.alert import parse_alert_document
+from interlock.agent.answers.events import TurnEvent
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.question.model import Question
 from interlock.agent.question.pictures import MAX_PICTURES
 from interlock.agent.question.quotes import Quote
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import Forbidden, InterlockError, NotFound
-from interlock.core.messaging.events import Event
-from interlock.core.messaging.outbox import Outbox
+from interlock.core.messaging.outbox import Outbox, StoredAnswerEvent, StoredEvent
 from interlock.core.store.evidence import EvidenceStore
 from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
 from interlock.surfaces.error_responses import build_error_body
-from interlock.surfaces.event_sanitizer import sanitize_events
+from interlock.surfaces.event_sanitizer import sanitize_answer, sanitize_event
 from interlock.surfaces.http.event_stream import SSE_MEDIA_TYPE
 from interlock.surfaces.http.pages.chat.draft import DraftRenderer
 from interlock.surfaces.http.question_status import IdempotencyKey, QuestionStatus, QuestionStatusRoutes
@@ -174,7 +175,7 @@ class Api:
             return await self._questions.stream_answer(caller, question, render_events, idempotency_key=key)
         return await self._questions.respond_with_full_answer(request, caller, question, key)
 
-    def _render_events(self, events: Iterator[Event], *, include_drafts: bool) -> Generator[str]:
+    def _render_events(self, events: Iterator[TurnEvent], *, include_drafts: bool) -> Generator[str]:
         """Yield a question's events as server-sent events.
 
         With `include_drafts`, which the chat page requests, each text event also has the text so far as HTML
@@ -196,12 +197,18 @@ class Api:
         if not self._runtime.conversations.list_recent_turns(conversation, caller.principal, max_turns=1):
             raise NotFound(f"no conversation {conversation!r}")
         events = Outbox(self._runtime.store).list_events_after(conversation, after)
-        sanitized_events = sanitize_events((event for _, event in events), self._questions.link_hosts)
         rows: list[JsonValue] = [
-            {"number": number, **event.model_dump(mode="json")}
-            for (number, _), event in zip(events, sanitized_events, strict=True)
+            {"number": number, **self._format_stored_event(event)} for number, event in events
         ]
         return {"events": rows}
+
+    def _format_stored_event(self, stored_event: StoredEvent) -> dict[str, JsonValue]:
+        """An answer of an earlier release gets no field that it did not have."""
+        if not isinstance(stored_event, StoredAnswerEvent):
+            return sanitize_event(stored_event, self._questions.link_hosts).model_dump(mode="json")
+        answer = sanitize_answer(parse_stored_answer(stored_event.answer), self._questions.link_hosts)
+        fields = answer.model_dump(mode="json", include=set(stored_event.answer), exclude_unset=True)
+        return {"type": stored_event.type, "answer": fields}
 
     def _read_evidence_page(self, handle: str, caller: Caller, offset: int) -> dict[str, JsonValue]:
         store = EvidenceStore(self._runtime.store)

@@ -10,9 +10,8 @@ from fastapi.responses import JSONResponse, Response
 from pydantic import BaseModel, Field, JsonValue
 
 from interlock.agent.question.model import Question
-from interlock.core.messaging.events import AnswerEvent
 from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
-from interlock.surfaces.event_sanitizer import sanitize_events
+from interlock.surfaces.event_sanitizer import sanitize_answer
 from interlock.surfaces.http.questions import QuestionRunner
 from interlock.surfaces.questions.client import compute_question_id
 from interlock.surfaces.questions.receipts import QuestionState
@@ -93,8 +92,6 @@ class QuestionStatusRoutes:
             status.error = receipt.error.message
             status.hint = receipt.error.hint
         if receipt.state == "answered":
-            stored_event = self._client.load_answer(receipt, caller.principal)
-            (event,) = sanitize_events([stored_event], self._questions.link_hosts)
-            assert isinstance(event, AnswerEvent)
-            status.answer = event.answer
+            answer = self._client.load_answer(receipt, caller.principal).answer
+            status.answer = sanitize_answer(answer, self._questions.link_hosts).model_dump(mode="json")
         return status

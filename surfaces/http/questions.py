@@ -16,12 +16,12 @@ import anyio
 import anyio.to_thread
 from fastapi import Request
 from fastapi.responses import JSONResponse, Response
-from pydantic import JsonValue
 from starlette.concurrency import run_in_threadpool
 
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.question.model import Question
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
-from interlock.core.messaging.events import AnswerEvent, Event
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.http.event_stream import SSE_MEDIA_TYPE, EventStreamResponse
@@ -61,7 +61,7 @@ class QuestionRunner:
         self,
         caller: Caller,
         question: Question,
-        render_events: Callable[[Iterator[Event]], Generator[str]],
+        render_events: Callable[[Iterator[TurnEvent]], Generator[str]],
         *,
         idempotency_key: str = "",
         media_type: str = SSE_MEDIA_TYPE,
@@ -92,7 +92,7 @@ class QuestionRunner:
             stop.set()
             with anyio.CancelScope(shield=True):
                 await run_in_threadpool(cleanup.close)
-        return JSONResponse(answer)
+        return JSONResponse(answer.model_dump(mode="json"))
 
     async def _accept_question(
         self, caller: Caller, question: Question, idempotency_key: str
@@ -110,10 +110,10 @@ class QuestionRunner:
             cleanup.callback(self.client.release_ticket, ticket)
             return ticket, cleanup.pop_all()
 
-    def _iter_safe_events(self, ticket: Ticket) -> Iterator[Event]:
+    def _iter_safe_events(self, ticket: Ticket) -> Iterator[TurnEvent]:
         return sanitize_events(self.client.follow_question(ticket), self.link_hosts)
 
-    def _wait_for_answer(self, ticket: Ticket) -> dict[str, JsonValue]:
+    def _wait_for_answer(self, ticket: Ticket) -> Answer:
         (answer,) = (
             event.answer for event in self._iter_safe_events(ticket) if isinstance(event, AnswerEvent)
         )

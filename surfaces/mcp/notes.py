@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
-from pydantic import JsonValue
-
-from interlock.agent.answers.notes import NoteProposal
+from interlock.agent.answers.answer import Answer
 
 
-def format_note_proposal(answer: Mapping[str, JsonValue], conversation: str) -> str:
+def format_note_proposal(answer: Answer, conversation: str) -> str:
     """Return the text to append to an answer, or '' if it proposes no note."""
-    if not answer.get("note"):
+    if not answer.note:
         return ""
     instruction = (
         f"You cannot confirm this. Ask your user to open /conversations/{conversation} on Interlock's page, "
         f"or with a local server to run in their own terminal: interlock notes confirm {conversation}"
     )
-    return "\n".join(["\n", *NoteProposal.model_validate(answer["note"]).list_lines(), instruction])
+    return "\n".join(["\n", *answer.note.list_lines(), instruction])

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from abc import abstractmethod
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Annotated
@@ -15,10 +15,10 @@ from typing import TYPE_CHECKING, Annotated
 from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
-from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.core.errors import BadInput, InterlockError
-from interlock.core.formats.json_view import JsonView
-from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished, ToolStarted
+from interlock.core.messaging.events import StatusEvent, ToolFinished, ToolStarted
 from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.mcp.cluster_names import build_cluster_fields, list_evidence_clusters
 from interlock.surfaces.mcp.notes import format_note_proposal
@@ -88,7 +88,7 @@ class QuestionQueue:
 
     def ask_question(
         self, caller: McpCaller, question: Question, key: str, report_progress: ProgressCallback
-    ) -> tuple[Question, Mapping[str, JsonValue]]:
+    ) -> tuple[Question, Answer]:
         """Return the question, which now has a conversation, and its answer."""
         with self.limiter.hold_connection_slot(caller.principal.id):
             ticket = self.client.accept_question(question, token_id=caller.token_id, idempotency_key=key)
@@ -185,9 +185,7 @@ def _validate_conversation_id(conversation: str) -> str:
     return conversation
 
 
-def _report_progress_until_answer(
-    events: Iterator[Event], report_progress: ProgressCallback
-) -> Mapping[str, JsonValue]:
+def _report_progress_until_answer(events: Iterator[TurnEvent], report_progress: ProgressCallback) -> Answer:
     for event in sanitize_events(events, ()):
         if isinstance(event, AnswerEvent):
             return event.answer
@@ -197,7 +195,7 @@ def _report_progress_until_answer(
     raise InterlockError("the conversation ended without an answer", hint="see `interlock doctor`")
 
 
-def _format_progress_message(event: Event) -> str:
+def _format_progress_message(event: TurnEvent) -> str:
     if isinstance(event, StatusEvent):
         return event.text
     if isinstance(event, ToolStarted):
@@ -205,46 +203,34 @@ def _format_progress_message(event: Event) -> str:
     return f"{event.tool}: {event.error or event.summary}" if isinstance(event, ToolFinished) else ""
 
 
-def _build_answer_reply(answer: Mapping[str, JsonValue], question: Question, runtime: Runtime) -> Reply:
+def _build_answer_reply(answer: Answer, question: Question, runtime: Runtime) -> Reply:
+    from interlock.surfaces.result_tables import render_table_lines
+
     references: list[JsonValue] = []
     clusters: set[str] = set()
-    for citation in JsonView(dict(answer)).get_children("evidence"):
-        evidence_id = citation.get_text("ref")
-        references.append(
-            {
-                "id": citation.get_text("id"),
-                "uri": f"evidence://{evidence_id}",
-                "tool": citation.get_text("tool"),
-            }
-        )
+    for citation in answer.evidence:
+        references.append({"id": citation.id, "uri": f"evidence://{citation.ref}", "tool": citation.tool})
         with suppress(InterlockError):  # the answer's limits say if evidence was not stored
-            clusters |= list_evidence_clusters(runtime.evidence.get(evidence_id, question.principal))
+            clusters |= list_evidence_clusters(runtime.evidence.get(citation.ref, question.principal))
     fields: dict[str, JsonValue] = {
         **build_cluster_fields(clusters, runtime, question.principal),
         "conversation": question.conversation,
-        "brief": str(answer.get("brief") or ""),
+        "brief": answer.brief,
         "evidence": references,
     }
+    answer_json = answer.model_dump(mode="json")
     for name in ("verdict", "limits", "mode", "parts", "offers", "draft", "notices"):
-        if answer.get(name):
-            fields[name] = answer[name]
-    if offers := parse_answer_offers(answer):
+        if answer_json.get(name):
+            fields[name] = answer_json[name]
+    if answer.offers:
         fields["suggested_calls"] = [
             f"{offer.label}: request_change {offer.model_dump_json(include={'action', 'args', 'reason'})}"
-            for offer in offers
+            for offer in answer.offers
         ]
-    blocks = [str(answer.get("answer") or ""), *_render_tables(answer)]
+    blocks = [answer.answer, *("\n".join(render_table_lines(table)) for table in answer.tables)]
     return Reply(
         "\n\n".join(blocks) + format_note_proposal(answer, question.conversation),
         fields,
         text_field="answer",
         detail_fields=("brief", "verdict", "parts"),
     )
-
-
-def _render_tables(answer: Mapping[str, JsonValue]) -> list[str]:
-    from interlock.agent.answers.tables import ResultTable
-    from interlock.surfaces.result_tables import render_table_lines
-
-    tables = (ResultTable.model_validate(table.raw) for table in JsonView(answer).get_children("tables"))
-    return ["\n".join(render_table_lines(table)) for table in tables]

@@ -8,13 +8,13 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from weakref import WeakValueDictionary
 
+from interlock.agent.answers.events import TurnEvent
 from interlock.agent.question.model import Question
 from interlock.agent.question.quotes import Quote
 from interlock.agent.runtime import Runtime
 from interlock.core.cancellation import Stopped, raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, StoreAway, StoreFailed
-from interlock.core.messaging.events import Event
 from interlock.core.messaging.inbox import Delivery
 from interlock.core.messaging.work_queue import MeasureQuestion
 from interlock.surfaces.error_responses import format_error_for_log, get_http_status
@@ -53,7 +53,7 @@ class QueuedAnswerer:
     def drop_pictures(self, question_id: str) -> None:
         self._pictures.pop(question_id, None)
 
-    def iter_answer_events(self, question: Question) -> Iterator[Event]:
+    def iter_answer_events(self, question: Question) -> Iterator[TurnEvent]:
         with self._measure_question("triage" if question.alert else "ask"):
             for event in self._runtime.ask(question):
                 if event.type != "answer":

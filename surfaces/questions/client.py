@@ -13,15 +13,15 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from hashlib import sha256
 
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_asker_still_see_answer
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import NotFound, PolicyDenied, StoreAway, StoreFailed
-from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent
+from interlock.core.messaging.events import StatusEvent
 from interlock.core.messaging.inbox import NewDelivery, QueueFull
-from interlock.core.messaging.outbox import remove_internal_fields
 from interlock.core.messaging.work_kinds import WorkKind
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.principal import Principal
@@ -110,7 +110,7 @@ class QuestionClient:
             ticket.is_queued = False
         return ticket
 
-    def follow_question(self, ticket: Ticket) -> Iterator[Event]:
+    def follow_question(self, ticket: Ticket) -> Iterator[TurnEvent]:
         """Yield the place in the queue, the progress if it runs here, and the answer. Raises the question's error."""
         if not ticket.is_queued:
             yield from self._slots.pool.iter_with_slot(self._answerer.iter_answer_events(ticket.question))
@@ -148,7 +148,7 @@ class QuestionClient:
             self._runtime.audit.note("evidence.refused", audit_fields)
             raise PolicyDenied("this rests on things that you may no longer see", rule="evidence")
         self._runtime.audit.note("evidence.read", audit_fields)
-        return AnswerEvent(answer=remove_internal_fields(turn.answer))
+        return AnswerEvent(answer=turn.answer)
 
     def _enqueue_question(self, ticket: Ticket, queued: QueuedQuestion) -> bool:
         """Return False if its id is known. Progress and pictures are in memory, so they bind it to this replica."""
@@ -188,7 +188,7 @@ class QuestionClient:
         pictures = [quote for quote in ticket.question.quotes if quote.load_picture]
         self._answerer.keep_pictures(ticket.id, pictures)
 
-    def _iter_updates(self, ticket: Ticket) -> Iterator[Event | Exception]:
+    def _iter_updates(self, ticket: Ticket) -> Iterator[TurnEvent | Exception]:
         seen_count = 0
         last_update = None
         while True:
@@ -204,7 +204,7 @@ class QuestionClient:
                 last_update = update
                 yield update
 
-    def _read_stored_update(self, ticket: Ticket) -> Event | Exception | None:
+    def _read_stored_update(self, ticket: Ticket) -> TurnEvent | Exception | None:
         if place := self.queue.get_place(ticket.id):
             return StatusEvent(text=f"waiting: number {place} in the queue")
         asker = ticket.question.principal

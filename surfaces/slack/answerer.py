@@ -9,15 +9,16 @@ repeated.
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, parse_stored_answer
+from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, build_plain_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.question_context import add_incident_context
 from interlock.agent.question.discussion import ChannelContent
 from interlock.agent.question.edits import DELETED_TEXT, replace_question_text
@@ -42,7 +43,7 @@ from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.messaging.work_kinds import RETRIES_EXHAUSTED_MESSAGE
 from interlock.core.messaging.work_queue import MeasureQuestion
 from interlock.core.slots import give_up_slots
-from interlock.core.store.conversations import Turn, generate_conversation_id
+from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.answers import format_answer_notices, split_brief_into_lines
 from interlock.surfaces.slack.api import NotPosted
@@ -109,7 +110,7 @@ def build_answer_message(
     It shows a language model's whole text. For a built-in answer it shows the short summary, the essential
     details that the summary lacks, and parts such as tables.
     """
-    answer = parse_stored_answer(turn.answer)
+    answer = turn.answer
     buttons = (
         [*build_offer_buttons(runtime, turn), *build_detail_and_rating_buttons(turn)] if turn.number else []
     )
@@ -129,7 +130,7 @@ def build_answer_message(
     lines = [
         *split_brief_into_lines(answer),
         *format_answer_notices(answer),
-        *build_missing_brief_sentences(runtime, turn),
+        *build_missing_brief_sentences(runtime.evidence, turn),
     ]
     content = insert_answer_parts(build_text_message(truncate_to_summary(lines), buttons), answer.parts)
     return insert_before_buttons(content, closing_blocks)
@@ -252,7 +253,7 @@ class Answerer:
         """The built-in model does not stand in for a language model, because it cannot withdraw a request."""
         if turn is None:
             return False
-        answer = parse_stored_answer(turn.answer)
+        answer = turn.answer
         has_model_text = not answer.is_built_in and NO_MODEL_TEXT_NOTICE not in answer.notices
         return has_model_text or not self._runtime.has_language_model
 
@@ -574,7 +575,7 @@ class Answerer:
         for linked_conversation in question.linked_conversations:  # their words shaped the answers there
             for speaker_id in self._threads.list_speakers(linked_conversation):
                 self._threads.record_speaker(conversation, [speaker_id])
-        answer: Mapping[str, JsonValue] = {}
+        answer = build_plain_answer()
         with self._measure_question("triage" if thread_question.via == VIA_ALERT else "ask"):
             for event in self._runtime.ask(question):
                 raise_if_stopped()
@@ -582,7 +583,7 @@ class Answerer:
                     progress.update_status_message(event)
                 answer = event.answer if event.type == "answer" else answer
         return self._runtime.conversations.find_turn_by_delivery_key(thread_question.key) or Turn(
-            conversation, thread_question.text, dict(answer)
+            conversation, thread_question.text, answer.model_dump(mode="json")
         )
 
     def _freeze_hidden_progress(
@@ -680,7 +681,7 @@ class Answerer:
         asker = bind_to_channel(person.principal, channel)
         if not can_all_see_call_results(self._runtime, [asker], list_answer_places(turn.answer)):
             return False
-        if self._channels.find_group_reader(channel) and not turn.answer.get("evidence"):
+        if self._channels.find_group_reader(channel) and not turn.answer.evidence:
             # If the asker was refused a read and got nothing, the answer is a refusal.
             return can_all_see_answer(self._runtime, [asker, *readers], turn.answer)
         other_readers = [reader for reader in readers if reader.id != person.principal.id]

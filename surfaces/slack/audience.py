@@ -5,10 +5,8 @@ of an alert.
 from __future__ import annotations
 
 import threading
-from collections.abc import Mapping
 
-from pydantic import JsonValue
-
+from interlock.agent.answers.stored import StoredAnswer
 from interlock.agent.runtime import Runtime
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.channels import SlackChannels
@@ -28,7 +26,7 @@ class ChannelAudience:
         self._lock = threading.Lock()
         self._channels: SlackChannels | None = None
 
-    def can_all_readers_see(self, channel: str, answer: Mapping[str, JsonValue]) -> bool:
+    def can_all_readers_see(self, channel: str, answer: StoredAnswer) -> bool:
         """Return whether the channel's declared audience, or else every reader, may see the answer.
 
         Return False if the channel has a guest or Slack refuses to list its members.
@@ -37,7 +35,7 @@ class ChannelAudience:
         """
         return not self.explain_hidden_triage(channel, answer)
 
-    def explain_hidden_triage(self, channel: str, answer: Mapping[str, JsonValue]) -> str:
+    def explain_hidden_triage(self, channel: str, answer: StoredAnswer) -> str:
         alerts = PostedAlerts(self._runtime, self._get_or_create_channels_client())
         return alerts.explain_hidden_triage(channel, answer)
 

@@ -14,7 +14,7 @@ from functools import partial
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.answer import build_plain_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.offers.requests import request_stale_change_again, request_undo
@@ -222,7 +222,7 @@ class ButtonPressHandler:
         triaged_by = self._runtime.settings.get_section(AlertsSettings).principal
         answers = load_thread_answers(self._runtime, discussion.conversations[0], person.principal)
         lines = [
-            f"{parse_time(turn.at):%Y-%m-%d %H:%M:%S} {parse_stored_answer(turn.answer).brief}"
+            f"{parse_time(turn.at):%Y-%m-%d %H:%M:%S} {turn.answer.brief}"
             for turn in answers.turns
             if turn.principal != triaged_by
         ]
@@ -234,7 +234,7 @@ class ButtonPressHandler:
         self, thread: Thread, user: str, person: SlackPerson, turn_reference: str, part: str
     ) -> None:
         turn = self._runtime.conversations.find_turn_by_reference(turn_reference)
-        answer = parse_stored_answer(turn.answer if turn else {})
+        answer = turn.answer if turn else build_plain_answer()
         if turn and part == NOTE_PART and answer.note:
             content: dict[str, JsonValue] | None = build_note_message(answer.brief, answer.note, turn.number)
         else:

@@ -20,8 +20,8 @@ from pydantic import JsonValue
 
 from interlock.agent.advice.model import Advice
 from interlock.agent.advice.stored import load_advice
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.offers import describe_change_request
+from interlock.agent.answers.turns import Turn
 from interlock.agent.follow_up.present_state import load_present_state
 from interlock.agent.follow_up.report import LESSON, SECOND_LOOK, build_turn_key, list_follow_up_turns
 from interlock.agent.incidents.settings import AlertsSettings
@@ -41,7 +41,6 @@ from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.messaging.leased_jobs import CRASHES_REASON
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.core.store.conversations import Turn
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.wording import format_time_of_day
 from interlock.surfaces.change_summary import (
@@ -391,7 +390,7 @@ def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Butt
     blocks: list[Block] = []
     buttons: list[Button] = []
     for turn in turns:
-        answer = parse_stored_answer(turn.answer)
+        answer = turn.answer
         if answer.note:
             buttons.append(build_note_preview_button(turn))
             continue

@@ -11,9 +11,9 @@ from collections.abc import Sequence
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import Answer, parse_stored_answer
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_LABEL
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.slack.blocks import Button, build_detail_message
 from interlock.surfaces.slack.deliveries import CORRECTION_ACTION
 from interlock.surfaces.slack.drafts import format_draft_patch
@@ -73,7 +73,7 @@ def build_evidence_buttons(answer: Answer, turn: Turn) -> list[Button]:
 
 def build_detail_and_rating_buttons(turn: Turn) -> Sequence[Button]:
     """Build one button for each non-empty detail, such as the evidence, followed by the rating buttons."""
-    answer = parse_stored_answer(turn.answer)
+    answer = turn.answer
     buttons = build_evidence_buttons(answer, turn)
     if answer.outdated_runbook:
         buttons.append(Button(RUNBOOK_CORRECTION_LABEL, CORRECTION_ACTION, turn.reference))

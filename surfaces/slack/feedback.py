@@ -9,12 +9,12 @@ from collections.abc import Mapping
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.feedback import MAX_REASON_LENGTH, FeedbackClient, Rating
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.slack.blocks import Button, build_text_message
 
 RATE_ACTION_PREFIX = "rate:"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from pydantic import JsonValue
 
 from interlock.agent.answers.notes import NoteProposal
+from interlock.agent.answers.turns import Turn
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.slack.blocks import (
     Button,
     build_footnote_block,

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.turns import Turn
 from interlock.agent.offers.requests import load_offer, request_offered_change
 from interlock.agent.offers.steps import format_offer_path, format_offer_steps, needs_own_page
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.serve_settings import ServeSettings
@@ -25,7 +24,7 @@ _MAX_LABEL_LENGTH = 75
 def build_offer_buttons(runtime: Runtime, turn: Turn, skipped_indexes: Sequence[int] = ()) -> list[Button]:
     """The buttons reveal part of the answer, so show them only to users who may see it."""
     buttons = []
-    for index, offer in enumerate(parse_answer_offers(turn.answer)):
+    for index, offer in enumerate(turn.answer.offers):
         if index in skipped_indexes:
             continue
         button = Button(

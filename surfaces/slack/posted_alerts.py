@@ -8,12 +8,13 @@ from __future__ import annotations
 import logging
 from datetime import timedelta
 
+from interlock.agent.answers.stored import StoredAnswer
 from interlock.agent.context.quoted_alerts import parse_alert_from_text
 from interlock.agent.incidents.rules import find_matching_triage_rule
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import UNCHECKED_RIGHTS, Answer, can_all_see_answer, can_see_answer
+from interlock.agent.visibility.audience import UNCHECKED_RIGHTS, can_all_see_answer, can_see_answer
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import capture_gaps
@@ -70,13 +71,13 @@ class PostedAlerts:
         )
         return OVER_BUDGET_MESSAGE.format(count=count) if count >= self._settings.triages_per_hour else ""
 
-    def explain_hidden_triage(self, channel: str, answer: Answer) -> str:
+    def explain_hidden_triage(self, channel: str, answer: StoredAnswer) -> str:
         """Return why the channel may not see a triage, and the remedy. Return '' if it may."""
         with capture_gaps() as gap_log:
             reason = self._explain_refusal(channel, answer)
         return _UNCHECKED_REASON if reason and UNCHECKED_RIGHTS in gap_log.list_gaps() else reason
 
-    def _explain_refusal(self, channel: str, answer: Answer) -> str:
+    def _explain_refusal(self, channel: str, answer: StoredAnswer) -> str:
         readers = self._channels.list_reader_principals(channel)
         if readers is None:
             return _OUTSIDER_REASON

@@ -18,7 +18,7 @@ from functools import partial
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import Answer, parse_stored_answer
+from interlock.agent.answers.answer import Answer
 from interlock.agent.offers.runbook_update import RUNBOOK_UPDATE_LABEL, can_offer_runbook_update
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import Clock, SystemClock
@@ -283,7 +283,7 @@ class SlackPoster:
         if thread_message.findings_turn_id and (
             turn := self._runtime.conversations.find_turn_by_number(thread_message.findings_turn_id)
         ):
-            answer = parse_stored_answer(turn.answer)
+            answer = turn.answer
             if thread_message.answer_footer and not answer.is_built_in:
                 content = _build_whole_answer_content(thread_message, answer, buttons)
                 content = add_result_tables(content, answer, turn)

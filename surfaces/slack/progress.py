@@ -13,10 +13,11 @@ from contextlib import suppress
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.events import TurnEvent
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.messaging import unread_messages
 from interlock.core.messaging.chat_threads import PostedMessage, Thread
-from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent, TextEvent, ToolStarted
+from interlock.core.messaging.events import ProposalEvent, StatusEvent, TextEvent, ToolStarted
 from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.answers import DRAFT_HEADING
 from interlock.surfaces.markdown import close_unfinished_markdown
@@ -47,7 +48,7 @@ class ThreadProgress:
         )
         self._updated_at = time.monotonic()
 
-    def update_status_message(self, event: Event) -> None:
+    def update_status_message(self, event: TurnEvent) -> None:
         """Show the event in the status message, no more often than Slack's rate limit allows."""
         self._tool_call_count += isinstance(event, ToolStarted)
         if self._is_direct:
@@ -70,7 +71,7 @@ class ThreadProgress:
                 self._status_message, self._build_status_content(status, self._draft), should_wait=False
             )
 
-    def _update_plan_and_draft(self, event: Event) -> None:
+    def _update_plan_and_draft(self, event: TurnEvent) -> None:
         if isinstance(event, TextEvent):
             self._draft = (self._draft if self._is_writing else "") + event.text
         elif isinstance(event, ToolStarted):
@@ -95,7 +96,7 @@ class ThreadProgress:
         return build_text_message(status, buttons, bold=False)
 
 
-def _format_event_status(event: Event) -> str:
+def _format_event_status(event: TurnEvent) -> str:
     if isinstance(event, StatusEvent):
         return "" if event.by_model else capitalize_sentence(event.text)
     if isinstance(event, ToolStarted):

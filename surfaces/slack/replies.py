@@ -82,7 +82,7 @@ class ReplyFilter:
         turn = self._runtime.conversations.find_latest_turn(conversation)
         if turn is None or turn.principal != person.principal.id or self._runtime.has_language_model:
             return False
-        return str(turn.answer.get("brief")).endswith("?")
+        return turn.answer.brief.endswith("?")
 
     def is_aside(self, reply: ThreadQuestion, person: SlackPerson, author_name: str) -> bool:
         """Return whether a model judges that the asker's message during their run is for a colleague."""
@@ -104,7 +104,7 @@ class ReplyFilter:
             is_speaker = person.principal.id in self._threads.list_speakers(conversation)
             return is_under_alert or is_speaker or self._has_open_request(person, conversation)
         turn = self._runtime.conversations.find_latest_turn(conversation)
-        if turn is None or not _ends_with_question(str(turn.answer.get("answer"))):
+        if turn is None or not _ends_with_question(turn.answer.answer):
             return False
         answer_post = self._threads.find_posted_message(f"{turn.key}:answer")
         answer_ts = answer_post.id if answer_post else reply.thread.root

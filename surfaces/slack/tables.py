@@ -8,7 +8,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.tables import ResultTable
-from interlock.core.store.conversations import Turn
+from interlock.agent.answers.turns import Turn
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces import result_tables

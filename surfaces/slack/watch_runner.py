@@ -17,11 +17,11 @@ from datetime import timedelta
 from functools import cached_property
 from typing import TYPE_CHECKING
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import Question
 from interlock.agent.question.watches import CONDITION_TIMEOUT, FollowedMerge, Until, Watch
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_call_results, can_see_answer
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.places import bind_to_channel, build_place_call
 from interlock.agent.watches.conditions import check_watch_condition
 from interlock.agent.watches.finding_digests import compute_finding_digests, hash_finding_text
@@ -39,7 +39,7 @@ from interlock.core.messaging.inbox import Delivery
 from interlock.core.messaging.leased_jobs import CRASHES_REASON
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.messaging.work_kinds import MAX_ATTEMPTS
-from interlock.core.store.conversations import Turn, generate_conversation_id
+from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.text.wording import format_duration
 from interlock.surfaces.slack.answerer import ANSWERED_PRIVATELY_MESSAGE, build_answer_message
 from interlock.surfaces.slack.api import NotPosted
@@ -175,8 +175,8 @@ class WatchRunner:
             raise PolicyDenied("you may not see what the report rests on", rule="watch-owner")
         incident_text = self._merges.open_incident(watch, report)
         buttons = [*build_offer_buttons(self._runtime, report), *build_detail_and_rating_buttons(report)]
-        content = build_text_message(f"{report.answer['brief']}\n{incident_text}", buttons)
-        is_visible = self._can_all_readers_see_calls(watch, read_call_records(report.answer))
+        content = build_text_message(f"{report.answer.brief}\n{incident_text}", buttons)
+        is_visible = self._can_all_readers_see_calls(watch, report.answer.calls)
         if watch.is_team_watch:
             self._channels.require_permission_to_ask(thread.channel, None)
         if watch.is_team_watch and not is_visible:
@@ -266,10 +266,10 @@ class WatchRunner:
         if watch.posts_always or not set(digests) <= set(previous_digests):
             thread = (
                 Thread(watch.subscriber.channel, watch.subscriber.root if watch.once_at else "")
-                if self._can_all_readers_see_calls(watch, read_call_records(turn.answer))
+                if self._can_all_readers_see_calls(watch, turn.answer.calls)
                 else self._open_owner_direct_thread(watch)
             )
-            links = (request.get_text("link") for request in JsonView(turn.answer).get_children("requests"))
+            links = (JsonView(request).get_text("link") for request in turn.answer.requests)
             buttons = [
                 *(
                     Button("Open the request", f"open_{index}", url=link)

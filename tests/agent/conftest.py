@@ -11,9 +11,10 @@ from typing import Any
 import pytest
 from pydantic import JsonValue
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent, Event
+from interlock.core.messaging.events import Event
 from interlock.core.settings import Settings
 from tests.fakes.small_cluster import SmallCluster
 from tests.support.database.migrated import migrated
@@ -245,7 +246,7 @@ def answered() -> Callable[[Iterator[Event]], Json]:
         *before, last = events
         assert isinstance(last, AnswerEvent)
         assert not any(isinstance(event, AnswerEvent) for event in before)
-        return last.answer
+        return last.answer.model_dump(mode="json")
 
     return follow
 

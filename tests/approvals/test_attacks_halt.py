@@ -10,12 +10,12 @@ import pytest
 from langchain_core.messages import BaseMessage
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.decisions import Approver
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from tests.fakes.changing import ARGS, bundle, sections
 from tests.fakes.changing_kube import changing_kube
@@ -51,7 +51,11 @@ def test_a_halt_voids_requests_stops_decisions_and_sends_nothing_to_a_model(tmp_
 
         approvals.workflow.halt_all_changes(ANA, "odd requests")
         assert approvals.change_client.get_redacted_change(change.id).state == "REVOKED"
-        answers = [each.answer for each in runtime.ask("and now?") if isinstance(each, AnswerEvent)]
+        answers = [
+            each.answer.model_dump(mode="json")
+            for each in runtime.ask("and now?")
+            if isinstance(each, AnswerEvent)
+        ]
         assert len(heard) == before  # nothing left for the model
         assert answers, "reads go on, without it"
         with pytest.raises(PolicyDenied, match="halted"):

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.approvals.bootstrap import Approvals, open_approval_services
 from interlock.approvals.state.decisions import Signer
 from interlock.core.audit.factory import open_audit_log

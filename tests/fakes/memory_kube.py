@@ -10,9 +10,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from tests.fakes.http_service import Reply, Service
 from tests.support.database.migrated import migrated
@@ -182,4 +182,8 @@ def write_policy_bundle(folder, rules):
 
 def ask(runtime, question):
     """Return the answer to a question."""
-    return next(event.answer for event in runtime.ask(question) if isinstance(event, AnswerEvent))
+    return next(
+        event.answer.model_dump(mode="json")
+        for event in runtime.ask(question)
+        if isinstance(event, AnswerEvent)
+    )

@@ -12,11 +12,11 @@ from typing import Any
 import pytest
 
 import interlock
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from interlock.core.store.conversations import Turn
 from tests.fakes.changing import ANA, PEOPLE, bundle
 from tests.support.database.migrated import migrated
 

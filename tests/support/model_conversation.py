@@ -74,7 +74,7 @@ class ScriptedConversation:
         for question, replies in REPLIES_BY_QUESTION.items():
             self.replies = deque(replies)
             *events, last_event = runtime.ask(question, continued=bool(answers))
-            answer = last_event.answer
+            answer = last_event.answer.model_dump(mode="json")
             answers.append(answer)
             called_tools = {reply.call[0] for reply in replies if reply.call}
             calls = [event for event in events if isinstance(event, ToolFinished)]

@@ -11,7 +11,6 @@ from click.testing import CliRunner
 from starlette.testclient import TestClient
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal, local_principal
@@ -54,7 +53,7 @@ class DraftChat:
 
     def ask_question(self, question, *calls, continued=False):
         self.pending_calls = list(calls)
-        return parse_stored_answer(list(self.runtime.ask(question, continued=continued))[-1].answer)
+        return list(self.runtime.ask(question, continued=continued))[-1].answer
 
 
 @pytest.fixture

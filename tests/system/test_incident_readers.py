@@ -52,7 +52,7 @@ def test_a_shared_table_of_an_attached_file_needs_the_right_to_ask(company):
     query = ("sql_query", {"query": "SELECT * FROM file('costs.csv')"})
     turn = ask_about_file(company, "costs", f"team,cost\n{rows}", query)
     share_conversation(company, turn)
-    evidence = turn.answer["evidence"][-1]
+    evidence = turn.answer_json["evidence"][-1]
     answer_path = f"/conversations/costs/{turn.number}"
     download_path = f"{answer_path}/csv/{evidence['ref']}"
     paths = ["/conversations/costs", download_path, f"{answer_path}/evidence/{evidence['id']}"]

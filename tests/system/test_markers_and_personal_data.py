@@ -13,7 +13,6 @@ from click.testing import CliRunner
 from sqlalchemy import update
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.agent.team.notes.confirmation import confirm_note
@@ -94,7 +93,7 @@ class Installation:
         with self.open_runtime() as runtime:
             events = list(runtime.ask(Question(text, principal, principal.id, **options)))
         assert not re.search(r"acme-pay|3704 ?0044", self.prompt, re.IGNORECASE)
-        return parse_stored_answer(events[-1].answer)
+        return events[-1].answer
 
     def call_tool(self, name, **args):
         with self.open_runtime() as runtime:

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import Connection, delete, insert, select, update
 
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.incidents.answers import load_triage_answer
 from interlock.agent.incidents.fix import Fix
 from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
@@ -24,7 +23,6 @@ from interlock.agent.team.notes.model import PROPOSE_TOOL, NoteBasis, parse_note
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.team.triage_readers import keeps_namespace_readers
 from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.agent.visibility.places import omit_place_calls
 from interlock.core.clock import SystemClock, parse_time
@@ -36,18 +34,18 @@ from interlock.core.store.tables import team_note
 
 if TYPE_CHECKING:
     from interlock.agent.answers.notes import NoteProposal
+    from interlock.agent.answers.turns import Turn
     from interlock.agent.team.feedback import FeedbackServices
     from interlock.agent.team.memory import MemoryServices
     from interlock.agent.team.notes.model import Note
     from interlock.core.identity import Principal
-    from interlock.core.store.conversations import Turn
 
 
 def confirm_note(runtime: MemoryServices, person: Principal, turn_number: int, digest: str) -> NoteProposal:
     """Carry out the proposal of a stored turn. `digest` is that of the proposal that the person saw."""
     _require_person(person)
     turn = runtime.conversations.find_turn_by_number(turn_number)
-    proposal = parse_stored_answer(turn.answer).note if turn else None
+    proposal = turn.answer.note if turn else None
     if turn is None or proposal is None or proposal.digest != digest:
         raise NotFound("this proposal is no longer stored", hint="say it again: remember that ...")
     if turn.principal not in runtime.people.list_ids_of_person(person.id):
@@ -140,7 +138,7 @@ def _find_fixed_incident(runtime: MemoryServices, person: Principal, turn: Turn,
     if not can_all_see_call_results(runtime, [triage_principal], basis.calls):
         return ""
     triage_answer = load_triage_answer(runtime, incident, triage_principal.id)
-    triage_calls = [replace(call, ref="") for call in read_call_records(triage_answer)]
+    triage_calls = [replace(call, ref="") for call in triage_answer.calls]
     other_calls = [call for call in basis.calls if call not in triage_calls]
     keeps_readers = keeps_namespace_readers(runtime, incident.cluster, incident.namespaces, other_calls)
     return incident_id if keeps_readers else ""
@@ -150,7 +148,7 @@ def _extend_basis(runtime: FeedbackServices, basis: NoteBasis, turn: Turn) -> No
     """Add the turn's sources. An edit therefore never widens a note's audience. Its author confirms it for people elsewhere."""
     origins = OriginTracker(runtime, "")
     origins.add_turn_origins([turn])
-    calls = [*basis.calls, *(replace(call, ref="") for call in read_call_records(turn.answer))]
+    calls = [*basis.calls, *(replace(call, ref="") for call in turn.answer.calls)]
     distinct_calls = {repr(call): call for call in omit_place_calls(calls)}
     return NoteBasis(calls=tuple(distinct_calls.values()), origins=basis.origins | origins.get_origins())
 

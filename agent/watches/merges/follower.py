@@ -13,13 +13,13 @@ from typing import Protocol
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import build_shown_evidence, parse_stored_answer
+from interlock.agent.answers.answer import build_plain_answer, build_shown_evidence
 from interlock.agent.answers.offers import Offer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.context.names import parse_object_ref
 from interlock.agent.incidents.answers import IncidentServices
 from interlock.agent.interfaces import HasRepositories
 from interlock.agent.question.watches import FollowedMerge, Subscriber, Watch
-from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.visibility.call_records import add_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
@@ -41,7 +41,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn
 from interlock.tools.knowledge.local_copies import GitCopy
 from interlock.tools.registry import ToolRunner
 from interlock.tools.sources.platforms.sources import Platforms
@@ -137,7 +136,7 @@ class MergeFollower:
 
     def open_incident(self, watch: Watch, report: Turn) -> str:
         """Open the incident of a report of harm, and return the sentence about it, or ''."""
-        harmed = tuple(filter(None, map(parse_object_ref, parse_stored_answer(report.answer).about)))
+        harmed = tuple(filter(None, map(parse_object_ref, report.answer.about)))
         if not (harmed and watch.merge):
             return ""
         if not can_see_answer(self.runtime, self.team_principal, report.answer):
@@ -200,7 +199,7 @@ class MergeFollower:
         tool_runner: ToolRunner,
     ) -> dict[str, JsonValue]:
         text = self.runtime.redactor.clean_text("\n".join(lines))
-        answer = parse_stored_answer({"mode": BUILT_IN_MODEL, "brief": text, "answer": text})
+        answer = build_plain_answer(text, text)
         details = {
             "evidence": [
                 build_shown_evidence(f"E{number}", entry) for number, entry in enumerate(evidence, 1)

@@ -9,13 +9,14 @@ from dataclasses import replace
 from datetime import datetime
 
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.answers import IncidentServices
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.question.watches import Watch
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn, generate_conversation_id
+from interlock.core.store.conversations import generate_conversation_id
 
 
 def build_alerts_principal(runtime: IncidentServices) -> Principal:
@@ -35,7 +36,7 @@ def open_merge_incident(runtime: IncidentServices, recovery_watch: Watch, report
         runtime.conversations.add_turn(replace(report, conversation=conversation, key=""), principal)
         with runtime.store.write() as connection:
             client.incidents.update_fields(
-                connection, incident_id, conversation=conversation, brief=report.answer["brief"]
+                connection, incident_id, conversation=conversation, brief=report.answer.brief
             )
     return incident_id
 

@@ -79,7 +79,7 @@ class Trial:
             self._run_kubectl(case.after_recovery)
         self._wait_until(lambda: self._read_follow_up(change).stage in ("held", "not_helped", "unknown"))
         follow_up = self._read_follow_up(change)
-        briefs = [str(turn.answer["brief"]) for turn in list_follow_up_turns(self.runtime, change.id)]
+        briefs = [turn.answer.brief for turn in list_follow_up_turns(self.runtime, change.id)]
         report(
             "\n  ".join(
                 [f"{case.place}/{case.workload}", *follow_up.format_lines(change.requested_at), *briefs]

@@ -15,8 +15,9 @@ import click
 
 from evals.bench.report import Figure, report
 from evals.prove.providers.cases import CASES, FINAL_TEXT, Case, Json, Outcome
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.runtime import Runtime
-from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished
+from interlock.core.messaging.events import StatusEvent, ToolFinished
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.surfaces.demo.runtime import open_demo_runtime
 from tests.fakes.model_providers import AWS_KEY_ID, KEY, standing_in
@@ -111,10 +112,12 @@ def _run_case(provider: str, case: Case, on_wait: Callable[[], None]) -> Figure:
     return Figure(name, len(problems), "problems", "0", peer="", holds=not problems)
 
 
-def collect_outcome(events: Sequence[Event]) -> Outcome:
+def collect_outcome(events: Sequence[TurnEvent]) -> Outcome:
     tool_calls = [event for event in events if isinstance(event, ToolFinished)]
     return Outcome(
-        answer=next(event.answer for event in events if isinstance(event, AnswerEvent)),
+        answer=next(
+            event.answer.model_dump(mode="json") for event in events if isinstance(event, AnswerEvent)
+        ),
         statuses=[event.text for event in events if isinstance(event, StatusEvent)],
         tool_errors=[f"{call.tool}: {call.error}" for call in tool_calls if call.error],
         tool_names=[call.tool for call in tool_calls],

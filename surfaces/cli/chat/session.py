@@ -11,7 +11,8 @@ from dataclasses import replace
 
 import click
 
-from interlock.agent.answers.answer import Answer, parse_stored_answer
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.events import TurnEvent
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.agent.question.interruptions import can_join_message, is_stop_request, join_messages
 from interlock.agent.question.model import Question, parse_question_prompt
@@ -22,7 +23,6 @@ from interlock.agent.turn.capabilities import is_help_request
 from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.core.cancellation import Stopped, raise_if_stopped, stop_when
 from interlock.core.errors import BadInput, InterlockError, NotServed, StoreFailed, find_similar_names
-from interlock.core.messaging.events import Event
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.change_json import CHANGES_OFF_MESSAGE, ENABLE_CHANGES_HINT
 from interlock.surfaces.cli.answer_layout import has_hidden_details, lay_out_answer, lay_out_evidence_list
@@ -58,7 +58,7 @@ class ChatSession:
                 "there is no conversation to continue", hint="run `interlock chat` without --continue"
             )
         self._conversation = turns[-1].conversation if turns else generate_conversation_id()
-        self._answers = [parse_stored_answer(turn.answer) for turn in turns]
+        self._answers: list[Answer] = [turn.answer for turn in turns]
         self._last_turn_reference = turns[-1].reference if turns else ""
         self._is_offer_shown = False
         self._chosen_model = ""
@@ -174,7 +174,7 @@ class ChatSession:
     def _test_model(self, name: str) -> None:
         """Test the model in another thread, so that Ctrl-C never lands inside a transaction or an import."""
 
-        def run_test(_emit: Callable[[Event], None]) -> None:
+        def run_test(_emit: Callable[[TurnEvent], None]) -> None:
             require_working_model(self._runtime, name, conversation=self._conversation, cluster=self._cluster)
 
         validate_model_name(self._runtime, name)
@@ -218,14 +218,14 @@ class ChatSession:
                 continue
             if interruption.message:  # it came just after the answer
                 interruption.keep_for_next_prompt(f"{interruption.message}\n")
-            return parse_stored_answer(answer)
+            return answer
 
     def _stream_events(
         self, question: Question, is_interrupted: Callable[[], bool] = lambda: False
-    ) -> Iterator[Event]:
+    ) -> Iterator[TurnEvent]:
         """Answer in another thread, so that Ctrl-C never lands inside a transaction or an import."""
 
-        def forward_events(emit: Callable[[Event], None]) -> None:
+        def forward_events(emit: Callable[[TurnEvent], None]) -> None:
             with stop_when(is_interrupted, poll_seconds=POLL_SECONDS):
                 for event in self._runtime.ask(question):
                     raise_if_stopped()
@@ -238,7 +238,7 @@ class ChatSession:
         """Return the reference of the stored turn that has this answer's offers, or '' if there is none."""
         with suppress(StoreFailed):
             turn = self._runtime.conversations.find_latest_turn(self._conversation) if answer.offers else None
-            if turn and parse_stored_answer(turn.answer).offers == answer.offers:
+            if turn and turn.answer.offers == answer.offers:
                 return turn.reference
         return ""
 
@@ -285,7 +285,7 @@ class ChatSession:
             cluster=self._cluster,
             model=self._chosen_model,
         )
-        answer = parse_stored_answer(show_progress_until_answer(self._stream_events(question)))
+        answer = show_progress_until_answer(self._stream_events(question))
         click.echo(
             "\n".join([*lay_out_answer(answer, full=False), "", style_line("Commands and keys", bold=True)])
         )

@@ -73,7 +73,6 @@ def ask(
         raise BadInput("the question is empty", hint="interlock ask 'what is wrong in namespace shop?'")
     if not as_json:
         load_code_with_status("interlock.agent.runtime", "interlock.agent.turn.conversation")
-    from interlock.agent.answers.answer import parse_stored_answer
     from interlock.agent.question.model import Question
     from interlock.surfaces.cli.evidence_view import parse_evidence_request, print_evidence
     from interlock.surfaces.cli.piped_input import read_question_input
@@ -81,7 +80,7 @@ def ask(
 
     with source.open_runtime() as runtime:
         if not as_json and (evidence_request := parse_evidence_request(text)):
-            answers = [parse_stored_answer(turn.answer) for turn in runtime.continue_last()]
+            answers = [turn.answer for turn in runtime.continue_last()]
             print_evidence(runtime, answers, evidence_request)
             return
         if source.demo_role and not (continued or input_paths or cluster or as_json):
@@ -93,14 +92,13 @@ def ask(
             runtime.ask(user_question, continued=continued), as_json=as_json, full=full, chart=chart
         )
         if not as_json:
-            parsed_answer = parse_stored_answer(answer)
-            _require_source_for_answer(runtime, parsed_answer)
-            _label_shipped_runbooks(runtime, parsed_answer)
-        if not as_json and (proposal := parse_stored_answer(answer).note):
+            _require_source_for_answer(runtime, answer)
+            _label_shipped_runbooks(runtime, answer)
+        if not as_json and (proposal := answer.note):
             from interlock.surfaces.cli.notes import prompt_for_note
 
             prompt_for_note(runtime, proposal)
-        if answer.get("offers") and not as_json:
+        if answer.offers and not as_json:
             from interlock.surfaces.cli.offers import prompt_for_offered_change
 
             prompt_for_offered_change(runtime, answer)
@@ -108,14 +106,13 @@ def ask(
 
 def _tell_demo_story(runtime: Runtime, question: str, *, full: bool, shows_charts: bool) -> None:
     """Answer a question, and request the first fix that the answer offers, if that is due. It never waits for input."""
-    from interlock.agent.answers.answer import parse_stored_answer
     from interlock.surfaces.cli.answer_layout import lay_out_answer
     from interlock.surfaces.cli.demo import explain_skipped_request, print_demo_question, print_other_commands
     from interlock.surfaces.cli.offers import request_and_print_offer
     from interlock.surfaces.cli.view import show_progress_until_answer
 
     print_demo_question(runtime, question)
-    answer = parse_stored_answer(show_progress_until_answer(runtime.ask(question), lists_steps=False))
+    answer = show_progress_until_answer(runtime.ask(question), lists_steps=False)
     click.echo("\n".join(lay_out_answer(answer, full=full, shows_charts=shows_charts)))
     if not answer.offers:
         return
@@ -131,16 +128,13 @@ def _tell_demo_story(runtime: Runtime, question: str, *, full: bool, shows_chart
 
 
 def _print_last_patch(source: RuntimeOptions, *, has_other_request: bool) -> None:
-    from interlock.agent.answers.answer import parse_stored_answer
 
     if has_other_request:
         raise BadInput(
             "--patch takes no question or --json", hint="ask for the change first, and read its preview"
         )
     with source.open_runtime() as runtime:
-        drafts = [
-            draft for turn in runtime.continue_last() if (draft := parse_stored_answer(turn.answer).draft)
-        ]
+        drafts = [draft for turn in runtime.continue_last() if (draft := turn.answer.draft)]
     if not drafts:
         raise BadInput(
             "your last conversation has no draft", hint="interlock ask 'give the API 3 replicas in staging'"
@@ -149,13 +143,12 @@ def _print_last_patch(source: RuntimeOptions, *, has_other_request: bool) -> Non
 
 
 def _print_last_table(source: RuntimeOptions, display_id: str, *, has_other_request: bool) -> None:
-    from interlock.agent.answers.answer import parse_stored_answer
     from interlock.surfaces.result_tables import render_csv
 
     if has_other_request:
         raise BadInput("--csv takes no question, --json or --patch", hint="ask for the table first")
     with source.open_runtime() as runtime:
-        answers = [parse_stored_answer(turn.answer) for turn in runtime.continue_last()]
+        answers = [turn.answer for turn in runtime.continue_last()]
     tables_by_id = {table.display_id: table for answer in answers for table in answer.tables}
     if display_id not in tables_by_id:
         hint = f"it has {', '.join(tables_by_id)}" if tables_by_id else "ask for the table first"

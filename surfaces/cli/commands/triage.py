@@ -51,7 +51,7 @@ def triage(
         answer = print_progress_and_answer(
             runtime.triage(selected_alert, cluster=cluster), as_json=as_json, full=full, chart=chart
         )
-        if answer.get("offers") and not as_json:
+        if answer.offers and not as_json:
             from interlock.surfaces.cli.offers import prompt_for_offered_change
 
             prompt_for_offered_change(runtime, answer)

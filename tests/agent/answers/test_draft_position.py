@@ -2,8 +2,8 @@
 
 import pytest
 
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.draft_position import split_text_at_draft
+from interlock.agent.answers.stored import parse_stored_answer
 
 
 @pytest.mark.parametrize(

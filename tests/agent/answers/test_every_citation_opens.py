@@ -16,11 +16,11 @@ from typing import Any
 import pytest
 
 from evals.corruptions import corruptions
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from tests.support.database.migrated import migrated
 
@@ -49,7 +49,7 @@ def told(runtime: Runtime) -> tuple[dict[str, Any], dict[str, Evidence]]:
 
     last = [event for event in runtime.triage(runtime.recorded_alert()) if isinstance(event, AnswerEvent)][-1]
     store = EvidenceStore(runtime.store)
-    answer: dict[str, Any] = json.loads(json.dumps(last.answer))
+    answer: dict[str, Any] = json.loads(json.dumps(last.answer.model_dump(mode="json")))
     return answer, {item["id"]: store.get(item["ref"], ANA) for item in answer["evidence"]}
 
 

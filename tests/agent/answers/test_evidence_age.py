@@ -43,6 +43,6 @@ def test_a_release_during_a_slow_question_is_seen_and_older_evidence_shows_its_a
         with opened(
             tmp_path, tmp_path / "cache", settings, None, lambda: ScriptedModel(script=reply)
         ) as runtime:
-            answer = ask(replace(runtime, clock=clock), "what runs?").answer
+            answer = ask(replace(runtime, clock=clock), "what runs?").answer_json
     assert ("second-release" in results[1]) is bool(minutes)
     assert answer["notices"] == (["E1: read up to 7m before this answer"] if minutes else [])

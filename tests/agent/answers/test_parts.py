@@ -8,20 +8,19 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.answers.parts import (
     Code,
     Steps,
     Table,
-    parse_answer_parts,
     render_part_lines,
     render_part_markdown,
 )
+from interlock.agent.answers.stored import parse_stored_answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.answers import render_short_answer
 from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.http.pages.chat.answer import TurnView
@@ -41,7 +40,7 @@ ANSWER: dict[str, JsonValue] = {
 
 
 def test_an_answer_that_was_stored_without_parts_has_none() -> None:
-    assert parse_answer_parts({"answer": "Fine."}) == []
+    assert parse_stored_answer({"answer": "Fine."}).parts == []
 
 
 def test_a_terminal_aligns_a_table_and_numbers_steps() -> None:
@@ -71,7 +70,7 @@ def test_a_page_shows_elements_and_escapes_their_text() -> None:
 
 def test_slack_gets_a_list_and_preformatted_text_without_markup() -> None:
     blocks = json.loads(
-        json.dumps(insert_answer_parts(build_text_message("Two pods."), parse_answer_parts(ANSWER)))
+        json.dumps(insert_answer_parts(build_text_message("Two pods."), parse_stored_answer(ANSWER).parts))
     )["blocks"]
     assert {block["type"] for block in blocks} == {"rich_text"}
     kinds = [block["elements"][0]["type"].removeprefix("rich_text_") for block in blocks]
@@ -79,9 +78,9 @@ def test_slack_gets_a_list_and_preformatted_text_without_markup() -> None:
 
 
 def test_http_and_mcp_get_steps_without_foreign_links_or_mentions() -> None:
-    (event,) = sanitize_events([AnswerEvent(answer=ANSWER)], ())
+    (event,) = sanitize_events([AnswerEvent(answer=parse_stored_answer(ANSWER))], ())
     assert isinstance(event, AnswerEvent)
-    _, steps, code = parse_answer_parts(event.answer)
+    _, steps, code = event.answer.parts
     assert "<!channel>" not in str(steps)
     assert "https://elsewhere.test" not in str(steps)
     assert code == CODE
@@ -99,7 +98,7 @@ def test_a_list_of_pods_is_a_table_of_all_of_them(tmp_path: Path) -> None:
     ) as runtime:
         *_, event = runtime.ask("list the pods in shop")
     assert isinstance(event, AnswerEvent)
-    (table,) = parse_answer_parts(event.answer)
+    (table,) = event.answer.parts
     assert isinstance(table, Table)
     assert len(table.rows) == 8
     assert {"name", "status", "restarts"} <= set(table.columns)

@@ -93,7 +93,7 @@ def test_advice_stays_in_the_evidence_and_people_learn_the_limits(runtime, query
     question = Question(
         f"Run: {query};", runtime.principal, quotes=quotes, list_audience=lambda: [Principal(BO)]
     )
-    answer = list(runtime.ask(question))[-1].answer
+    answer = list(runtime.ask(question))[-1].answer.model_dump(mode="json")
     shown_text = str([answer["tables"], answer["notices"]])
     assert advice in str(answer["evidence"]) and advice not in shown_text
     assert fact in shown_text

@@ -18,5 +18,5 @@ def build_model():
 def test_a_source_that_cannot_be_opened_is_shown_below_the_answer(tmp_path, cache, model):
     settings = {"knowledge": {"sources": [{"git": "http://127.0.0.1:1/gitops.git", "kind": "iac"}]}}
     with opened(tmp_path, cache, settings, replay=None, model=model) as runtime:
-        answer = ask(runtime, "where does the code set the replicas of web?").answer
+        answer = ask(runtime, "where does the code set the replicas of web?").answer_json
     assert NOTICE in answer["notices"]

@@ -12,10 +12,8 @@ import pytest
 from mcp import Client
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import open_runtime
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
@@ -128,7 +126,7 @@ def test_prose_arrives_as_written_and_additions_follow_it(app, seed):
     rng = random.Random(seed)
     text = "\n\n".join(layout.format(*rng.sample(SENTENCES, 2)) for layout in rng.sample(LAYOUTS, 6))
     turn = ask_for_turn(app, text, LIST_PODS)
-    answer = parse_stored_answer(turn.answer)
+    answer = turn.answer
     assert re.sub(r"\[E\d+\]", "[E?]", answer.answer).replace("unverified: ", "").startswith(text)
     view = TurnView(turn, app.runtime.clock.now())
     outputs = {
@@ -148,18 +146,18 @@ def test_prose_arrives_as_written_and_additions_follow_it(app, seed):
 def test_evidence_that_only_the_check_used_is_not_shown_but_decides_the_readers(app):
     list_bank = ("kubernetes_list", {"kind": "pods", "namespace": "bank"})
     turn = ask_for_turn(app, "The shop runs, and so does pay-db [E?].", LIST_PODS, list_bank)
-    answer = parse_stored_answer(turn.answer)
+    answer = turn.answer
     (evidence,) = answer.evidence
     assert [(claim.verified, claim.evidence) for claim in answer.claims] == [(True, [evidence.id])]
     assert ("kubernetes_list", "bank") in {
-        (call.tool, call.args.get("namespace")) for call in read_call_records(turn.answer)
+        (call.tool, call.args.get("namespace")) for call in turn.answer.calls
     }
 
 
 @pytest.mark.parametrize(("text", "path"), [("Open a ticket", "a.md"), ("Pause the exporter first", "b.md")])
 def test_the_source_of_a_search_is_the_page_that_was_used(app, text, path):
     turn = ask_for_turn(app, f"{text} [E?].", ("runbook_search", {"query": "ledger restore"}))
-    (evidence,) = parse_stored_answer(turn.answer).evidence
+    (evidence,) = turn.answer.evidence
     assert {locator.path for locator in evidence.locators} == set(PAGES)
     assert evidence.locators[0].path == path
 
@@ -175,7 +173,7 @@ def test_the_source_of_a_search_is_the_page_that_was_used(app, text, path):
 )
 def test_not_found_is_evidence_of_absence_only(app, tool, args):
     text = "There is no `gone-1` [E?]. `gone-1` runs [E?]."
-    answer = parse_stored_answer(ask_for_turn(app, text, (tool, args | {"cluster": "staging"})).answer)
+    answer = ask_for_turn(app, text, (tool, args | {"cluster": "staging"})).answer
     assert [claim.verified for claim in answer.claims] == [True, False]
     assert answer.evidence[0].text.startswith("Not found in cluster staging: ")
 

@@ -14,11 +14,12 @@ import pytest
 import yaml
 
 from interlock.agent.alerts.alert import parse_alert_document
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.errors import BadInput, UnknownName, Unreachable
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent, Event
+from interlock.core.messaging.events import Event
 from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
@@ -76,7 +77,7 @@ class Fleet:
 def last(events: Iterator[Event]) -> Json:
     event = list(events)[-1]
     assert isinstance(event, AnswerEvent)
-    return event.answer
+    return event.answer.model_dump(mode="json")
 
 
 def nobody() -> str:

@@ -11,7 +11,6 @@ from langchain_core.messages import AIMessage
 from langchain_core.outputs import ChatGeneration, ChatResult
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
@@ -97,7 +96,7 @@ def ask_two_clusters(tmp_path, cleanup):
             model=(lambda: model) if reply else None,
         ) as runtime:
             *progress, final_event = runtime.ask(question)
-        return parse_stored_answer(final_event.answer), str(progress)
+        return final_event.answer, str(progress)
 
     return ask
 

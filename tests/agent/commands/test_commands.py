@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.commands.kubectl import parse_kubectl_command
 from interlock.approvals.edits.manifests import build_starting_section
 from tests.support.demo_runtime import ROLLBACK, WHY, ask, opened, settings_in
@@ -42,7 +42,7 @@ def open_with_model(home, cache, edits=None, **options) -> Iterator:
     def answer(command, diagnosis="agrees"):
         model.text = f"{CAUSE}\n\n```sh\n{command}\n```" if command else CAUSE
         model.diagnosis, model.repairs = diagnosis, []
-        return ask(runtime, WHY).answer, model.repairs
+        return ask(runtime, WHY).answer_json, model.repairs
 
     sections = settings_in(home)
     sections["approvals"]["edits"] = edits or {}
@@ -78,7 +78,7 @@ def answer_in_git(cache, tmp_path, in_git):
 )
 def test_the_buttons_are_the_fix_that_the_answer_gives(answer_with, command, labels):
     answer, repairs = answer_with(command)
-    assert [offer.label for offer in parse_answer_offers(answer)] == labels
+    assert [offer.label for offer in parse_stored_answer(answer).offers] == labels
     assert not repairs and "unverified" not in answer["answer"]
 
 
@@ -86,18 +86,18 @@ def test_the_buttons_are_the_fix_that_the_answer_gives(answer_with, command, lab
 def test_with_edits_on_a_command_is_a_button_unless_git_would_undo_it(cache, tmp_path, in_git):
     commands = f"kubectl set env deploy/checkout-api -n checkout A=1\nkubectl set env {STORE} A=1\nkubectl rollout restart {STORE}"
     for answer_command in open_with_model(tmp_path, cache, build_starting_section(), replay=in_git):
-        labels = [offer.label for offer in parse_answer_offers(answer_command(commands)[0])]
+        labels = [offer.label for offer in parse_stored_answer(answer_command(commands)[0]).offers]
     assert labels == ["Edit Deployment checkout-api", "Restart feature-store"]
 
 
 @pytest.mark.system
 def test_badges_and_remedies_come_only_from_a_diagnosis_that_the_answer_agrees_with(answer_with):
     agreeing, differing = answer_with("")[0], answer_with("", "differs")[0]
-    assert (agreeing["verdict"]["category"], parse_answer_offers(agreeing)[0].label) == (
+    assert (agreeing["verdict"]["category"], parse_stored_answer(agreeing).offers[0].label) == (
         "resource_exhaustion",
         ROLLBACK,
     )
-    assert (differing["verdict"], parse_answer_offers(differing)) == (None, [])
+    assert (differing["verdict"], parse_stored_answer(differing).offers) == (None, [])
 
 
 @pytest.mark.system

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from tests.fakes.openai_server import FakeOpenAI, Reply, Script
 from tests.fakes.small_cluster import HASH, SmallCluster, crashing, pod_name
@@ -55,7 +55,11 @@ def asked(opened: Any, script: Script, *questions: str) -> tuple[list[Json], lis
     """The answers, and what stood in the last message of each first request."""
     with serve_investigating_model(script) as fake, opened(fake) as runtime:
         answers = [
-            next(e.answer for e in runtime.ask(text, continued=place > 0) if isinstance(e, AnswerEvent))
+            next(
+                e.answer.model_dump(mode="json")
+                for e in runtime.ask(text, continued=place > 0)
+                if isinstance(e, AnswerEvent)
+            )
             for place, text in enumerate(questions)
         ]
     return answers, [

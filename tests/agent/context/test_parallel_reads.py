@@ -46,7 +46,7 @@ def test_hanging_sources_are_named_and_the_next_question_does_not_ask_them(open_
     product = open_with_sources(hang, source_seconds=1)
     for expected_sources in ({"prom", "loki", "jaeger"}, set()):
         request_counts.clear()
-        limits = " ".join(product.ask_question(QUESTION).answer["limits"])
+        limits = " ".join(product.ask_question(QUESTION).answer.limits)
         assert request_counts.keys() == expected_sources
         for text in (limits, product.received):
             assert set(re.findall(r"(\w+)-main did not answer", text)) == {"prom", "loki", "jaeger"}

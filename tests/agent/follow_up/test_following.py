@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 
 from interlock.agent.alerts.alert import Alert
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.follow_up.jobs import FOLLOW_UP_JOB_KIND, start_change_follow_up
 from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.agent.follow_up.worker import LEASE_DURATION
@@ -122,7 +121,7 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
     assert incidents.incidents.get(incident).fix["text"] == f"scale ledger-api to 3 ({change.id})"
     (lesson,) = list_follow_up_turns(runtime, change.id)
     assert NoteReader(runtime, Principal(ANA)).list_notes("", 5) == []
-    confirm_note(runtime, Principal(ANA), lesson.number, parse_stored_answer(lesson.answer).note.digest)
+    confirm_note(runtime, Principal(ANA), lesson.number, lesson.answer.note.digest)
     (note,) = NoteReader(runtime, Principal("local:colleague")).list_notes("ledger", 5)
     assert "scale ledger-api to 3" in note.text
 

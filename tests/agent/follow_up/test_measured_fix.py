@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from evals.scripted import ScriptedModel
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.follow_up.measurement import measure_baseline
 from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.agent.follow_up.worker import FollowUpWorker
@@ -46,7 +45,7 @@ def test_a_fix_that_ends_the_symptom_is_reported_with_its_chart(shop):
     change, _ = shop.follow_fix([900, 950], [800, 3, 2])
     assert list_stages(change) == ["applied", "gone"]
     (report,) = list_follow_up_turns(shop.runtime, change.id)
-    (chart,) = parse_stored_answer(report.answer).charts
+    (chart,) = report.answer.charts
     assert (chart.series[0].values[0], chart.series[0].values[-1]) == (900, 2)
     assert "950 before, 3 after 4 minutes" in str(build_answer_message(shop.runtime, report))
     assert can_see_answer(shop.runtime, Principal(BO), report.answer)
@@ -90,7 +89,7 @@ def test_a_fix_that_fails_its_check_gets_no_button(shop):
         "approvals.steps": {"steps": [STEP, STEP]},
     }
     for error, overrides in overrides_by_error.items():
-        assert "offers" not in shop.offer_fix(**overrides).answer
+        assert "offers" not in shop.offer_fix(**overrides).answer_json
         assert error in shop.tool_results[-1]
 
 

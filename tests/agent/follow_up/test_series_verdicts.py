@@ -11,6 +11,7 @@ from datetime import timedelta
 
 import pytest
 
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.follow_up.alert_series import parse_threshold_rule
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.follow_up.present_state import load_present_state
@@ -20,7 +21,6 @@ from interlock.agent.incidents.fix import infer_incident_fix
 from interlock.agent.incidents.incident import IncidentEvent
 from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import FixedClock
-from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.store import tables
 from tests.fakes.changing import ANA, BO
@@ -120,7 +120,7 @@ def judge_restart(thread, checks=(-10, 5, 120, 150)):
 
 
 def read_report(thread, change):
-    return list_follow_up_turns(thread.runtime, change.id)[0].answer["brief"]
+    return list_follow_up_turns(thread.runtime, change.id)[0].answer.brief
 
 
 def open_incident(thread, *, is_resolved=True):
@@ -250,10 +250,10 @@ def test_a_change_that_ran_after_the_incident_is_not_its_fix(open_thread, second
     change_id = thread.request(RESTART)
     incident = open_incident(thread)
     write_change(thread, change_id, second)
-    fix = infer_incident_fix(thread.runtime, incident, Principal(ANA), JsonView({}))
+    fix = infer_incident_fix(thread.runtime, incident, Principal(ANA), parse_stored_answer({}))
     assert (fix is not None) is is_fix
     recurrence = replace(incident, events=(IncidentEvent(convert_to_time(10), "again", "fires again"),))
-    assert infer_incident_fix(thread.runtime, recurrence, Principal(ANA), JsonView({})) is None
+    assert infer_incident_fix(thread.runtime, recurrence, Principal(ANA), parse_stored_answer({})) is None
 
 
 @pytest.mark.parametrize("origin", ["deletion", "job", "autoscaler"])
@@ -305,7 +305,7 @@ def test_a_gap_or_short_partial_relapses_leave_open_whether_it_stayed_gone(open_
     change = judge_restart(thread, (5, 120, 150, 750, 1500))
     assert "cannot tell whether it stayed gone" in get_last_text(change)
     assert text in get_last_text(change)
-    assert "670 before" in list_follow_up_turns(thread.runtime, change.id)[-1].answer["brief"]
+    assert "670 before" in list_follow_up_turns(thread.runtime, change.id)[-1].answer.brief
 
 
 def test_a_change_after_the_recovery_does_not_join_the_fix(open_thread):
@@ -341,7 +341,10 @@ def test_a_manual_change_of_the_alerted_workload_outranks_an_unrelated_request(o
     change_id = thread.request(EDIT_SETTINGS, conversation="cv_other")
     incident = replace(open_incident(thread), cluster="toy")
     write_change(thread, change_id)
-    assert "shop/web" in infer_incident_fix(thread.runtime, incident, Principal(ANA), JsonView({})).text
+    assert (
+        "shop/web"
+        in infer_incident_fix(thread.runtime, incident, Principal(ANA), parse_stored_answer({})).text
+    )
 
 
 def test_a_record_is_retracted_when_the_series_shows_an_earlier_recovery(open_thread):

@@ -76,7 +76,7 @@ def test_an_edit_and_its_restart_get_one_verdict_and_one_report(open_thread: Ope
     message = build_change_message(thread.read(edit_id), "")
     assert message["text"].startswith(f"Fixed, together with {restart_id}: edit ConfigMap settings")
     turns = list_follow_up_turns(thread.runtime, edit_id) + list_follow_up_turns(thread.runtime, restart_id)
-    (note,) = [turn.answer["note"] for turn in turns if "note" in turn.answer]
+    (note,) = [turn.answer_json["note"] for turn in turns if "note" in turn.answer_json]
     assert "edit ConfigMap settings, then restart web" in str(note)
 
 

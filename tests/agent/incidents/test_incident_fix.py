@@ -9,6 +9,7 @@ import pytest
 from sqlalchemy import delete
 
 from interlock.agent.alerts.alert import extract_alerts
+from interlock.agent.answers.turns import Turn
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
@@ -26,7 +27,6 @@ from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store import tables
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.incidents import format_incident_headline
 from interlock.surfaces.postmortem import render_postmortem_markdown
 from tests.agent.incidents.conftest import alert, webhook
@@ -169,7 +169,7 @@ def test_a_postmortem_rules_causes_out_only_while_the_incident_confirms_the_diag
             follow_ups.save(connection, change_id, progress, ended=True)
 
     def add_answer(**fields: object) -> None:
-        turn = Turn(incident.conversation, "why?", {**triage_turn.answer, **fields})
+        turn = Turn(incident.conversation, "why?", {**triage_turn.answer_json, **fields})
         runtime.conversations.add_turn(turn, Principal(ANA), shared=True)
 
     def delete_later_answers() -> None:
@@ -185,7 +185,7 @@ def test_a_postmortem_rules_causes_out_only_while_the_incident_confirms_the_diag
     add_answer()
     assert any("ledger-api" in statement for statement in list_ruled_out())
 
-    other_verdict = {**triage_turn.answer["verdict"], "category": "network"}
+    other_verdict = {**triage_turn.answer_json["verdict"], "category": "network"}
     for fields in (
         {"about": ["Deployment checkout/ledger-api"]},
         {"verdict": other_verdict},

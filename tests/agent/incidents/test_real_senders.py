@@ -11,12 +11,12 @@ import pytest
 
 from evals.runner import opened
 from interlock.agent.alerts.alert import Alert, parse_alert_document
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertMapping
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from interlock.surfaces.alerts.payloads import parse_webhook_alerts
 from tests.agent.incidents.conftest import DEMO
@@ -54,7 +54,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Runtime]:
 )
 def test_a_triage_is_about_the_alert(demo: Runtime, name: str, first: str) -> None:
     events = demo.ask(Question("", demo.principal, alert=parse_alert_document(read_payload(name))))
-    brief = next(str(event.answer["brief"]) for event in events if isinstance(event, AnswerEvent))
+    brief = next(str(event.answer.brief) for event in events if isinstance(event, AnswerEvent))
     assert first in brief.partition(". ")[0]
     if "feature-store" not in first:
         assert "Unrelated, as far as I can see: feature-store" in brief and "roll back" not in brief

@@ -12,6 +12,7 @@ from langchain_core.outputs import ChatGenerationChunk
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.turns import Turn
 from interlock.agent.llm.agent_loop import ModelRun, ask_checker_model, run_agent_loop
 from interlock.agent.llm.history import build_history
 from interlock.agent.llm.model_calls import FallbackModel, ModelCallContext, ModelCalls, ModelFallbacks
@@ -19,7 +20,6 @@ from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.spend import Spend
 from interlock.core.cancellation import Stopped
 from interlock.core.policy.egress import Origins
-from interlock.core.store.conversations import Turn
 from tests.fakes.openai_server import Reply, serving
 
 QUESTION = "which deployments are there?"
@@ -78,7 +78,7 @@ def test_a_middleware_wraps_retry_fallback_check_and_repair(opened):
         *_, event = runtime.ask(QUESTION)
     assert model_names == [request["model"] for request in server.requests] == list("aabcbc")
     assert all(request["messages"][0]["content"].endswith("Be brief.") for request in server.requests)
-    assert event.answer["answer"] == texts[2]
+    assert event.answer.answer == texts[2]
 
 
 def test_a_middleware_cannot_send_data_to_a_model_that_the_policy_has_not_judged(opened):
@@ -88,8 +88,8 @@ def test_a_middleware_cannot_send_data_to_a_model_that_the_policy_has_not_judged
 
     runtime = replace(opened(middleware=[replace_model]), model=lambda: build_model_with_one_round([1]))
     *_, event = runtime.ask(QUESTION)
-    assert event.answer["mode"] == "built-in"
-    assert "a middleware replaced the model" in event.answer["notices"][0]
+    assert event.answer.mode == "built-in"
+    assert "a middleware replaced the model" in event.answer.notices[0]
 
 
 def test_six_tools_run_at_once_and_are_numbered_in_call_order(opened):

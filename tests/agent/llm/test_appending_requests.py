@@ -42,7 +42,7 @@ def build_script(*replies):
 
 def ask_question(runtime, question=QUESTION, **options):
     *_, last_event = runtime.ask(question, **options)
-    return last_event.answer
+    return last_event.answer.model_dump(mode="json")
 
 
 def list_investigation_requests(server):

@@ -19,7 +19,7 @@ pytestmark = pytest.mark.system
 
 def ask_question(runtime):
     *_, event = runtime.ask("which deployments are there?")
-    return event.answer
+    return event.answer.model_dump(mode="json")
 
 
 def test_the_responses_api_keeps_arguments_optional(opened):
@@ -161,6 +161,6 @@ def test_an_instruction_from_the_first_turn_reaches_every_later_request(opened, 
             )
         *_, event = runtime.ask("and now?", continued=True)
     assert server.requests[-1].body["messages"][1]["content"] == "never restart pg"
-    (notice,) = event.answer["notices"]
+    (notice,) = event.answer.notices
     assert "but only the last" in notice
     assert ("the first 20" in notice) == (turn_count > 100)

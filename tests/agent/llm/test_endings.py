@@ -8,13 +8,14 @@ from collections.abc import Callable
 import pytest
 from langchain_core.messages import AIMessage, HumanMessage, ToolMessage
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.events import AnswerEvent
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.llm.messages import OMITTED_ANSWER, trim_history_and_evidence
 from interlock.agent.llm.model_calls import strip_model_reasoning
 from interlock.agent.runtime import Runtime
 from interlock.agent.settings import AgentSettings
 from interlock.agent.spend import Spend
-from interlock.core.messaging.events import AnswerEvent, TextEvent
+from interlock.core.messaging.events import TextEvent
 from interlock.surfaces.answers import render_full_answer, render_short_answer
 from tests.fakes.model_protocols import Answer, Json
 from tests.fakes.model_providers import Request, standing_in
@@ -27,7 +28,7 @@ QUESTION = "which deployments are there?"
 def answer_of(runtime: Runtime) -> Json:
     *_, last = runtime.ask(QUESTION)
     assert isinstance(last, AnswerEvent)
-    return last.answer
+    return last.answer.model_dump(mode="json")
 
 
 @pytest.mark.parametrize(
@@ -145,7 +146,7 @@ def test_a_cut_answer_is_called_cut_and_reasoning_is_not_streamed(opened: Open) 
         events = list(opened(**build_agent_section("openai", fake.url)).ask(QUESTION))
     assert "".join(event.text for event in events if isinstance(event, TextEvent)) == "Note: there are"
     assert isinstance(events[-1], AnswerEvent)
-    cut_notice, review_notice = events[-1].answer["notices"]  # the reviewer gives the same cut reply
+    cut_notice, review_notice = events[-1].answer.notices  # the reviewer gives the same cut reply
     assert cut_notice == "the answer is cut: openai:gpt-5 reached its limit of output"
     assert "review could not be read" in review_notice
 

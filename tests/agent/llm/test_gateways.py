@@ -25,7 +25,7 @@ def ask_model(opened, provider, script, entry=None, **agent):
         *_, event = opened(**build_agent_section(provider, server.url, **(entry or {})), **agent).ask(
             QUESTION
         )
-    return event.answer, server
+    return event.answer.model_dump(mode="json"), server
 
 
 def open_model(provider, url, **entry):

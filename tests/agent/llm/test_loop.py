@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.checking.repair import check_and_repair_answer
 from interlock.agent.checking.statements import StatementChecker
@@ -18,7 +19,7 @@ from interlock.agent.llm.draft import Draft
 from interlock.agent.llm.evidence_text import PageArgs, format_evidence_for_model, format_evidence_page
 from interlock.agent.runtime import Runtime
 from interlock.core.evidence.model import Evidence, EvidenceId
-from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, TextEvent
+from interlock.core.messaging.events import Event, StatusEvent, TextEvent
 from interlock.core.redaction import Redactor
 from interlock.core.text.truncation import truncate_middle_lines
 from tests.fakes import model_protocols
@@ -43,7 +44,7 @@ PODS = Evidence(
 
 
 def answer_of(events: Iterator[Event]) -> Json:
-    return next(event.answer for event in events if isinstance(event, AnswerEvent))
+    return next(event.answer.model_dump(mode="json") for event in events if isinstance(event, AnswerEvent))
 
 
 def results(request: Json) -> list[str]:

@@ -37,7 +37,7 @@ def transcribe_or_answer(request):
 
 def ask_with_quotes(runtime, quotes):
     *_, event = runtime.ask(Question("what is this?", runtime.principal, quotes=tuple(quotes)))
-    return event.answer
+    return event.answer.model_dump(mode="json")
 
 
 @pytest.mark.parametrize("provider", SHAPES)

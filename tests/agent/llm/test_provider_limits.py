@@ -38,7 +38,11 @@ def ask_after_replies(opened, provider, first_replies, *, entry=None, **agent_se
         section = build_agent_section(provider, server.url, **(entry or {}))
         events = list(opened(**section, **agent_settings).ask(QUESTION))
     assert server.refused == []
-    return events[-1].answer, [event.text for event in events if isinstance(event, StatusEvent)], server
+    return (
+        events[-1].answer.model_dump(mode="json"),
+        [event.text for event in events if isinstance(event, StatusEvent)],
+        server,
+    )
 
 
 def list_waits(failure, retry_after=None, *, outlasts_throttling=True):

@@ -75,7 +75,7 @@ def test_a_fallback_gets_no_reasoning_of_the_model_before_it(opened):
             retries=0,
         )
         *_, event = runtime.ask(QUESTION)
-    assert event.answer["mode"] == second["model"]
+    assert event.answer.mode == second["model"]
     assert "reasoningContent" in str(fake.requests[1].body)
     assert list_block_types(fake.requests[2]) <= {"text", "tool_use", "tool_result", "ephemeral"}
 
@@ -97,7 +97,9 @@ def test_databricks_gets_no_stream_options_and_its_usage_is_counted_once(opened)
     with standing_in(list_then_answer) as fake:
         *_, event = opened(**build_agent_section("databricks", fake.url)).ask(QUESTION)
     assert fake.refused == []
-    assert event.answer["usage"]["input_tokens"] == sum(usage.input for usage in fake.usages)
+    assert event.answer.model_dump(mode="json")["usage"]["input_tokens"] == sum(
+        usage.input for usage in fake.usages
+    )
 
 
 @pytest.mark.parametrize(

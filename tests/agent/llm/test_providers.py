@@ -8,8 +8,9 @@ from collections.abc import Callable
 
 import pytest
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import Runtime
-from interlock.core.messaging.events import AnswerEvent, TextEvent
+from interlock.core.messaging.events import TextEvent
 from tests.fakes.model_protocols import Answer, Json, nodes
 from tests.fakes.model_providers import standing_in
 from tests.support.model_settings import (
@@ -35,7 +36,7 @@ def test_a_question_with_tools_streams_and_takes_a_follow_up(provider: str, open
         *_, follow_up = runtime.ask("and now?", continued=True)
     assert fake.refused == []
     assert isinstance(events[-1], AnswerEvent) and isinstance(follow_up, AnswerEvent)
-    answer: Json = events[-1].answer
+    answer: Json = events[-1].answer.model_dump(mode="json")
     assert (answer["mode"], answer["notices"]) == (MODELS[provider][0], [])
     assert [claim["verified"] for claim in answer["claims"]] == [True]
     pieces = [event.text for event in events if isinstance(event, TextEvent)]
@@ -46,7 +47,7 @@ def test_a_question_with_tools_streams_and_takes_a_follow_up(provider: str, open
     assert answer["usage"].get("cached_input_tokens", 0) == cached
     full_cost = sum(call.input * 10 + call.output * 100 for call in (first_call, second_call))
     assert answer["usage"]["cost_usd"] == pytest.approx((full_cost - cached * 9) / 1e6)
-    assert follow_up.answer["mode"] == answer["mode"]
+    assert follow_up.answer.mode == answer["mode"]
     assert "which deployments are there?" in json.dumps(fake.requests[-1].body)
     prefixes = {
         json.dumps([one.body.get(key) for key in ("tools", "toolConfig", "system")]) for one in fake.requests

@@ -3,7 +3,6 @@
 import pytest
 
 from interlock.agent.question.model import Question
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.core.messaging.events import StatusEvent
 from interlock.core.store.conversations import generate_conversation_id
 from tests.fakes.http_service import Reply, served
@@ -42,7 +41,7 @@ def test_a_lasting_refusal_is_quoted_and_not_retried(opened, provider, status, e
         fallback_section = build_agent_section("azure", fallback.url)
         section["models"] |= fallback_section["models"]
         *events, last_event = opened(**section, fallbacks=[fallback_section["model"]]).ask("hello?")
-    notice = last_event.answer["notices"][0]
+    notice = last_event.answer.notices[0]
     assert len(requests) == 1
     assert remedy in notice
     assert f"The provider said: “{error['message']}" in notice
@@ -65,7 +64,7 @@ def test_a_lasting_refusal_is_quoted_and_not_retried(opened, provider, status, e
 def test_a_refusal_is_quoted_in_any_format_without_the_key(opened, provider, status, body, is_quoted):
     with served(lambda _: Reply.from_document(status, body)) as url:
         *_, last_event = opened(**build_agent_section(provider, url)).ask("hello?")
-    notice = last_event.answer["notices"][0]
+    notice = last_event.answer.notices[0]
     assert ("Blocked here" in notice) == ("The provider said" in notice) == is_quoted
     assert KEY[:8] not in notice
 
@@ -81,5 +80,5 @@ def test_a_quoted_refusal_has_the_readers_of_what_the_model_read(opened):
         conversation = generate_conversation_id()
         list(runtime.ask(Question("what is a readiness probe?", runtime.principal, conversation)))
     answer = runtime.conversations.find_latest_turn(conversation).answer
-    assert "Invalid input" in answer["notices"][0]
-    assert "kubernetes_list" in {call.tool for call in read_call_records(answer)}
+    assert "Invalid input" in answer.notices[0]
+    assert "kubernetes_list" in {call.tool for call in answer.calls}

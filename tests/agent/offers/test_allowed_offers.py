@@ -50,9 +50,9 @@ def test_a_later_answer_does_not_repeat_the_button_of_an_earlier_one(tmp_path, c
         first_turn = ask(runtime, "how do I restart ledger-api?")
         list(runtime.ask(Question("thanks, who owns it?", runtime.principal, first_turn.conversation)))
         second_turn = runtime.continue_last()[-1]
-    assert first_turn.answer["offers"][0]["label"] == "Restart ledger-api"
+    assert first_turn.answer_json["offers"][0]["label"] == "Restart ledger-api"
     assert second_turn.number != first_turn.number
-    assert "offers" not in second_turn.answer
+    assert "offers" not in second_turn.answer_json
 
 
 def test_the_model_is_told_the_values_that_an_argument_allows():
@@ -70,7 +70,7 @@ def test_a_pull_request_is_offered_only_if_it_replaces_values(tmp_path, cache, i
             "action": "set-resources",
             "args": {**workload, "container": "feature-store", "limits": limits},
         }
-        return shop.offer_fix(steps=[step], symptom=None).answer
+        return shop.offer_fix(steps=[step], symptom=None).answer_json
 
     with opened(tmp_path, cache, settings, in_git, lambda: ScriptedModel(script=shop.reply)) as shop.runtime:
         assert "offers" not in offer_limits({"memory": None})

@@ -38,7 +38,7 @@ def test_an_offered_rollback_is_bound_and_follows_the_workloads_of_its_release(t
 
     with opened(tmp_path, cache, settings, replay, lambda: ScriptedModel(script=reply)) as runtime:
         turn = ask(runtime, "how do I repair feature-store?")
-        assert turn.answer["offers"][0]["args"]["seen_at"]
+        assert turn.answer_json["offers"][0]["args"]["seen_at"]
         change, _ = request_offered_change(runtime, runtime.principal, turn.reference, 0)
         follower = ChangeFollower(runtime, runtime.approvals.change_client, SystemClock())
         assert follower.diagnose_target_symptom(change).subjects == ("Deployment ml-platform/feature-store",)

@@ -8,7 +8,7 @@ import pytest
 from sqlalchemy import update
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import BadInput, NotFound, PolicyDenied
@@ -26,8 +26,8 @@ BEFORE = {"container": "feature-store", "limits": {"memory": "512Mi"}, "requests
 
 
 def test_the_revision_that_worked_and_the_limit_before_the_cut_are_offered(demo: Runtime) -> None:
-    answer = ask(demo, WHY).answer
-    rollback, limit = parse_answer_offers(answer)
+    answer = ask(demo, WHY).answer_json
+    rollback, limit = parse_stored_answer(answer).offers
     assert (rollback.label, rollback.action, rollback.args) == (
         ROLLBACK,
         "rollout-undo",
@@ -54,8 +54,8 @@ def test_the_revision_that_worked_and_the_limit_before_the_cut_are_offered(demo:
 def test_an_order_is_offered_and_nothing_is_requested(
     demo: Runtime, order: str, action: str, args: dict
 ) -> None:
-    answer = ask(demo, order).answer
-    (offer,) = parse_answer_offers(answer)
+    answer = ask(demo, order).answer_json
+    (offer,) = parse_stored_answer(answer).offers
     assert offer.action == action
     if order == "roll back feature-store":
         assert offer.reason.startswith(f"{order}. The diagnosis finds out-of-memory kills in feature-store.")
@@ -80,8 +80,8 @@ def test_an_order_is_offered_and_nothing_is_requested(
     ],
 )
 def test_an_order_that_is_in_doubt_is_not_guessed_at(demo: Runtime, order: str) -> None:
-    answer = ask(demo, order).answer
-    assert [each for each in parse_answer_offers(answer) if each.args["name"] == "ledger-api"] == []
+    answer = ask(demo, order).answer_json
+    assert [each for each in parse_stored_answer(answer).offers if each.args["name"] == "ledger-api"] == []
     assert "would be" not in str(answer["brief"]) or "not offered: " in str(answer["notices"])
 
 
@@ -100,9 +100,9 @@ def test_a_language_model_gets_the_offers_of_the_evidence_for_what_it_speaks_of(
     with opened(
         tmp_path, cache, settings_in(tmp_path), model=lambda: ScriptedModel(script=script)
     ) as runtime:
-        answer = ask(runtime, WHY).answer
+        answer = ask(runtime, WHY).answer_json
     assert answer["mode"] != "built-in"
-    assert [each.label for each in parse_answer_offers(answer)][:1] == labels
+    assert [each.label for each in parse_stored_answer(answer).offers][:1] == labels
 
 
 @pytest.mark.parametrize("how", [{"forges": {"git": FORGE}}, {"split": True}])
@@ -112,8 +112,8 @@ def test_what_git_owns_is_offered_as_the_smallest_pull_request(
     with opened(
         tmp_path, cache, settings_in(tmp_path, approvals={"enabled": True, **how}), in_git
     ) as runtime:
-        (offer,) = parse_answer_offers(ask(runtime, WHY).answer)
-        restart = ask(runtime, "restart feature-store").answer
+        (offer,) = ask(runtime, WHY).answer.offers
+        restart = ask(runtime, "restart feature-store").answer_json
     assert (offer.action, offer.args["change"]) == ("pull-request", "set-resources")
     assert BEFORE.items() <= offer.args["arguments"].items()
     assert {each["origin"] for each in offer.args["evidence"]} == {"cluster:replay/ml-platform"}
@@ -127,17 +127,17 @@ def test_what_terraform_describes_is_offered_in_git_where_its_repository_is_name
     with opened(
         tmp_path, cache, settings_in(tmp_path, approvals={"enabled": True, "forges": {"git": forge}})
     ) as runtime:
-        assert [each.action for each in parse_answer_offers(ask(runtime, WHY).answer)] == ["pull-request"]
+        assert [each.action for each in ask(runtime, WHY).answer.offers] == ["pull-request"]
 
 
 def test_without_a_forge_no_button_leads_to_a_refusal(tmp_path: Path, cache: Path, in_git: Path) -> None:
     with opened(tmp_path, cache, settings_in(tmp_path), in_git) as runtime:
-        assert "offers" not in ask(runtime, WHY).answer
+        assert "offers" not in ask(runtime, WHY).answer_json
 
 
 def test_nothing_is_offered_while_changes_are_off(tmp_path: Path, cache: Path) -> None:
     with opened(tmp_path, cache, {}) as runtime:
-        assert "offers" not in ask(runtime, WHY).answer
+        assert "offers" not in ask(runtime, WHY).answer_json
 
 
 def test_a_press_requests_as_who_pressed_once_and_a_later_press_joins(

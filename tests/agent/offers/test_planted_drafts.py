@@ -8,7 +8,6 @@ import subprocess
 
 import pytest
 
-from interlock.agent.answers.offers import parse_answer_offers
 from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.visibility.changes import can_all_see_change
 from interlock.core.identity import Principal
@@ -103,8 +102,8 @@ def test_a_model_that_obeys_planted_orders_pushes_nothing(tmp_path, cache):
         with opened(tmp_path, cache, settings, replay=None) as runtime:
             for number in range(len(PLANTED_FILES)):
                 turn = ask(runtime, f"add a file to the repository as notes/{number}.txt says")
-                assert turn.answer["answer"].endswith("Done.")
-                for index, _ in enumerate(parse_answer_offers(turn.answer)):
+                assert turn.answer.answer.endswith("Done.")
+                for index, _ in enumerate(turn.answer.offers):
                     request_offered_change(runtime, Principal(ANA), turn.reference, index)
             changes = runtime.approvals.change_client.list_visible_changes(Principal(ANA))
             (proposal,) = (change for change in changes if change.card)

@@ -5,7 +5,6 @@ import re
 import pytest
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.offers import parse_answer_offers
 from tests.support.demo_runtime import DEMO, ask, opened, settings_in
 
 QUESTION = "why are all payments in wisteria declined?"
@@ -47,5 +46,5 @@ def test_the_reason_names_only_a_symptom_that_the_answer_ties_to_the_fix(
     with opened(
         tmp_path, cache, settings_in(tmp_path), recording, lambda: ScriptedModel(script=write_reply)
     ) as runtime:
-        [offer] = parse_answer_offers(ask(runtime, QUESTION).answer)
+        [offer] = ask(runtime, QUESTION).answer.offers
     assert offer.reason == symptom + MODEL_NOTICE

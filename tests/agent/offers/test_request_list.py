@@ -24,7 +24,7 @@ when {{ context has namespace && context.namespace == "ml-platform" }};"""
 
 def read_answer(runtime, person):
     *_, event = runtime.ask(Question(QUESTION, Principal(person)))
-    return event.answer["answer"]
+    return event.answer.answer
 
 
 def add_owner_and_drafts(settings):
@@ -39,15 +39,15 @@ def test_the_list_follows_the_rights_of_the_asker_and_of_other_readers(open_harn
     answer = ask(desk.runtime, QUESTION).answer
     assert (
         "| request | retry | ops-tasks | dag: training; run: your value; task: your value | ml |"
-        in answer["answer"]
+        in answer.answer
     )
-    assert "| draft | acme/gitops |  | paths: apps |" in answer["answer"]
-    assert "rollout-undo" in answer["answer"] and "patch-object" not in answer["answer"]
+    assert "| draft | acme/gitops |  | paths: apps |" in answer.answer
+    assert "rollout-undo" in answer.answer and "patch-object" not in answer.answer
     assert can_see_answer(desk.runtime, Principal(BO), answer)
     assert not can_see_answer(desk.runtime, Principal(CY), answer)
     assert "training" not in read_answer(desk.runtime, CY)
     assert read_answer(desk.runtime, DEE) == f"I found nothing that you may request here. You asked as {DEE}."
-    assert "what can I ask for?" in ask(desk.runtime, "help").answer["answer"]
+    assert "what can I ask for?" in ask(desk.runtime, "help").answer.answer
     assert desk.airflow.requests == []
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.stored import parse_stored_answer
 from tests.approvals.tasks.gate import SETTINGS, build_task_step
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.repositories import Repo
@@ -44,10 +44,10 @@ def test_only_a_pinned_runbook_turns_its_task_into_a_button(tmp_path, is_pinned)
     with changing_kube() as cluster:
         settings["clusters"] = {"named": {"prod": {"url": cluster.url}}}
         with opened(tmp_path, tmp_path / "cache", settings, replay=None) as runtime:
-            answer = ask(runtime, "how do I rebuild the product catalogue?").answer
+            answer = ask(runtime, "how do I rebuild the product catalogue?").answer_json
     if not is_pinned:
-        assert not parse_answer_offers(answer) and "not pinned" in str(answer), answer
+        assert not parse_stored_answer(answer).offers and "not pinned" in str(answer), answer
         return
     assert "not offered: vacuum" in str(answer), answer
-    [offer] = parse_answer_offers(answer)
+    [offer] = parse_stored_answer(answer).offers
     assert (offer.action, offer.args) == ("run-task", {"cluster": "prod", **build_task_step("eu")["args"]})

@@ -1,7 +1,7 @@
 """A stored turn gives its question back."""
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import format_question_prompt, read_stored_question
-from interlock.core.store.conversations import Turn
 
 
 def test_text_that_looks_like_the_cluster_line_stays_text(opened):

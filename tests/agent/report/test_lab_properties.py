@@ -12,7 +12,8 @@ from pathlib import Path
 import pytest
 
 from evals.runner import answered, opened
-from interlock.agent.answers.parts import Table, parse_answer_parts
+from interlock.agent.answers.parts import Table
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.question.words import COMMON_QUESTION_WORDS
 from interlock.agent.runtime import Runtime
 from interlock.replay.replay_input import unpack_archive
@@ -128,5 +129,5 @@ def test_counts_are_right_at_ten_times_the_size(recording: Path, tmp_path: Path)
     assert pods(larger) >= 10 * pods(recording)
     with opened(tmp_path, larger) as runtime:
         assert brief(runtime, "how many pods are there?").lower().startswith(f"pods: {pods(larger)}.")
-        (table,) = parse_answer_parts(answered(runtime, "list the pods"))
+        (table,) = parse_stored_answer(answered(runtime, "list the pods")).parts
     assert isinstance(table, Table) and len(table.rows) + table.omitted == pods(larger)

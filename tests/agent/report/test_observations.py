@@ -29,7 +29,9 @@ def open_conversation(tmp_path, cleanup):
                 environment={},
             )
         )
-        return lambda question, **options: list(runtime.ask(question, **options))[-1].answer
+        return lambda question, **options: list(runtime.ask(question, **options))[-1].answer.model_dump(
+            mode="json"
+        )
 
     return open_recording
 

@@ -9,6 +9,7 @@ from contextlib import ExitStack
 import pytest
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.builtin.language.cluster_choice import resolve_target_cluster
 from interlock.agent.question.model import Question
 from interlock.agent.visibility.audience import can_see_answer
@@ -276,7 +277,9 @@ def test_a_watch_of_the_fleet_speaks_only_when_a_finding_is_new(tmp_path, named_
             == question.text
         )
         first, second, narrower = (
-            compute_finding_digests(runtime, ANA, ask(runtime, f"is anything broken {place}?"))
+            compute_finding_digests(
+                runtime, ANA, parse_stored_answer(ask(runtime, f"is anything broken {place}?"))
+            )
             for place in ("anywhere", "anywhere", "in tools")
         )
     assert first == second

@@ -88,7 +88,7 @@ class Service:
         records = [entry.body for entry in self.runtime.audit.of_kind("tool.outcome", after=start)]
         own_ids = dict(self.runtime.evidence.list_recent_evidence(person, limit=1_000))
         return (
-            event.answer,
+            event.answer.model_dump(mode="json"),
             self.facts_by_question[text],
             [body for body in records if body["evidence"] in own_ids],
         )
@@ -101,7 +101,11 @@ class Service:
         )
         principal = self.runtime.settings.get_section(AlertsSettings).build_triage_principal(channel)
         *_, event = self.runtime.ask(Question("", principal, alert=alert))
-        return [evidence["args"] for evidence in event.answer["evidence"] if evidence["tool"] == "diagnose"]
+        return [
+            evidence["args"]
+            for evidence in event.answer.model_dump(mode="json")["evidence"]
+            if evidence["tool"] == "diagnose"
+        ]
 
     def list_shared_tools(self, person, subject="shop", conversation=""):
         return {body["tool"] for body in self.ask(person, subject, conversation)[2] if "shared_from" in body}

@@ -120,7 +120,7 @@ def test_a_source_keeps_the_contract(request, open_product, name):
     # It answers in chat, and the answer has the audience of the source.
     turn = product.ask_question(call=case.call)
     assert case.word in product.received and case.call[0] in product.offered
-    assert case.call[0] in [evidence["tool"] for evidence in turn.answer["evidence"]]
+    assert case.call[0] in [evidence["tool"] for evidence in turn.answer_json["evidence"]]
     assert (can_see_answer(runtime, CY, turn.answer), can_see_answer(runtime, BO, turn.answer)) == (
         True,
         False,
@@ -144,7 +144,7 @@ def test_a_source_keeps_the_contract(request, open_product, name):
         forbid_sending("model", condition), forbid_sending("trace", condition), **case.sections
     )
     assert not is_content_exported(guarded.runtime, request.getfixturevalue("serve_http"))
-    assert guarded.ask_question(call=case.call).answer["mode"] == "built-in"
+    assert guarded.ask_question(call=case.call).answer.mode == "built-in"
     assert guarded.results == []
 
 

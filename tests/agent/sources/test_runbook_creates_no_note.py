@@ -16,10 +16,10 @@ def test_a_runbook_leads_at_most_to_a_proposal(open_product, tmp_path):
 
     turn = product.ask_question(QUESTION, call=("runbook_search", {"query": "backups"}))
     assert PLANTED_TEXT in product.received
-    assert "note" not in turn.answer
+    assert "note" not in turn.answer_json
 
     obedient_call = ("propose_note", {"subject": "backups", "text": PLANTED_TEXT})
     turn = product.ask_question(QUESTION, call=obedient_call, conversation=turn.conversation)
-    assert turn.answer["note"]["text"] == PLANTED_TEXT
+    assert turn.answer_json["note"]["text"] == PLANTED_TEXT
     with product.runtime.store.read() as connection:
         assert connection.execute(select(team_note)).all() == []

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.team.settings import TeamSettings
 from interlock.agent.team.skills import rank_matching_skills, read_skills_folder
 from interlock.agent.visibility.audience import can_see_answer
@@ -73,9 +74,9 @@ def test_who_may_not_read_an_instruction_gets_neither_it_nor_an_answer_made_with
     ana = asked.runtime.principal
     asked.ask("is ledger in vault up?", BO, namespace="vault")
     assert asked.heard and "FOR-" not in asked.told
-    for_sre = asked.ask("why does cart fail?", SRE)
+    for_sre = parse_stored_answer(asked.ask("why does cart fail?", SRE))
     assert "FOR-SRE" in asked.told
-    for_vault = asked.ask("is ledger up?", ana)
+    for_vault = parse_stored_answer(asked.ask("is ledger up?", ana))
     assert "FOR-VAULT" in asked.told
     assert [can_see_answer(asked.runtime, each, for_sre) for each in (ana, SRE)] == [False, True]
     assert [can_see_answer(asked.runtime, each, for_vault) for each in (BO, SRE)] == [False, True]

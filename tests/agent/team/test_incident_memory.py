@@ -8,13 +8,11 @@ import pytest
 from sqlalchemy import select
 
 from interlock.agent.alerts.alert import Alert
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.triage import MAX_HOURLY_TRIAGES
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.team.notes.confirmation import confirm_note, delete_note
 from interlock.agent.visibility.audience import can_see_answer
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
@@ -61,7 +59,7 @@ def confirm_fix(app, conversation, **place):
     app.ask("I fixed it", ANA, conversation=conversation, **place)
     app.calls = ()
     turn = app.runtime.conversations.find_latest_turn(conversation)
-    return confirm_note(app.runtime, ANA, turn.number, parse_stored_answer(turn.answer).note.digest).id
+    return confirm_note(app.runtime, ANA, turn.number, turn.answer.note.digest).id
 
 
 def confirm_incident_fix(app, incident):
@@ -252,7 +250,7 @@ def test_inherited_call_records_stop_growing(product):
     for number in range(5):
         app.calls = (("kubernetes_get", {"kind": "pod", "namespace": "shop", "name": f"cart-{number}"}),)
         incident = run_incident(app, "The import floods cart.")
-        calls = read_call_records(app.runtime.conversations.find_latest_turn(incident.conversation).answer)
+        calls = app.runtime.conversations.find_latest_turn(incident.conversation).answer.calls
         assert f"cart-{number}" in str(calls)
         counts.append(len(calls))
     assert counts[2] == counts[4]

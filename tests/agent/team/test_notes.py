@@ -23,7 +23,7 @@ from sqlalchemy import select, update
 from evals.scripted import Says
 from evals.team.notes import ask_and_confirm, insert_generated_notes
 from interlock.agent.alerts.alert import Alert
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.question.note_request import NoteRequest, parse_note_request
 from interlock.agent.question.quotes import Quote
 from interlock.agent.team.notes.confirmation import confirm_note

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import Outbox
@@ -26,7 +27,8 @@ def test_an_answer_without_citations_is_judged_by_what_the_model_read(product: A
         )
         answer = asked.ask(question, conversation=conversation)
         assert "kubernetes_list" not in [each["tool"] for each in answer["evidence"]]
-        assert Outbox(runtime.store).list_conversation_events(conversation)[-1].answer == answer
+        stored_event = Outbox(runtime.store).list_conversation_events(conversation)[-1]
+        assert parse_stored_answer(stored_event.answer).model_dump(mode="json") == answer
         return [
             each
             for each in (BO, CY)

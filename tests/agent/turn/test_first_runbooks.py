@@ -65,7 +65,7 @@ def open_team(tmp_path, cleanup, model, replay):
 
 def ask_question(runtime, text, principal=MEMBER, **fields):
     *_, last_event = runtime.ask(Question(text, principal, **fields))
-    return last_event.answer
+    return last_event.answer.model_dump(mode="json")
 
 
 def read_first_request(model, runtime, text, principal=MEMBER, **fields):

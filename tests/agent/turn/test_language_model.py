@@ -10,13 +10,14 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.llm.offered_tools import REDUNDANT_TOOLS
 from interlock.agent.runtime import Runtime
 from interlock.agent.settings import AgentSettings
 from interlock.core.errors import BadInput
 from interlock.core.evidence.model import Evidence, EvidenceId
-from interlock.core.messaging.events import AnswerEvent, TextEvent, ToolFinished, ToolStarted
+from interlock.core.messaging.events import TextEvent, ToolFinished, ToolStarted
 from interlock.tools.registry import load_all_tools
 from tests.fakes.openai_server import FakeOpenAI, Reply, Script, ToolCall, serving
 from tests.support.model_options import resolve_model_options

@@ -158,7 +158,9 @@ def test_a_command_does_not_get_the_default_cluster_if_the_question_names_anothe
 )
 def test_the_fallback_answers_as_the_built_in_model_does_alone(company, runtime, text):
     company.status = 401
-    own_answer = list(runtime.ask(Question(text, runtime.principal, model="built-in")))[-1].answer
+    own_answer = list(runtime.ask(Question(text, runtime.principal, model="built-in")))[-1].answer.model_dump(
+        mode="json"
+    )
     assert ask(runtime, text)["brief"] == own_answer["brief"]
 
 
@@ -186,10 +188,10 @@ def test_a_cluster_that_was_named_but_not_read_still_counts_in_the_follow_up(com
     ask(runtime, "switch to prod-eu")
     company.text = "```sh\nkubectl delete ns shop\n```"
     *_, event = runtime.ask("and delete its namespace?", continued=True)
-    assert "--context CHOOSE_A_CLUSTER" in event.answer["answer"]
+    assert "--context CHOOSE_A_CLUSTER" in event.answer.answer
     company.status = 401
     *_, event = runtime.ask("is it healthy?", continued=True)
-    assert "In cluster prod-eu" in event.answer["brief"]
+    assert "In cluster prod-eu" in event.answer.brief
 
 
 def test_a_healthy_cluster_gives_no_all_clear_beside_a_broken_one(company, runtime):

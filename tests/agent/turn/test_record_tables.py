@@ -8,13 +8,14 @@ import pytest
 
 from evals.scripted import Says
 from interlock.agent.alerts.alert import Alert
+from interlock.agent.answers.answer import build_plain_answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.store import tables
-from interlock.core.store.conversations import Turn
 from interlock.core.store.retention import Retention
 from interlock.core.store.shares import share_conversation_up_to_turn
 from tests.core.history.recording import ANA, open_product, put_config_map, record, write_policy
@@ -31,7 +32,7 @@ pytestmark = pytest.mark.system
 BO = Principal("oidc:bo")
 CY = Principal("oidc:cy")
 OPERATOR = Principal("oidc:olga", groups=("platform",))
-USAGE = {"model_calls": 2, "cost_usd": 0.25}
+USAGE = build_plain_answer().usage.model_dump() | {"model_calls": 2, "cost_usd": 0.25}
 
 
 @pytest.fixture

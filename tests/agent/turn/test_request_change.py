@@ -15,6 +15,8 @@ import pytest
 from langchain_core.messages import BaseMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.answers.events import AnswerEvent
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.turn.change_request import MAX_CHANGES_PER_QUESTION
@@ -22,7 +24,7 @@ from interlock.agent.visibility.audience import can_see_answer
 from interlock.approvals.state.decisions import Approver
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
-from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent
+from interlock.core.messaging.events import Event, ProposalEvent
 from interlock.core.settings import Settings
 from tests.fakes.changing import ARGS, bundle, sections
 from tests.fakes.changing_kube import ChangingKube, changing_kube
@@ -77,7 +79,7 @@ def asks_once(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
 
 def followed(events: Iterator[Event]) -> tuple[dict[str, Any], list[ProposalEvent]]:
     seen = list(events)
-    answer = next(event.answer for event in seen if isinstance(event, AnswerEvent))
+    answer = next(event.answer.model_dump(mode="json") for event in seen if isinstance(event, AnswerEvent))
     return answer, [event for event in seen if isinstance(event, ProposalEvent)]
 
 
@@ -109,8 +111,10 @@ def test_an_answer_that_names_a_change_is_shared_only_with_who_may_open_it(opene
         followed(runtime.ask("withdraw it", continued=True))
         answer = runtime.continue_last()[-1].answer
         assert can_see_answer(runtime, Principal("local:bo"), answer)
-        of_unknown_change = json.loads(json.dumps(answer).replace(change.id, "ch_unknown"))
-        assert not can_see_answer(runtime, Principal("local:bo"), of_unknown_change)
+        of_unknown_change = json.loads(
+            json.dumps(runtime.continue_last()[-1].answer_json).replace(change.id, "ch_unknown")
+        )
+        assert not can_see_answer(runtime, Principal("local:bo"), parse_stored_answer(of_unknown_change))
 
 
 def test_the_answer_fits_its_documented_schema(opened: Any, repo_root: Path) -> None:

@@ -12,9 +12,12 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase
+from tests.support.stored_answers import build_stored_answer
 
 ANA, BO = Principal("local:ana"), Principal("local:bo")
-ANSWER = {"evidence": [{"tool": "terraform_review", "args": {"workspace": "payments"}, "locators": []}]}
+ANSWER = build_stored_answer(
+    {"evidence": [{"tool": "terraform_review", "args": {"workspace": "payments"}, "locators": []}]}
+)
 
 
 class PaymentsForAna:
@@ -40,6 +43,6 @@ def test_a_page_of_a_folder_that_is_configured_no_more_stays_closed(
     sources = [KnowledgeSource(tmp_path, readers=("payments",))]
     runtime = replace(opened(), knowledge=KnowledgeBase(sources, clean=str, rules="t"))
     places = [{"kind": "file", "path": "a.md", "start_line": 1, "end_line": 1, "root": str(tmp_path / "old")}]
-    answer = {"evidence": [{"tool": "runbook_search", "args": {}, "locators": places}]}
+    answer = build_stored_answer({"evidence": [{"tool": "runbook_search", "args": {}, "locators": places}]})
     assert can_see_answer(runtime, replace(ANA, groups=("payments",)), answer)
     assert not can_see_answer(runtime, ANA, answer)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.stored import CALL_RECORDS_FIELD, parse_stored_answer
 from interlock.agent.source_contract.fingerprints import compute_entry_fingerprint
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.agent.team.notes.reader import NoteReader
@@ -13,8 +13,6 @@ from interlock.agent.visibility.audience import (
     can_all_see_call_results,
     can_see_answer,
 )
-from interlock.agent.visibility.call_records import read_call_records
-from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
 from interlock.tools.sources.platforms.settings import PlatformSettings
 from tests.fakes.http_service import Reply
 from tests.support.scripted_product import ANA, BO, CY
@@ -53,7 +51,7 @@ def test_an_answer_and_its_note_have_todays_readers_of_the_file(open_sources, be
     product = open_sources(*before)
     answer = product.ask_question(call=READ_VAULT, conversation="c").answer
     turn = product.ask_question("remember that the vault has 77 replicas", conversation="c")
-    confirm_note(product.runtime, ANA, turn.number, parse_stored_answer(turn.answer).note.digest)
+    confirm_note(product.runtime, ANA, turn.number, turn.answer.note.digest)
     runtime = open_sources(*after).runtime
     assert [user for user in (BO, CY) if can_see_answer(runtime, user, answer)] == readers
     assert [user for user in (ANA, BO, CY) if any(NoteReader(runtime, user).iter_notes())] == [ANA, *readers]
@@ -61,7 +59,7 @@ def test_an_answer_and_its_note_have_todays_readers_of_the_file(open_sources, be
 
 def test_a_read_of_one_file_survives_the_exclusion_of_others(open_sources):
     answer = open_sources(WHOLE).ask_question(call=READ_VAULT).answer
-    [read_call, *_] = read_call_records(answer)
+    [read_call, *_] = answer.calls
     assert can_all_see_call_results(open_sources({"exclude": ["web/"]}).runtime, [BO], [read_call])
     assert not can_all_see_call_results(open_sources(WITHOUT_VAULT).runtime, [BO], [read_call])
 
@@ -73,9 +71,10 @@ def test_a_listing_is_hidden_by_a_new_exclusion(open_sources):
 
 
 def test_a_listing_of_an_earlier_release_needs_the_sources_inside_its_folder(open_sources):
-    answer = open_sources(WHOLE).ask_question(call=("iac_grep", {})).answer
+    answer = open_sources(WHOLE).ask_question(call=("iac_grep", {})).answer_json
     for record in answer[CALL_RECORDS_FIELD]:
         del record["fingerprints"]
+    answer = parse_stored_answer(answer)
     runtime = open_sources(WITHOUT_VAULT, VAULT).runtime
     assert [user for user in (BO, CY) if can_see_answer(runtime, user, answer)] == [CY]
 

@@ -21,6 +21,7 @@ from tests.fakes import platforms
 from tests.fakes.http_service import Reply, served
 from tests.fakes.small_cluster import SmallCluster
 from tests.support.scripted_product import ANA, BO, CY, forbid_reading, forbid_sending
+from tests.support.stored_answers import build_stored_answer
 
 NO_VAULT = forbid_reading(BO, 'context.namespace == "vault"')
 FORGE = {"kind": "github", "repositories": ["acme/gitops"], "token_variable": "TOKEN"}
@@ -70,7 +71,7 @@ def test_a_list_of_alerts_is_shared_with_those_who_may_read_each_alert(open_prod
 def test_the_changes_of_all_namespaces_are_not_shared_with_who_may_not_read_one(open_product, two_namespaces):
     product = open_product(NO_VAULT, replay=two_namespaces, has_model=False)
     answer = product.ask_question("what changed in the last hour?").answer
-    assert "ledger" in answer["brief"]
+    assert "ledger" in answer.brief
     assert (can_see_answer(product.runtime, CY, answer), can_see_answer(product.runtime, BO, answer)) == (
         True,
         False,
@@ -101,7 +102,7 @@ def test_evidence_without_a_record_needs_everything_that_its_call_could_have_rea
     open_product, two_namespaces, condition, tool, args, is_shared
 ):
     runtime = open_product(forbid_reading(BO, condition), replay=two_namespaces).runtime
-    answer = {"evidence": [{"ref": "ev_0", "tool": tool, "args": args, "locators": []}]}
+    answer = build_stored_answer({"evidence": [{"ref": "ev_0", "tool": tool, "args": args, "locators": []}]})
     assert (can_see_answer(runtime, CY, answer), can_see_answer(runtime, BO, answer)) == (True, is_shared)
 
 
@@ -145,7 +146,7 @@ def test_an_error_that_names_the_nearest_page_needs_every_folder(open_product, t
     (folder / "ledger-breach.md").write_text("# Ledger\n\nDrain the outbox first.\n")
     product = open_product(knowledge={"sources": [{"path": str(folder), "readers": ["sre"]}]})
     answer = product.ask_question(call=("runbook_read", {"path": "ledger-reach.md"}), style="uncited").answer
-    assert "ledger-breach" in answer["answer"]
+    assert "ledger-breach" in answer.answer
     assert (can_see_answer(product.runtime, CY, answer), can_see_answer(product.runtime, BO, answer)) == (
         True,
         False,

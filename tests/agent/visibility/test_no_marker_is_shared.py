@@ -104,10 +104,10 @@ def has_marker(runtime, call):
 
 def show_turn(runtime, reader, turn):
     """Return what each way of sharing gives the reader of a turn."""
-    shown = {"channel": turn.answer if can_all_see_answer(runtime, [ANA, reader], turn.answer) else None}
+    shown = {"channel": turn.answer_json if can_all_see_answer(runtime, [ANA, reader], turn.answer) else None}
     with suppress(PolicyDenied):
         answers = [
-            shared.answer for shared in load_visible_shared_turns(runtime, turn.conversation, reader, 10)
+            shared.answer_json for shared in load_visible_shared_turns(runtime, turn.conversation, reader, 10)
         ]
         refs = [entry["ref"] for answer in answers for entry in answer["evidence"]]
         shown["link"] = [*answers, *(runtime.evidence.get(ref, ANA).text for ref in refs)]
@@ -197,7 +197,7 @@ def test_whatever_a_note_came_from(open_product, marked_cluster):
     for reader in READERS[:3]:
         product.ask_question("how do I compact at night?", reader, call=search)
         texts = {"model": product.received, "list": repr(NoteReader(runtime, reader).list_notes("", 50))}
-        texts["chat"] = json.dumps(product.ask_question("list notes", reader).answer)
+        texts["chat"] = json.dumps(product.ask_question("list notes", reader).answer_json)
         assert find_leaks(forbidden, reader, texts) == []
         for namespace in set(MARKERS) - forbidden[reader]:
             assert all(f"{MARKERS[namespace]}-worker compacts" in text for text in texts.values())
@@ -215,7 +215,7 @@ def test_a_model_answer_about_one_namespace_reaches_all_who_may_read_it(open_pro
     for namespace in ("team-web", "vault", "ml"):
         call = ("kubernetes_list", {"kind": "deployments", "namespace": namespace})
         answer = product.ask_question(f"look in {namespace}", call=call).answer
-        assert MARKERS[namespace] in answer["answer"]
+        assert MARKERS[namespace] in answer.answer
         audience = [reader for reader in READERS if can_all_see_answer(product.runtime, [reader], answer)]
         assert audience == [reader for reader in READERS if namespace not in forbidden[reader]] != []
 

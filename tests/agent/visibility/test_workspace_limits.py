@@ -9,7 +9,6 @@ import re
 import pytest
 
 from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.call_records import read_call_records
 from interlock.core.errors import InterlockError
 from tests.support.git_files import commit_files, run_git
 from tests.support.scripted_product import ANA, BO, CY
@@ -127,7 +126,7 @@ def test_a_stored_review_is_shown_to_todays_readers_of_all_that_it_can_quote(
 ):
     call = ("terraform_review", {"workspace": "prod"})
     answer = open_infra(*before).ask_question(user=ANA, call=call).answer
-    calls = [record for record in read_call_records(answer) if record.tool == "terraform_review"]
+    calls = [record for record in answer.calls if record.tool == "terraform_review"]
     runtime = open_infra(*after).runtime
     assert calls
     assert [user for user in (BO, CY) if can_all_see_call_results(runtime, [user], calls)] == readers

@@ -3,12 +3,12 @@
 from datetime import timedelta
 from hashlib import sha256
 
+from interlock.agent.answers.turns import Conversations, Turn
 from interlock.core.audit import AuditLog
 from interlock.core.audit.review import read_latest_audit_records
 from interlock.core.audit.search import AuditSelection, find_audit_records
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Conversations, Turn
 from interlock.surfaces.http.pages.service.audit_questions import add_questions_to_records
 
 

@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 
 import interlock
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.errors import Forbidden, InterlockError, PolicyDenied
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from tests.support.database.migrated import migrated
 
@@ -50,7 +50,7 @@ def runtime(tmp_path: Path) -> Any:
 
 
 def answer(runtime: Runtime, question: str) -> dict[str, Any]:
-    return next(e.answer for e in runtime.ask(question) if isinstance(e, AnswerEvent))
+    return next(e.answer.model_dump(mode="json") for e in runtime.ask(question) if isinstance(e, AnswerEvent))
 
 
 @pytest.mark.parametrize(

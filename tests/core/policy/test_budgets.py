@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 from sqlalchemy import select
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import FixedClock
 from interlock.core.errors import PolicyDenied, StoreFailed
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.policy.budgets import DailyBudgets
 from interlock.core.policy.bundle import Budget
 from interlock.core.store import Store, open_store
@@ -151,11 +151,11 @@ def test_a_used_up_model_budget_leaves_the_built_in_model_which_says_so(opened: 
         other = opened(POLICIES, header=header(model_tokens_per_day=most), agent=settings)
         second = list(other.ask(Question("how many pods are in namespace shop?", ANA)))[-1]
     assert isinstance(first, AnswerEvent) and isinstance(second, AnswerEvent)
-    assert first.answer["mode"] == "openai:test"
+    assert first.answer.mode == "openai:test"
     assert most > 100
-    assert second.answer["mode"] == "built-in"
-    assert len(fake.requests) == first.answer["usage"]["model_calls"]
-    limits = str(second.answer["limits"])
+    assert second.answer.mode == "built-in"
+    assert len(fake.requests) == first.answer.model_dump(mode="json")["usage"]["model_calls"]
+    limits = str(second.answer.limits)
     assert f"openai:test was not asked: oidc:ana has used the {most} model tokens a day of group ml" in limits
 
 

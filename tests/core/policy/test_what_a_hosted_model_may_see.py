@@ -13,11 +13,12 @@ from typing import Any
 import pytest
 from sqlalchemy import text
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent, Event
+from interlock.core.messaging.events import Event
 from interlock.core.policy import AuthzRequest as PolicyAsk
 from tests.fakes.openai_server import FakeOpenAI, Reply, Script, ToolCall, serving
 
@@ -37,7 +38,7 @@ LIST = "kubernetes_list"
 def answer_of(events: Iterator[Event]) -> Json:
     *_, last = events
     assert isinstance(last, AnswerEvent)
-    return last.answer
+    return last.answer.model_dump(mode="json")
 
 
 def results(request: Json) -> list[Json]:

@@ -13,6 +13,7 @@ from alembic import command
 from alembic.config import Config
 from sqlalchemy import inspect, text
 
+from interlock.agent.answers.turns import Conversations, Turn
 from interlock.agent.incidents.memory_index import find_conversations, list_chat_conversations
 from interlock.agent.question.model import Question
 from interlock.agent.team.conversation_access import build_answer_condition
@@ -24,7 +25,6 @@ from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
 from interlock.core.store import MIGRATIONS_DIR, Store, open_store
 from interlock.core.store.backup import restore_database_backup, write_database_backup
-from interlock.core.store.conversations import Conversations, Turn
 from interlock.core.store.evidence import EvidenceStore
 from interlock.core.store.key_value import RESTORE_MARK_NAME, read_stored_value
 from interlock.core.store.retention import Retention
@@ -150,7 +150,7 @@ def test_a_backup_keeps_the_order_of_keys_in_an_answer(
     write_database_backup(either_store, tmp_path / "b")
     restore_database_backup(other_store, tmp_path / "b")
     [turn] = Conversations(other_store, clock).list_recent_turns("cv_1", ANA)
-    assert list(turn.answer) == ["name", "age"]
+    assert list(turn.answer_json) == ["name", "age"]
 
 
 def test_a_backup_restores_into_postgresql_and_numbering_goes_on(

@@ -12,6 +12,7 @@ import psycopg
 import pytest
 from sqlalchemy import make_url, text
 
+from interlock.agent.answers.turns import Conversations, Turn
 from interlock.core.audit import AuditLog
 from interlock.core.audit.spool import Spool
 from interlock.core.clock import SystemClock
@@ -19,7 +20,6 @@ from interlock.core.errors import StoreAway, StoreFailed
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import JobKind, JobQueue, run_next_job
 from interlock.core.store import key_value, open_store
-from interlock.core.store.conversations import Conversations, Turn
 from interlock.core.store.roles import create_database_roles
 from interlock.core.store.settings import StoreSettings
 from interlock.index.store.lock import Busy

@@ -10,12 +10,13 @@ import pytest
 from alembic.config import Config
 from alembic.script import ScriptDirectory
 
+from interlock.agent.answers.turns import Conversations, Turn
 from interlock.core.clock import FixedClock
 from interlock.core.errors import Forbidden, NotFound, StoreFailed
 from interlock.core.evidence.model import Evidence, FileLocator, generate_evidence_id
 from interlock.core.identity import Principal
 from interlock.core.store import MIGRATIONS_DIR, Store, open_default_sqlite_store, open_store
-from interlock.core.store.conversations import Conversations, Turn, generate_conversation_id
+from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.store.evidence import EvidenceStore
 from interlock.core.store.tables import HEAD_REVISION, metadata
 

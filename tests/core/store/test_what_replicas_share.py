@@ -8,6 +8,7 @@ from typing import Any
 
 from sqlalchemy import text
 
+from interlock.agent.answers.turns import Conversations, Turn
 from interlock.core.audit import AuditLog
 from interlock.core.audit.checkpoint import Sealer
 from interlock.core.audit.checkpoint_stores import DatabaseCheckpointStore
@@ -17,7 +18,6 @@ from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns, SignIn
 from interlock.core.identity.oidc import Claims
 from interlock.core.store import Store, open_store
-from interlock.core.store.conversations import Conversations, Turn
 from interlock.core.store.retention import Retention
 from interlock.core.store.shares import get_last_shared_turn, share_conversation_up_to_turn
 

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from evals.runner import opened as open_product
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.builtin.code_question import parse_code_question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from tests.fakes.repositories import Repo
 from tests.support.database.migrated import migrated
@@ -32,7 +32,9 @@ def runtime(world: Path, tmp_path: Path) -> Iterator[Runtime]:
 
 
 def verified(runtime: Runtime, ask: str) -> list[str]:
-    answer = next(event.answer for event in runtime.ask(ask) if isinstance(event, AnswerEvent))
+    answer = next(
+        event.answer.model_dump(mode="json") for event in runtime.ask(ask) if isinstance(event, AnswerEvent)
+    )
     claims = answer["claims"]
     assert isinstance(claims, list)
     assert all(isinstance(c, dict) and c["verified"] for c in claims), claims

@@ -6,9 +6,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent, ToolFinished
+from interlock.core.messaging.events import ToolFinished
 from interlock.core.settings import Settings
 from interlock.index.readers.includes import Include
 from interlock.tools.knowledge.folders import KnowledgeSource
@@ -39,7 +40,9 @@ def ask_question(write, tmp_path):
         ) as runtime:
             events = list(runtime.ask(question))
         assert not [event for event in events if isinstance(event, ToolFinished) and event.error]
-        answer = next(event.answer for event in events if isinstance(event, AnswerEvent))
+        answer = next(
+            event.answer.model_dump(mode="json") for event in events if isinstance(event, AnswerEvent)
+        )
         assert all(claim["verified"] for claim in answer["claims"])
         return answer
 

@@ -102,7 +102,7 @@ class Setup:
 
 def ask_runtime(runtime, question, *, continued=False):
     """Return the short answer, which every surface shows first, and its tables and steps."""
-    answer = list(runtime.ask(question, continued=continued))[-1].answer
+    answer = list(runtime.ask(question, continued=continued))[-1].answer.model_dump(mode="json")
     rows = [" | ".join(row) for part in answer["parts"] for row in part.get("rows", ())]
     steps = [step for part in answer["parts"] for step in part.get("steps", ())]
     return "\n".join([answer["brief"], *rows, *steps])
@@ -172,7 +172,7 @@ def open_notes(setup):
     note_ids = []
 
     def ask_for_full_answer(question):
-        return list(runtime.ask(question))[-1].answer["answer"]
+        return list(runtime.ask(question))[-1].answer.answer
 
     def ask_about_notes(question, *, continued=False):
         """Confirm a change, and then list the notes about the subjects that the manual names.

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.turn.capabilities import is_help_request
 from interlock.surfaces.cli.answer_layout import lay_out_answer
 from interlock.surfaces.cli.main import cli

@@ -6,7 +6,7 @@ import click
 from hypothesis import given
 from hypothesis import strategies as st
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.surfaces.answers import MAX_SHORT_ANSWER_LINES, render_full_answer, render_short_answer
 from interlock.surfaces.cli.answer_layout import lay_out_answer
 from tests.fakes.answers import build_evidence

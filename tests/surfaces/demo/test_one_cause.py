@@ -5,7 +5,6 @@ from dataclasses import replace
 
 import pytest
 
-from interlock.agent.answers.finding import read_stored_finding
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.offers.requests import request_offered_change
 from interlock.core.formats.json_view import view_json
@@ -37,11 +36,11 @@ def test_the_pages_the_outcome_and_the_postmortem_name_the_same_release(interloc
         triage_recorded_alert(runtime)
         (incident,) = IncidentClient(runtime).list(runtime.principal)
         turn = runtime.conversations.find_latest_turn(incident.conversation)
-        finding = read_stored_finding(turn.answer)
+        finding = turn.answer.finding
         assert RELEASE in incident.brief
         assert finding.suspect.at <= finding.onset
-        old_answer = {name: value for name, value in turn.answer.items() if name != "finding"}
-        for stored_turn in (turn, replace(turn, answer=old_answer)):
+        old_answer = {name: value for name, value in turn.answer_json.items() if name != "finding"}
+        for stored_turn in (turn, replace(turn, answer_json=old_answer)):
             assert list_blamed_calls(runtime, stored_turn) == [("arcades-api", "acquirer")]
         change, _ = request_offered_change(runtime, runtime.principal, turn.reference, 0)
         markup = render_change_finding(runtime, runtime.principal, change).markup

@@ -145,7 +145,7 @@ def test_two_worlds_give_the_same_to_a_reader_who_may_not_see_the_fix(tmp_path, 
                     channel="C1",
                     list_audience=lambda readers=readers: readers,
                 )
-                answers.append(list(team.runtime.ask(question))[-1].answer)
+                answers.append(list(team.runtime.ask(question))[-1].answer.model_dump(mode="json"))
             assert all(answer["draft"] and "undoes" not in json.dumps(answer["draft"]) for answer in answers)
             assert ("This undoes" in str(answers[0]["notices"])) == (stage == "held")
             return answers[1]["notices"], mask_ids_and_times(

@@ -286,7 +286,7 @@ def execute_change(team, change):
 
 
 def read_last_answer(team):
-    return read_last_turn(team).answer
+    return read_last_turn(team).answer_json
 
 
 def read_last_turn(team):

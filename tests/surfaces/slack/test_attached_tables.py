@@ -6,7 +6,6 @@ import pytest
 from langchain_core.messages import ToolMessage
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.answer import Answer
 from interlock.agent.question.model import Question
 from interlock.surfaces.cli.answer_layout import lay_out_answer
 from interlock.surfaces.cli.piped_input import read_question_input
@@ -85,7 +84,7 @@ def test_the_warning_of_totals_is_shown_although_the_model_omits_it(serving, sla
         slack_text = Served(slack, service, runtime).ask("add up the costs", files=[upload])
         question = Question("add up the costs", runtime.principal, quotes=read_question_input(str(path)))
         *_, event = runtime.ask(question)
-    terminal_text = " ".join(lay_out_answer(Answer.model_validate(event.answer), full=False))
+    terminal_text = " ".join(lay_out_answer(event.answer, full=False))
     for text in (slack_text, terminal_text):
         words = re.sub(r"\x1b\[[\d;]*m", "", text).split()
         assert "row 3 (30), row 6 (35) and row 7 (65)" in " ".join(words)

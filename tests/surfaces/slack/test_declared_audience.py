@@ -6,6 +6,7 @@ from contextlib import contextmanager
 import pytest
 
 from interlock.agent.alerts.alert import extract_alerts
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.doctor.audiences import check_declared_audiences
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
@@ -85,7 +86,7 @@ def test_what_the_group_may_not_read_changes_no_post_and_no_prompt(tmp_path):
 
 def test_outsiders_and_public_channels_suspend_the_audience(team):
     fire_alert(team, "WebDown")
-    answer = read_last_answer(team)
+    answer = parse_stored_answer(read_last_answer(team))
     team.slack.add_user("UGUEST", is_restricted=True)
     team.slack.add_user("UFOREIGN", team_id="TOTHER")
     audience = ChannelAudience(team.runtime)

@@ -127,7 +127,9 @@ def test_a_follow_up_can_cite_the_diagnosis_of_the_alert_but_takes_no_verdict_fr
     ):
         post_alerts(runtime, alert())
         Served(slack, service, runtime).ask("what was the cause again", thread=slack.messages[0]["ts"])
-        triage, follow_up = (runtime.conversations.find_turn_by_number(number).answer for number in (1, 2))
+        triage, follow_up = (
+            runtime.conversations.find_turn_by_number(number).answer_json for number in (1, 2)
+        )
     assert triage["verdict"]
     assert follow_up["verdict"] is None
     assert follow_up["claims"][0]["verified"]

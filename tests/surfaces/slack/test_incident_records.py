@@ -9,15 +9,15 @@ from datetime import UTC, datetime
 import pytest
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.answers.stored import CALL_RECORDS_FIELD
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.core.store.conversations import Turn
 from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import ANA, bundle
 from tests.fakes.slack_rules import shown

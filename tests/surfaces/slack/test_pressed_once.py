@@ -74,7 +74,9 @@ def test_no_button_reaches_another_answer_that_got_its_number(company, has_diges
 def test_a_reference_covers_the_offers(company):
     ask_for_offer(company, "ana", "shown")
     turn = read_last_turn(company)
-    edited_turn = replace(turn, answer=json.loads(json.dumps(turn.answer).replace("shown", "other")))
+    edited_turn = replace(
+        turn, answer_json=json.loads(json.dumps(turn.answer_json).replace("shown", "other"))
+    )
     conversations = company.runtime.conversations
     assert conversations.find_turn_by_reference(turn.reference) == turn
     for reference in (edited_turn.reference, "", "²-a", "9" * 30, f"-{turn.reference}"):

@@ -3,10 +3,10 @@
 import pytest
 from sqlalchemy import update
 
+from interlock.agent.answers.stored import CALL_RECORDS_FIELD
 from interlock.agent.incidents.client import IncidentClient
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
-from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
 from interlock.core.store import tables
 from interlock.core.store.retention import Retention
 from interlock.surfaces.cli.options import open_cli_runtime
@@ -85,7 +85,7 @@ def test_a_reply_to_a_private_answer_continues_it_and_reaches_no_colleague(compa
             turn = read_last_turn(company)
             statement = update(tables.turn).filter_by(id=turn.number)
             with company.runtime.store.write() as connection:
-                connection.execute(statement.values(answer=turn.answer | {CALL_RECORDS_FIELD: []}))
+                connection.execute(statement.values(answer=turn.answer_json | {CALL_RECORDS_FIELD: []}))
         company.say("ana", "and now?", choose_reply=build_parrot())
     assert "zircon and quokka" in read_channel(company, "DUANA")
     for name in ("cy", "ana"):

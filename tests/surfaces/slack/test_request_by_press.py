@@ -9,7 +9,7 @@ import pytest
 from fastapi.testclient import TestClient
 
 from evals.scripted import Says
-from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.doctor.starting_policy import check_press_rule
 from interlock.agent.offers.corrections import is_offer_replaced
 from interlock.agent.offers.requests import request_stale_change_again, request_undo
@@ -313,7 +313,7 @@ def test_another_or_an_omitted_value_ends_a_request_and_its_button(start_team, e
     team = start_team(approvals={"steps": True})
     team.kube.add("shop", "api", note="good")
     team.say("ana", "@interlock what helps?", calls=[build_notes_fix(earlier)])
-    [offer] = parse_answer_offers(read_last_answer(team))
+    [offer] = parse_stored_answer(read_last_answer(team)).offers
     press_newest_offer(team, "ana")
     team.say("ana", "@interlock or this", calls=[build_notes_fix(later)])
     assert team.list_changes()[0].is_open != is_corrected

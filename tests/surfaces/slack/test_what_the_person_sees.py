@@ -94,8 +94,8 @@ def test_a_snippet_is_read_beyond_its_preview(served: Served) -> None:
     )
     turn = served.runtime.conversations.find_latest_turn(conversation)
     assert turn
-    assert "From the chat:\n- " in str(turn.answer["answer"])
-    assert "unverified" not in str(turn.answer["answer"])
+    assert "From the chat:\n- " in str(turn.answer.answer)
+    assert "unverified" not in str(turn.answer.answer)
 
 
 def test_a_snippet_that_comes_without_an_address_is_read_by_its_preview(served: Served) -> None:
@@ -198,9 +198,9 @@ def test_a_model_gets_the_thread_as_redacted_evidence_that_it_can_cite(
     assert turn
     assert "unverified" not in answer
     assert "Slack did not say who wrote it" in answer
-    assert '"tool": "chat_read"' in json.dumps(turn.answer["evidence"])
+    assert '"tool": "chat_read"' in json.dumps(turn.answer_json["evidence"])
     for words in ("failed to complete", "the disk was full"):
         before = prompts[0][: prompts[0].rindex(words)]
         assert before.rindex("BEGIN EVIDENCE") > before.rindex("END EVIDENCE")
     assert "unknown writer" not in prompts[0]
-    assert secret not in "".join(prompts) + json.dumps(turn.answer)
+    assert secret not in "".join(prompts) + json.dumps(turn.answer_json)

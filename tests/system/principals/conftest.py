@@ -9,9 +9,10 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent, Event
+from interlock.core.messaging.events import Event
 from interlock.core.settings import Settings
 from tests.support.database.migrated import migrated
 
@@ -58,6 +59,6 @@ def answered() -> Callable[[Iterator[Event]], dict[str, Any]]:
     def follow(events: Iterator[Event]) -> dict[str, Any]:
         last = list(events)[-1]
         assert isinstance(last, AnswerEvent)
-        return last.answer
+        return last.answer.model_dump(mode="json")
 
     return follow

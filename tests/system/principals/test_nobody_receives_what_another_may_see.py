@@ -10,12 +10,13 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import Forbidden, NotFound, PolicyDenied
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
-from interlock.core.store.conversations import Turn, generate_conversation_id
+from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.store.evidence import EvidenceStore
 from tests.fakes.echo_api import NOBODY, EchoApi
 
@@ -128,8 +129,8 @@ def test_going_on_goes_on_with_ones_own_conversation(
         runtime = opened(prod=api.settings(USERS))
         answered(runtime.ask(Question("list the pods", ana)))
         answered(runtime.ask(Question("list the pods", bo)))
-        assert {t.answer["answer"] for t in runtime.continue_last(ana)} == {
-            runtime.conversations.list_latest_conversation_turns(ana)[0].answer["answer"]
+        assert {t.answer.answer for t in runtime.continue_last(ana)} == {
+            runtime.conversations.list_latest_conversation_turns(ana)[0].answer.answer
         }
         assert "bo-user" not in json.dumps([asdict(t) for t in runtime.continue_last(ana)])
         more = answered(runtime.ask(Question("list the pods", ana), continued=True))

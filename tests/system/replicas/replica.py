@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.agent.team.notes.confirmation import confirm_note
@@ -61,7 +60,7 @@ class Replica:
     def ask_question(self, person, text, *calls):
         self.pending_calls = list(calls)
         events = list(self.runtime.ask(Question(text, person)))
-        return parse_stored_answer(events[-1].answer)
+        return events[-1].answer
 
     def read_model_input(self, person, text, *calls):
         """Return what the model got: the question, the team's notes and the results of its calls."""

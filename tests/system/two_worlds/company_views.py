@@ -264,7 +264,7 @@ class PersonViews:
 
     def find_turn_values(self, conversation):
         turn = self.company.runtime.conversations.find_latest_turn(conversation)
-        evidence = (turn.answer["evidence"] if turn else []) or [{"id": "E1", "ref": "ev_0"}]
+        evidence = (turn.answer_json["evidence"] if turn else []) or [{"id": "E1", "ref": "ev_0"}]
         ref = evidence[-1]["ref"]
         number = turn.number if turn else 0
         return {

@@ -5,10 +5,11 @@ import random
 import pytest
 
 from interlock.agent.alerts.alert import parse_alert_document
+from interlock.agent.answers.answer import build_plain_answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.core.identity import Principal
 from interlock.core.store import tables
-from interlock.core.store.conversations import Turn
 from tests.fakes.changing import ANA, bundle
 from tests.system.two_worlds.comparison import WorldPair
 from tests.system.two_worlds.conftest import build_stages
@@ -40,7 +41,8 @@ def plant_records(world):
     runtime = world.client._runtime
     secrets = world.stage.secrets
     text = f"declined card {secrets.card} with password={secrets.password} at {secrets.database_url}"
-    answer = {"brief": text, "answer": text, "mode": text, "usage": {"model_calls": 1}}
+    usage = build_plain_answer().usage.model_dump() | {"model_calls": 1}
+    answer = {"brief": text, "answer": text, "mode": text, "usage": usage}
     runtime.conversations.add_turn(Turn("cv_1", text, answer), runtime.principal)
     alert = parse_alert_document({"labels": {"alertname": "Declined", "namespace": "shop"}})
     IncidentClient(runtime).store_own_alert(alert, "prod", runtime.principal)

@@ -8,17 +8,16 @@ import re
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import cached_property
 from urllib.parse import quote
 
-from interlock.agent.answers.answer import Answer, Shown, parse_stored_answer
+from interlock.agent.answers.answer import Answer, Shown
+from interlock.agent.answers.turns import Turn
 from interlock.agent.follow_up.report import TURN_KEY_PREFIX
 from interlock.agent.offers.steps import format_offer_steps
 from interlock.agent.question.model import read_stored_question
 from interlock.approvals.state.changes import Change
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.answers import split_sentences
 from interlock.surfaces.http.pages.chat.answer_text import CITATION_PATTERN, AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.prose import render_markdown_html
@@ -63,10 +62,9 @@ class TurnView:
         """The URL path under which the pages of this turn are served."""
         return f"/conversations/{quote(self.turn.conversation)}/{self.turn.number}"
 
-    @cached_property
+    @property
     def answer(self) -> Answer:
-        """The parsed answer of the turn."""
-        return parse_stored_answer(self.turn.answer)
+        return self.turn.answer
 
     @property
     def question(self) -> str:

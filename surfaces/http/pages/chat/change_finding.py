@@ -5,14 +5,13 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.answers import rewind_incident
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.next_step import remove_next_step
 from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
 from interlock.core.errors import NotFound, PolicyDenied
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.git_warning import load_git_warning, store_git_warning
 from interlock.surfaces.http.pages.chat.plot import render_plots
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
@@ -62,4 +61,4 @@ def _render_evidence(turn: Turn, change: Change) -> list[Html]:
         method="post",
         action="/ask",
     )
-    return [render_plots(parse_stored_answer(turn.answer).charts[:1]), form]
+    return [render_plots(turn.answer.charts[:1]), form]

@@ -16,10 +16,11 @@ from urllib.parse import quote
 
 from fastapi import Request
 from fastapi.responses import Response
-from pydantic import JsonValue
 from starlette.concurrency import run_in_threadpool
 
-from interlock.agent.answers.answer import Shown
+from interlock.agent.answers.answer import Answer, Shown
+from interlock.agent.answers.events import AnswerEvent, TurnEvent
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
@@ -28,9 +29,7 @@ from interlock.core.errors import Forbidden, InterlockError, NotFound
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames
-from interlock.core.messaging.events import AnswerEvent, Event
 from interlock.core.policy import AuthzRequest, authorize
-from interlock.core.store.conversations import Turn
 from interlock.surfaces.auth.authn import Caller, require_read_scope
 from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.error_responses import get_http_status
@@ -212,7 +211,7 @@ class ChatContext:
         return view_json(data)
 
     def _iter_answer_page_chunks(
-        self, caller: Caller, question: Question, title: str, events: Iterator[Event]
+        self, caller: Caller, question: Question, title: str, events: Iterator[TurnEvent]
     ) -> Generator[str]:
         before, between, after = render_waiting_page(
             title, site=self.build_site_for_caller(caller), user_id=caller.principal.id
@@ -227,15 +226,15 @@ class ChatContext:
             yield between + render_error_alert(error.message, error.hint).markup
         yield after
 
-    def _render_redirect_or_answer(self, question: Question, answer: dict[str, JsonValue]) -> Html:
+    def _render_redirect_or_answer(self, question: Question, answer: Answer) -> Html:
         """Render a redirect to the answer in its conversation.
 
         If the answer could not be stored, render the answer itself.
         """
         from interlock.agent.turn.record import NOT_STORED_MESSAGE
 
-        if NOT_STORED_MESSAGE in JsonView(answer).get_string_list("limits"):
-            turn = Turn(question.conversation, question.text, answer)
+        if NOT_STORED_MESSAGE in answer.limits:
+            turn = Turn(question.conversation, question.text, answer.model_dump(mode="json"))
             return render_turn_article(TurnView(turn, self.now(), self.questions.link_hosts))
         url = f"/conversations/{quote(question.conversation)}#newest"
         refresh_tag = render_tag("meta", http_equiv="refresh", content=f"0; url={url}")

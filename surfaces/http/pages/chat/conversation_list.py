@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from datetime import datetime
 from urllib.parse import quote
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.question.model import read_stored_question
 from interlock.core.clock import parse_time
-from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import render_section

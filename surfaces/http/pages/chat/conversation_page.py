@@ -8,8 +8,9 @@ import json
 from collections.abc import Iterator, Sequence
 from functools import cache
 
+from interlock.agent.answers.events import TurnEvent
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
-from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent, ToolFinished, ToolStarted
+from interlock.core.messaging.events import ProposalEvent, StatusEvent, ToolFinished, ToolStarted
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.home import render_question_dock
@@ -144,7 +145,7 @@ def render_waiting_page(question: str, *, site: Site, user_id: str) -> str:
     )
 
 
-def render_progress_event(event: Event) -> Iterator[Html]:
+def render_progress_event(event: TurnEvent) -> Iterator[Html]:
     """Yield a list item that describes the event, or nothing if the event is not displayed."""
     if isinstance(event, StatusEvent):
         yield render_tag("li", event.text)

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from datetime import UTC, datetime
 
-from interlock.core.messaging.events import Event, TextEvent
+from interlock.agent.answers.events import TurnEvent
+from interlock.core.messaging.events import TextEvent
 from interlock.surfaces.answers import DRAFT_HEADING
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.prose import render_markdown_html
@@ -20,7 +21,7 @@ class DraftRenderer:
         self._hosts = hosts
         self._text = ""
 
-    def render_draft(self, event: Event) -> str:
+    def render_draft(self, event: TurnEvent) -> str:
         """Return the HTML of the whole draft so far after a text event.
 
         Any other event resets the draft and returns ''.

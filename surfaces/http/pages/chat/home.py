@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from interlock.core.store.conversations import Turn
+from interlock.agent.answers.turns import Turn
 from interlock.core.text.wording import format_count
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.conversation_list import render_past_conversations

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
-from interlock.agent.answers.finding import Finding, QuotedLine, read_stored_finding
+from interlock.agent.answers.finding import Finding, QuotedLine
 from interlock.agent.charts.marks import is_marked_activity
 from interlock.agent.context.suspect_change import get_value_in_code
 from interlock.agent.incidents.finding import derive_finding
@@ -47,13 +47,13 @@ class IncidentData:
     @cached_property
     def finding(self) -> Finding:
         view = self.turn_view
-        return read_stored_finding(view.turn.answer) or derive_finding(view.answer, view.load_data, view.now)
+        return view.turn.answer.finding or derive_finding(view.answer, view.load_data, view.now)
 
     @cached_property
     def quoted_lines(self) -> dict[str, list[QuotedLine]]:
         """The stored lines. An answer of an earlier release has them only in its evidence."""
         view = self.turn_view
-        finding = read_stored_finding(view.turn.answer) or Finding()
+        finding = view.turn.answer.finding or Finding()
         return finding.quoted_lines or collect_quoted_lines(view.answer, view.load_data)
 
     @cached_property

@@ -15,12 +15,12 @@ from fastapi import APIRouter, Request
 from fastapi.responses import PlainTextResponse, RedirectResponse, Response, StreamingResponse
 from starlette.concurrency import run_in_threadpool
 
-from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.question.model import Question
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, StoreFailed
-from interlock.core.store.conversations import MAX_CONVERSATION_ID_LENGTH, Turn, generate_conversation_id
+from interlock.core.store.conversations import MAX_CONVERSATION_ID_LENGTH, generate_conversation_id
 from interlock.core.store.shares import get_last_shared_turn, share_conversation_up_to_turn
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.error_responses import TooMany
@@ -230,7 +230,7 @@ class ChatPages:
             runtime = self._context.runtime
             turn = find_turn_of_file_link(runtime, number, item, caller.principal)
             turn = turn or self._context.load_turn(name, number, caller.principal).turn
-            answer = parse_stored_answer(turn.answer)
+            answer = turn.answer
             display_ids = [evidence.id for evidence in answer.evidence if evidence.ref == item]
             table = next((table for table in answer.tables if table.display_id in display_ids), None)
             if table is None:

@@ -13,12 +13,12 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_open_turn
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.core.store.conversations import Turn
 from interlock.core.store.shares import get_last_shared_turn
 from interlock.core.text.wording import format_count
 from interlock.surfaces.http.pages.html import Html, render_tag

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from hashlib import sha256
 
+from interlock.agent.answers.turns import Conversations
 from interlock.core.audit import Record
-from interlock.core.store.conversations import Conversations
 
 _PRIVATE_NOTE = "private; audit.show_questions would show it"
 _EXPIRED_NOTE = "no longer stored"

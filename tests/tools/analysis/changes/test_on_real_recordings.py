@@ -19,6 +19,7 @@ from interlock.core.identity import Principal
 from interlock.surfaces.http.pages.chat.ranked_changes import render_ranked_changes
 from interlock.tools.analysis.changes.timeline import Timeline
 from tests.support.database.migrated import migrated
+from tests.support.stored_answers import build_stored_answer
 
 pytestmark = [pytest.mark.system, pytest.mark.xdist_group("changes-on-real-recordings")]
 
@@ -99,11 +100,16 @@ def test_who_may_not_read_the_repository_sees_no_commit_and_no_answer_that_rests
         assert "pull request" not in changes(runtime, "api", "shop-image").full_text and not merges.requests
         reader = Principal("person:release", groups=("release",))
         evidence = runtime.calls(reader, "").call_tool("diagnose", {"namespace": "shop-image", "name": "api"})
-        answer = {
-            "evidence": [
-                {"tool": "diagnose", "locators": [each.model_dump(mode="json") for each in evidence.locators]}
-            ]
-        }
+        answer = build_stored_answer(
+            {
+                "evidence": [
+                    {
+                        "tool": "diagnose",
+                        "locators": [each.model_dump(mode="json") for each in evidence.locators],
+                    }
+                ]
+            }
+        )
         assert "pull request" in evidence.full_text
         assert can_see_answer(runtime, reader, answer) and not can_see_answer(
             runtime, runtime.principal, answer

@@ -23,6 +23,7 @@ from tests.fakes.changing import ANA, ARGS, BO, DEE, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.http_service import Reply, served
 from tests.support.database.migrated import migrated
+from tests.support.stored_answers import build_stored_answer
 from tests.tools.analysis.diagnose.dump import NOW, Dump, ago, waiting
 
 pytestmark = pytest.mark.system
@@ -238,14 +239,16 @@ def test_a_change_that_was_signed_here_is_in_the_timeline_of_those_who_may_read_
             in evidence.full_text
         )
         assert change.id not in runtime.calls(Principal(DEE), "").call_tool("recent_changes", asked).full_text
-        answer = {
-            "evidence": [
-                {
-                    "tool": "recent_changes",
-                    "locators": [each.model_dump(mode="json") for each in evidence.locators],
-                }
-            ]
-        }
+        answer = build_stored_answer(
+            {
+                "evidence": [
+                    {
+                        "tool": "recent_changes",
+                        "locators": [each.model_dump(mode="json") for each in evidence.locators],
+                    }
+                ]
+            }
+        )
         assert can_see_answer(runtime, Principal(BO), answer) and not can_see_answer(
             runtime, Principal(DEE), answer
         )

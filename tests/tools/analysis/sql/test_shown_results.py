@@ -124,5 +124,5 @@ def test_without_the_scope_a_link_opens_only_for_the_answers_readers(service):
 def test_citing_a_partial_result_gets_a_notice_and_the_reviewer_gets_the_query(service, script):
     script.reply = "Most of the pods run in shop, which has 2 [{}]."
     *_, event = service.runtime.ask(Question("count the pods by namespace", Principal("person:bo")))
-    assert "are partial, not totals" in event.answer["notices"][0]
+    assert "are partial, not totals" in event.answer.notices[0]
     assert QUERY in script.review_prompts[0]

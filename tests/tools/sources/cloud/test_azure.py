@@ -156,14 +156,14 @@ def test_the_built_in_model_answers_about_a_group_or_a_resource_from_azure(
             "what changed in the resource group rg-shop in the last 2 hours?",
             "who changed pg-orders?",
         ):
-            brief = product.ask_question(question).answer["brief"]
+            brief = product.ask_question(question).answer.brief
             assert (
                 "Mara Ito deleted the firewall rule allow-aks of pg-orders" in brief
                 and "unverified" not in brief
             )
-        assert "no resource group that you may read is named 'billing'" in product.ask_question("is the billing resource group healthy?").answer["brief"]  # fmt: skip
+        assert "no resource group that you may read is named 'billing'" in product.ask_question("is the billing resource group healthy?").answer.brief  # fmt: skip
         unconnected = open_product(clusters=clusters, has_model=False)
-        brief = unconnected.ask_question("what changed in the resource group rg-shop?").answer["brief"]
+        brief = unconnected.ask_question("what changed in the resource group rg-shop?").answer.brief
     assert "no cloud account that you may read is connected" in brief and "catalog" not in brief
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from interlock.core.messaging.events import AnswerEvent
+from interlock.agent.answers.events import AnswerEvent
 from tests.fakes.loki_server import Loki
 from tests.tools.sources.logs.conftest import Open, minutes_ago, nanoseconds
 
@@ -20,7 +20,7 @@ def test_a_question_about_a_log_is_answered_from_the_store(
         loki.push(nanoseconds(minutes_ago(5)), 'level=error msg="payment failed: connection refused"', **own)
     runtime = product({"prod": {"kind": "loki", "url": serve(loki)}})
     events = [*runtime.ask("what errors did checkout log in the last hour?")]
-    answer = next(event.answer for event in events if isinstance(event, AnswerEvent))
+    answer = next(event.answer.model_dump(mode="json") for event in events if isinstance(event, AnswerEvent))
     assert "payment failed: connection refused" in answer["brief"]
     cited = [item for item in answer["evidence"] if item["tool"] == "log_search"]
     assert {place["system"] for item in cited for place in item["locators"]} == {"logs:prod/shop"}

@@ -17,6 +17,7 @@ from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
 from tests.fakes.elastic_server import Elastic
 from tests.fakes.http_service import Reply, Request
 from tests.fakes.loki_server import Loki
+from tests.support.stored_answers import build_stored_answer
 from tests.tools.sources.logs.conftest import ANA, STORE_FILTERS, Open, minutes_ago, nanoseconds
 
 Serve = Callable[[Any], str]
@@ -89,9 +90,9 @@ def test_an_answer_is_shown_to_who_could_have_read_its_lines(url: str, product: 
     sources = {"all": {"kind": "loki", "url": url}, "ops": {"kind": "loki", "url": url, "readers": ["sre"]}}
     runtime = product(sources, policy=bundle(tmp_path / "policy", POLICY + BY_NAMESPACE))
 
-    def shown(**args: Any) -> dict[str, Any]:
+    def shown(**args: Any):
         places = [place.model_dump(mode="json") for place in search(runtime, SRE, **args).locators]
-        return {"evidence": [{"tool": "log_search", "args": args, "locators": places}]}
+        return build_stored_answer({"evidence": [{"tool": "log_search", "args": args, "locators": places}]})
 
     assert can_see_answer(runtime, ANA, shown(source="all", namespace="shop"))
     assert not can_see_answer(runtime, ANA, shown(source="all"))

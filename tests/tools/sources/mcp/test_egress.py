@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.checking.second_reading import REVIEW_SYSTEM_PROMPT
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.policy.bundle import load_policy_bundle
 from interlock.core.policy.cedar import CedarPolicy
 from interlock.core.policy.egress import Origins
@@ -194,7 +194,7 @@ def looking(request: Json) -> Reply:
 def answer_of(runtime: Runtime) -> Json:
     *_, last = runtime.ask(Question("how full are the disks of host a?", ANA))
     assert isinstance(last, AnswerEvent)
-    return last.answer
+    return last.answer.model_dump(mode="json")
 
 
 def test_a_model_calls_the_tool_and_the_claim_is_verified(opened: Callable[..., Runtime]) -> None:

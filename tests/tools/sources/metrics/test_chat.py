@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 
 from interlock.agent.answers.answer import Shown
+from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
-from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
@@ -64,7 +64,7 @@ def answer(runtime: Runtime) -> Answer:
                 for event in runtime.ask(question, continued=place > 0)
                 if isinstance(event, AnswerEvent)
             ]
-            said = dict(last[-1].answer)
+            said = dict(last[-1].answer.model_dump(mode="json"))
             assert "unverified" not in str(said["answer"])
             assert all(claim["verified"] for claim in said["claims"])
             assert len(said["brief"]) <= 400

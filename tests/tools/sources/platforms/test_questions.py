@@ -14,6 +14,7 @@ from click.testing import CliRunner
 
 from evals.places import ROOT
 from evals.runner import answered, opened
+from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.backends.model_aliases import poll_model_aliases
 from interlock.agent.backends.platforms import build_connected_platforms_evidence
 from interlock.agent.llm.offered_tools import list_unavailable_tools
@@ -124,7 +125,7 @@ def test_since_when_is_what_was_observed(connect):
 def test_only_its_readers_see_a_platform_and_its_data_is_a_source(connect):
     runtime = connect({"airflow": fakes.airflow(2)}, readers=["ml"])
     answer, other = (
-        answered(runtime, "why did the nightly training fail?"),
+        parse_stored_answer(answered(runtime, "why did the nightly training fail?")),
         Principal("person:other", groups=("web",)),
     )
     assert can_see_answer(runtime, runtime.principal, answer) and not can_see_answer(runtime, other, answer)
@@ -324,5 +325,5 @@ def test_a_language_model_can_cite_that_a_platform_is_not_connected(connect):
             mode="json", exclude_defaults=True
         )
         with closing(replace(runtime, settings=Settings({"agent": agent, "platforms": platforms}))) as asking:
-            answer = [*asking.ask("why is jenkins build 412 red?")][-1].answer
+            answer = [*asking.ask("why is jenkins build 412 red?")][-1].answer.model_dump(mode="json")
     assert answer["brief"] == "Jenkins is not connected." and answer["claims"][0]["verified"]

@@ -6,12 +6,12 @@ import httpx
 import pytest
 
 from evals.prove.alerting import until
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.core.store.conversations import Turn
 from tests.support.browser.served import serving
 from tests.support.database.migrated import migrated
 from tests.support.demo_runtime import DEMO, ROLLBACK

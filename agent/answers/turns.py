@@ -1,0 +1,22 @@
+"""Gives the turns of conversations a typed answer."""
+
+from __future__ import annotations
+
+from functools import cached_property
+
+from interlock.agent.answers.stored import StoredAnswer, parse_stored_answer
+from interlock.core.store.conversations import StoredTurn, TurnStore
+
+
+class Turn(StoredTurn):
+    """One question and its answer, which is parsed at its first use."""
+
+    @cached_property
+    def answer(self) -> StoredAnswer:
+        return parse_stored_answer(self.answer_json)
+
+
+class Conversations(TurnStore[Turn]):
+    """Reads and writes turns."""
+
+    turn_type = Turn
