@@ -368,11 +368,8 @@ class _Batch:
         if known_alert and known_alert.status == "firing":
             self._mark_alert_resolved(known_alert, starts_at)
         channel = rule.channel or self._settings.channel
-        candidates = [
-            candidate
-            for candidate in self._open_incidents.values()
-            if self._keeps_audience(candidate, channel, group_key)
-        ]
+        # An incident has one thread, so an alert that joined another channel's would never reach its own.
+        candidates = [other for other in self._open_incidents.values() if other.channel == channel]
         incident_id = find_incident_for_alert(
             group_key, cluster, candidates, self._now, extract_storm_labels(alert)
         )
@@ -383,7 +380,7 @@ class _Batch:
             open_incident,
             group_keys=open_incident.group_keys | {group_key},
             storm_labels=open_incident.storm_labels | extract_storm_labels(alert),
-            channel=open_incident.channel or channel,
+            channel=channel,
             joined_at=self._now,
             resolved_at=open_incident.resolved_at if ends_at else None,
         )
@@ -394,16 +391,6 @@ class _Batch:
         self._new_alert_rows.append(
             self._build_alert_row(alert, starts_at, open_incident.id, group_key, ends_at)
         )
-
-    def _keeps_audience(self, candidate: OpenIncident, channel: str, group_key: str) -> bool:
-        """A storm must not carry another namespace's alert into a group's channel."""
-        if candidate.channel == channel or (candidate.channel or channel) not in self._settings.audiences:
-            return True
-        if NAMESPACE_LABEL not in self._settings.group_by:
-            return False
-        if candidate.channel:
-            return group_key in candidate.group_keys
-        return candidate.group_keys == {group_key}  # Its alerts would follow this one.
 
     def _build_alert_row(
         self, alert: Alert, starts_at: str, incident_id: str, group_key: str, ends_at: str | None

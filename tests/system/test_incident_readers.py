@@ -198,6 +198,15 @@ def test_a_cut_group_keeps_the_incident_of_each_team_firing(company, namespaces)
     assert [incident.state for incident in client.list(PEOPLE["cy"])] == ["resolved"] * 2
 
 
+@pytest.mark.parametrize("is_one_delivery", [True, False])
+def test_each_channel_gets_its_alert_of_a_shared_namespace(company, is_one_delivery):
+    alerts = [build_alert("DiskFull", "shop"), build_alert("DevOom", "shop")]
+    for delivery in [alerts] if is_one_delivery else [alerts[:1], alerts[1:]]:
+        company.send_alerts(*delivery)
+    assert "DiskFull in shop" in read_posts(company, "COPS")
+    assert "DevOom in shop" in read_posts(company, "CDEV")
+
+
 def test_a_storm_carries_no_alert_into_the_channel_of_another_group(company):
     own_id = company.send_alerts(build_alert("DevWebDown", "shop", node="n1"))
     assert company.send_alerts(build_alert("SafeDown", "vault", node="n1")) != own_id
