@@ -31,7 +31,9 @@ def format_offer_steps(offer: Offer, draft: AnswerDraft | None = None) -> str:
         patch_lines = []
         if action == PULL_REQUEST_DRAFT and draft and draft.patch:  # The request has only byte offsets.
             values["draft"] = {"repository": JsonView(args).get_text("draft", "repository")}
-            patch_lines = [f"   | {line}" for line in draft.patch.rstrip("\n").split("\n")]
+            is_withheld = draft.patch.startswith("#")  # Then it is only a comment that says why.
+            edit_lines = draft.iter_diff_lines() if is_withheld else draft.patch.rstrip("\n").split("\n")
+            patch_lines = [f"   | {line}" for line in edit_lines]
         lines += [*_iter_value_lines(values, "   "), *patch_lines]
     return "\n".join(escape_invisible_chars(line, multiline=False) for line in lines)
 

@@ -27,4 +27,7 @@ def test_a_draft_shows_its_patch_on_a_page():
     )
     text = format_offer_steps(offer, AnswerDraft.model_construct(patch="-a: 1\n+a: 2\n"))
     assert text.endswith('draft.repository: "infra"\n   | -a: 1\n   | +a: 2')
+    preview = {"files": [{"path": "a.yaml", "operation": "change", "diff": "-a: 1\n+a: 2\n"}]}
+    draft = AnswerDraft.model_validate({"patch": "# there is no patch\n", "preview": preview})
+    assert format_offer_steps(offer, draft).endswith("a.yaml\n   | -a: 1\n   | +a: 2")
     assert needs_own_page(offer)

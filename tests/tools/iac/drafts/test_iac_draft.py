@@ -41,27 +41,25 @@ def test_a_patch_keeps_the_untouched_bytes_of_a_windows_file(open_drafts, reposi
 
 def test_a_patch_beside_secrets_applies_to_a_file_with_other_secrets(open_drafts, repository):
     generator = random.Random(2)
-    lines = ["- a\n", "- b\n", "\n", f"- password: {SECRET}\n"]
+    lines = ["key: a\n", "# b\n", "\n", f"password: {SECRET}\n"]
     layouts = [enumerate(generator.choices(lines, k=8)) for _ in range(24)]
     files = {
-        f"{number}.txt": "".join(line.replace("- a", f"- a{index}") for index, line in layout) + "- a"
+        f"{number}.txt": "".join(line.replace("key", f"key{index}") for index, line in layout) + "last: a"
         for number, layout in enumerate(layouts)
     }
     edits = [
-        build_edit(path, "- a", generator.choice(["- c", "- a\n- c", "- c\n- a"]), every=True)
+        build_edit(path, ": a", generator.choice([": c", ": a\n# c", ": c\n# a"]), every=True)
         for path in files
     ]
     draft_change = open_drafts(files)
     patches = {edit["path"]: draft_change(edits=[edit]).patch for edit in edits}
-    edits = [edit for edit in edits if patches[edit["path"]]]
-    assert 5 < len(edits) < len(files)
     other_files = {path: text.replace(SECRET, "other") for path, text in files.items()}
     commit_files(repository, other_files)
     run_git(
         repository, "apply", "--whitespace=nowarn", stdin="".join(patches[edit["path"]] for edit in edits)
     )
     for edit in edits:
-        expected_text = other_files[edit["path"]].replace("- a", edit["new"])
+        expected_text = other_files[edit["path"]].replace(": a", edit["new"])
         assert (repository / edit["path"]).read_text() == expected_text
 
 
@@ -108,6 +106,13 @@ def test_a_draft_that_changes_the_line_of_a_secret_has_no_patch(open_drafts):
         assert report.preview.files
         assert not report.patch
         assert SECRET not in report.model_dump_json()
+
+
+def test_a_draft_without_a_patch_keeps_its_preview_and_its_pull_request(open_drafts):
+    draft_change = open_drafts({"app.yaml": f"staging:\n  password: {SECRET}\n  size: 1\n"})
+    report = draft_change(edits=[build_edit("app.yaml", "size: 1", "size: 2")])
+    assert "+  size: 2" in report.preview.files[0].diff
+    assert not report.patch and not report.notes
 
 
 def test_random_edits_give_the_same_text_as_a_plain_replacement(open_drafts, repository):

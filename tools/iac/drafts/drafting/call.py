@@ -103,7 +103,10 @@ def _format_patch(
     for file, change in zip(draft.files, changes, strict=True):
         patch = format_file_patch(file, change, repository.redact, draft.base_commit)
         if patch is None:
-            limit = f"there is no patch, because a safe one would reveal hidden text of {file.path}; make the edits by hand"
+            limit = (
+                f"there is no patch, because it would have to show hidden text of {file.path} to fit only one place; "
+                "request a pull request, or make the edits by hand"
+            )
             return f"# {limit}\n", (limit,)
         patches.append(patch)
     return "".join(patches), ()
