@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert, parse_alert, parse_alert_document
-from interlock.agent.answers.events import TurnEvent
 from interlock.agent.answers.turns import Turn
 from interlock.agent.backends.wiring import open_knowledge_base, open_store_or_placeholder
 from interlock.agent.clusters.connections import open_clusters
@@ -47,6 +46,7 @@ if TYPE_CHECKING:
     from langchain.agents.middleware import AgentMiddleware
     from langchain_core.language_models import BaseChatModel
 
+    from interlock.agent.answers.events import TurnEvent
     from interlock.index.search import Hit
     from interlock.replay.demo.cluster import DemoCluster
 

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from functools import cached_property
+from typing import TYPE_CHECKING
 
-from interlock.agent.answers.stored import StoredAnswer, parse_stored_answer
 from interlock.core.store.conversations import StoredTurn, TurnStore
+
+if TYPE_CHECKING:
+    from interlock.agent.answers.stored import StoredAnswer
 
 
 class Turn(StoredTurn):
@@ -13,6 +16,8 @@ class Turn(StoredTurn):
 
     @cached_property
     def answer(self) -> StoredAnswer:
+        from interlock.agent.answers.stored import parse_stored_answer  # Most commands read no answer.
+
         return parse_stored_answer(self.answer_json)
 
 

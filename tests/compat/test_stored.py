@@ -114,6 +114,11 @@ def test_conversations_and_their_evidence_are_read_whole(upgraded: Upgraded) -> 
         row for row in upgraded.stored("evidence") if row["handle"] and row["principal"] == "local:ana"
     ]
     assert len(turns) >= 4 and evidence
+    for record in (json.loads(turn["answer"]) for turn in turns):
+        answer = parse_stored_answer(record)
+        stored_tools = [call["tool"] for call in record.get("uncited") or record["evidence"]]
+        assert [call.tool for call in answer.calls] == stored_tools
+        assert (answer.answer, bool(answer.finding)) == (record["answer"], "finding" in record)
     with upgraded.served() as client:
         for conversation in {turn["conversation"] for turn in turns if turn["principal"] == "local:ana"}:
             said = client.get(f"/api/v1/conversations/{conversation}/events").raise_for_status().json()

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from evals.places import ROOT
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.answers.stored import UNREADABLE_TEXT, parse_stored_answer
 from interlock.agent.answers.turns import Turn
@@ -46,3 +47,7 @@ def test_a_damaged_answer_is_shared_with_nobody_and_its_conversation_goes_on(ope
     assert runtime.conversations.find_turn_by_reference(turns[1].reference) == turns[1]
     *_, event = runtime.ask(Question("why is web failing in shop?", runtime.principal, "cv_1"))
     assert event.answer.answer and "safe is locked" not in json.dumps(event.model_dump(mode="json"))
+
+
+def test_no_surface_reads_the_json_of_a_turn():
+    assert [path for path in (ROOT / "surfaces").rglob("*.py") if ".answer_json" in path.read_text()] == []
