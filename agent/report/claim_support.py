@@ -1,4 +1,4 @@
-"""Checks a fact of a report: it quotes its evidence, or its names, numbers and quotations stand there."""
+"""Checks a fact of a report. It must be a whole line of evidence, so a swapped or negated fact fails."""
 
 from __future__ import annotations
 
@@ -19,24 +19,29 @@ _LOG_QUOTE_PATTERN = re.compile(
 )
 
 
-def is_supported_by_citations(text: str, citations: Sequence[Evidence]) -> bool:
-    """Return whether the cited evidence supports a sentence that code wrote from it.
+def is_supported_by_citations(
+    text: str, citations: Sequence[Evidence], all_evidence: Sequence[Evidence] = ()
+) -> bool:
+    """Return whether the text quotes the cited evidence, or a tool states it on the basis of that evidence.
 
-    If the sentence is a report's inference from other cited evidence, its values must appear in that evidence.
+    The stating result may be among `all_evidence`. Its statement's values must then appear in the cited evidence.
     """
     if any(
         is_copy_of_line(text, evidence) or _is_verified_log_quote(text, evidence) for evidence in citations
     ):
         return True
-    other_evidence = [
-        evidence
-        for evidence in citations
-        if evidence.kind != "report" or text not in collect_normalized_lines(evidence)
-    ]
-    if not other_evidence:
-        return bool(citations)
-    values = extract_checkable_values(text, english=False)
+    if not citations or not any(_states_text(evidence, text) for evidence in (*citations, *all_evidence)):
+        return False
+    other_evidence = [evidence for evidence in citations if not _states_text(evidence, text)]
+    values = extract_checkable_values(text, english=False) if other_evidence else []
     return not find_missing_values(values, list(map(index_evidence, other_evidence)))
+
+
+def _states_text(evidence: Evidence, text: str) -> bool:
+    if evidence.kind in ("log", "document"):  # other people's words are only ever quoted
+        return False
+    words = " ".join(text.split())
+    return any(words in (line, line.rstrip(".")) for line in collect_normalized_lines(evidence))
 
 
 def _is_verified_log_quote(text: str, evidence: Evidence) -> bool:

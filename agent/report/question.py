@@ -8,6 +8,7 @@ from dataclasses import replace
 from interlock.agent.answers.parts import Part, Sentences
 from interlock.agent.context.comparison import SubjectComparison
 from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
+from interlock.agent.context.names import LIST_TOOL
 from interlock.agent.context.reader import Reader
 from interlock.agent.report import wording, workloads
 from interlock.agent.report.comparison import add_metric_candidates, lead_with_comparison, name_suspect_change
@@ -21,24 +22,25 @@ from interlock.agent.report.reply import (
 )
 from interlock.agent.report.runbooks import FoundRunbook, find_runbook, search_runbooks
 from interlock.agent.report.subject import Subject
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.errors import Unreachable
 from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.tools.analysis.diagnose.problem import Symptom
 
 _RUNBOOK_TITLE = "Runbook"
 _CLOSEST_TITLE = "The page closest to your words"
-_MAX_DIAGNOSED_WORKLOADS = 2
 _MAX_GAPS, _MAX_GAP_CHARS = 3, 160
 
 
 def report_problems(subject: Subject, reader: Reader) -> Reply:
     """Report the problems of the subject's whole namespaces. Those of its workloads come first."""
-    focused_refs = subject.workloads[:_MAX_DIAGNOSED_WORKLOADS]
-    workload_diagnoses = [reader.diagnose(ref) for ref in focused_refs]
+    workload_diagnoses = [reader.diagnose(ref) for ref in subject.workloads[: workloads.MAX_WORKLOADS]]
     diagnosis_by_namespace = {name: reader.diagnose(namespace=name) for name in subject.namespaces or ("",)}
     diagnoses = [*workload_diagnoses, *diagnosis_by_namespace.values()]
-    problems = _merge_problems(diagnoses)
+    problems = _merge_problems([*diagnosis_by_namespace.values(), *workload_diagnoses], subject)
     namespace = subject.namespaces[0] if len(subject.namespaces) == 1 else ""
-    diagnosis = next((entry for entry in diagnoses if entry.ongoing_problems), diagnoses[-1])
-    focus = next((ref for ref in focused_refs if problems and problems[0].involves_object(ref)), None)
+    diagnosis = _find_diagnosis_of(problems[0], diagnoses) if problems else diagnoses[-1]
+    focus = next((ref for ref in subject.workloads if problems and problems[0].involves_object(ref)), None)
     findings = Findings(diagnosis, problems, subject.describe_scope(), focus, namespace)
     if problems:
         reply = name_suspect_change(build_problem_reply(findings, reader), findings, reader)
@@ -51,12 +53,19 @@ def report_problems(subject: Subject, reader: Reader) -> Reply:
     return replace(reply, subjects=tuple(dict.fromkeys((*subject.objects, *reply.subjects))))
 
 
-def _merge_problems(diagnoses: Sequence[Diagnosis]) -> tuple[CitedProblem, ...]:
-    problems: dict[object, CitedProblem] = {}
+def _merge_problems(diagnoses: Sequence[Diagnosis], subject: Subject) -> tuple[CitedProblem, ...]:
+    problems: dict[tuple[ObjectRef, Symptom], CitedProblem] = {}
     for diagnosis in diagnoses:
-        for cited in diagnosis.ongoing_problems:
-            problems.setdefault((cited.problem.subject, cited.problem.symptom), cited)
-    return tuple(problems.values())
+        problems |= {
+            (cited.problem.subject, cited.problem.symptom): cited for cited in diagnosis.ongoing_problems
+        }
+    return tuple(
+        sorted(problems.values(), key=lambda cited: not any(map(cited.involves_object, subject.workloads)))
+    )
+
+
+def _find_diagnosis_of(cited: CitedProblem, diagnoses: Sequence[Diagnosis]) -> Diagnosis:
+    return next(diagnosis for diagnosis in diagnoses if cited in diagnosis.problems)
 
 
 def _report_calm_scope(
@@ -99,6 +108,8 @@ def complete_report(lead: Reply, text: str, subject: Subject, reader: Reader) ->
     """Add the workloads, their changes, the runbook for the text and the gaps to the problems in `lead`."""
     problem_page = next((section for section in lead.sections if section.quoted_path), None)
     runbook = find_runbook(reader, text, [*subject.namespaces, *(ref.name for ref in subject.workloads)])
+    if runbook and (runbook.is_shipped or not runbook.is_clear) and _is_cluster_unreachable(reader):
+        runbook = None  # The question then ends with the cluster's error.
     is_quoted = runbook is not None and runbook.is_clear and not _is_general_advice(runbook, problem_page)
     changes = workloads.list_recent_changes(subject, reader) if subject.workloads or not is_quoted else ()
     details: tuple[Part | Paragraph, ...] = (*workloads.build_workload_table(subject, reader), *changes)
@@ -107,6 +118,11 @@ def complete_report(lead: Reply, text: str, subject: Subject, reader: Reader) ->
     else:
         reply = _point_to_runbooks(replace(lead, parts=(*lead.parts, *details)), runbook, problem_page)
     return replace(reply, parts=(*reply.parts, *_list_gaps(reader, text)))
+
+
+def _is_cluster_unreachable(reader: Reader) -> bool:
+    lists = [call for call in reader.calls if call.call.tool == LIST_TOOL]
+    return bool(lists) and all(call.error_type and issubclass(call.error_type, Unreachable) for call in lists)
 
 
 def _is_general_advice(runbook: FoundRunbook, problem_page: Section | None) -> bool:

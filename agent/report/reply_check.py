@@ -180,11 +180,12 @@ def _prefix_if_unverified(statement: Statement, evidence_list: EvidenceList, now
 
 
 def _build_checked_claim(fact: Fact, evidence_list: EvidenceList) -> ClaimOut:
+    all_evidence = [evidence for _, evidence in evidence_list.list_with_display_ids()]
     citations = list(filter(None, map(evidence_list.find_by_display_id, fact.evidence)))
     return ClaimOut(
         text=fact.text,
         evidence=list(fact.evidence),
-        verified=bool(citations) and is_supported_by_citations(fact.text, citations),
+        verified=is_supported_by_citations(fact.text, citations, all_evidence),
     )
 
 

@@ -30,6 +30,9 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import shorten_with_ellipsis
 
 _MAX_LINE_LENGTH = 200
+_UNLINKED_ERROR = Statement(
+    "I found it in no workload's newest log lines, so nothing ties it to this report."
+)
 
 
 @dataclass(frozen=True)
@@ -71,7 +74,10 @@ def answer_fixed_input(message: Message, reader: Reader, evidence: EvidenceList)
     for command in reply.commands:
         problems = report_problems(Subject.from_objects([command.target]), reader)
         reply = replace(
-            reply, statements=(*reply.statements, *problems.statements[:2]), subjects=problems.subjects
+            reply,
+            statements=(*reply.statements, *problems.statements[:2]),
+            subjects=problems.subjects,
+            suggested_actions=problems.suggested_actions,
         )
     return reply
 
@@ -82,9 +88,18 @@ def build_report(message: Message, reader: Reader, evidence: EvidenceList) -> tu
     attachment = message.quotes.get("question")
     if attachment and not output:
         output = extract_quoted_text(attachment, max_chars=None)
+    error_line = find_main_error_line(output)
+    named_refs = list_named_objects(text, reader, message.context.namespaces) if message.has_cluster else []
+    source_refs = (
+        find_source_workloads(output, reader) if output and message.has_cluster and not named_refs else []
+    )
     if not message.has_cluster:
         lead, subject = Reply((Statement("No cluster is connected that you can read."),)), Subject()
-    elif refs := _find_named_objects(message, text, output, reader):
+    elif (
+        refs := named_refs
+        or source_refs
+        or _find_quoted_objects(message, "" if error_line else output, reader)
+    ):
         subject = Subject.from_objects(refs)
         lead = report_problems(subject, reader)
     elif not message.thread_objects and (post := message.quotes.get("app")):
@@ -93,23 +108,23 @@ def build_report(message: Message, reader: Reader, evidence: EvidenceList) -> tu
     else:
         subject = message.context
         lead = report_problems(subject, reader)
-    reply = complete_report(lead, text or message.text, subject, reader)
-    return replace(reply, parts=(*_quote_first_error(output, attachment, evidence), *reply.parts)), subject
+    reply = complete_report(lead, f"{text} {error_line}".strip() or message.text, subject, reader)
+    if error_line:
+        is_unlinked = message.has_cluster and not (named_refs or source_refs)
+        statements = (
+            _quote_error(error_line, attachment, evidence),
+            *([_UNLINKED_ERROR] if is_unlinked else []),
+        )
+        reply = replace(reply, parts=(Paragraph("From your text", statements), *reply.parts))
+    return reply, subject
 
 
-def _find_named_objects(message: Message, text: str, output: str, reader: Reader) -> list[ObjectRef]:
-    """Look in the person's words, then in the output that they pasted, then in a thread that has no subject yet."""
-    preferred_namespaces = message.context.namespaces
-    if refs := list_named_objects(text, reader, preferred_namespaces):
-        return refs
-    if output and (refs := find_source_workloads(output, reader)):
-        return refs
-    if output and not find_main_error_line(output):
-        return list_named_objects(output, reader, preferred_namespaces)
+def _find_quoted_objects(message: Message, attached_text: str, reader: Reader) -> list[ObjectRef]:
+    """Look for names in an attached text, or else in a thread that has no subject yet."""
     thread = message.quotes.get("thread")
-    if thread and not message.thread_objects and "app" not in message.quotes:
-        return list_named_objects(extract_quoted_text(thread), reader, preferred_namespaces)
-    return []
+    if thread and not (attached_text or message.thread_objects or "app" in message.quotes):
+        attached_text = extract_quoted_text(thread)
+    return list_named_objects(attached_text, reader, message.context.namespaces) if attached_text else []
 
 
 def _triage_post(post: Evidence, reader: Reader, evidence: EvidenceList) -> Reply:
@@ -119,15 +134,10 @@ def _triage_post(post: Evidence, reader: Reader, evidence: EvidenceList) -> Repl
     return replace(reply, sections=(*reply.sections, Section("From the chat", (fact,))))
 
 
-def _quote_first_error(
-    output: str, attachment: Evidence | None, evidence: EvidenceList
-) -> tuple[Paragraph, ...]:
-    error_line = find_main_error_line(output)
-    if not error_line:
-        return ()
+def _quote_error(error_line: str, attachment: Evidence | None, evidence: EvidenceList) -> Statement:
     facts: list[Fact] = []
     if attachment:
         lines = (line for line in attachment.full_text.split("\n") if error_line in " ".join(line.split()))
         facts = [Fact(quote_evidence_line(line), (evidence.get_display_id(attachment.id),)) for line in lines]
     text = f"The first error in your text is “{shorten_with_ellipsis(error_line, _MAX_LINE_LENGTH)}”"
-    return (Paragraph("From your text", (Statement(text, tuple(facts[:1])),)),)
+    return Statement(text, tuple(facts[:1]))

@@ -5,16 +5,20 @@ from __future__ import annotations
 from datetime import timedelta
 
 from interlock.agent.answers.parts import Table
+from interlock.agent.citations.sentences import quote_evidence_line
+from interlock.agent.context.calls import CompletedCall
+from interlock.agent.context.diagnosis import parse_cited_changes
 from interlock.agent.context.objects import CitedObject
 from interlock.agent.context.reader import Reader
 from interlock.agent.report import wording
 from interlock.agent.report.reply import Paragraph, Statement
 from interlock.agent.report.subject import Subject
+from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.formats.image_names import shorten_image_name
-from interlock.core.text.wording import format_time_of_day
+from interlock.core.text.wording import format_time_of_day, shorten_with_ellipsis
 
 MAX_WORKLOADS = 4
-_MAX_CHANGES = 3
+_MAX_CHANGES, _MAX_GAP_CHARS = 3, 200
 _CHANGE_WINDOW = timedelta(days=7)
 
 
@@ -67,10 +71,14 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
     minutes = _CHANGE_WINDOW // timedelta(minutes=1)
     workloads = [reader.get_object(ref) for ref in subject.workloads[:MAX_WORKLOADS]]
     watched_refs = {ref for workload in workloads for ref in (workload.ref, *workload.config_references)}
+    calls = [
+        reader.calls.call_tool("recent_changes", minutes=minutes, namespace=name)
+        for name in subject.namespaces
+    ]
     changes = [
         cited
-        for namespace in subject.namespaces
-        for cited in reader.list_recent_changes(namespace, minutes)
+        for call in calls
+        for cited in parse_cited_changes(call)
         if cited.change.subject in watched_refs or not workloads
         if not cited.change.automatic and cited.change.kind != "creation"
     ]
@@ -81,4 +89,26 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
     ]
     if omitted_count := len(changes[_MAX_CHANGES:]):
         statements.append(Statement(f"`interlock changes --since 7d` lists {omitted_count} more."))
+    statements += filter(None, map(_describe_unread_changes, calls))
+    if not statements and calls:
+        facts = [
+            call.build_fact(quote_evidence_line(call.evidence.text.partition("\n")[0]))
+            for call in calls
+            if call.evidence
+        ]
+        statements.append(
+            Statement(
+                "I found no rollout, scaling or edit. A cluster forgets most scalings after an hour.",
+                tuple(facts),
+            )
+        )
     return (Paragraph("Changes of the last 7 days", tuple(statements)),) if statements else ()
+
+
+def _describe_unread_changes(call: CompletedCall) -> Statement | None:
+    if call.evidence is None:
+        return Statement(f"Not read: {(call.refusal or call.error).rstrip('.')}.")
+    news = conclude_good_news("none found", call.evidence.gaps)
+    if isinstance(news, GoodNews):
+        return None
+    return Statement(f"Not read: {shorten_with_ellipsis(news.gap.subject.rstrip('.'), _MAX_GAP_CHARS)}.")

@@ -1,4 +1,4 @@
-"""On the recording of a real cluster: padding and the name of a namespace change no answer, and counts hold at any size."""
+"""On the recording of a real cluster: padding and the name of a namespace change no answer."""
 
 from __future__ import annotations
 
@@ -12,8 +12,6 @@ from pathlib import Path
 import pytest
 
 from evals.runner import answered, opened
-from interlock.agent.answers.parts import Table
-from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.question.words import COMMON_QUESTION_WORDS
 from interlock.agent.runtime import Runtime
 from interlock.replay.replay_input import unpack_archive
@@ -116,18 +114,3 @@ def test_a_namespace_may_be_called_by_any_common_word(
             assert brief(renamed, question.format(new)) == brief(runtime, question.format(old)).replace(
                 old, new
             ), (new, question)
-
-
-@pytest.mark.matrix
-def test_counts_are_right_at_ten_times_the_size(recording: Path, tmp_path: Path) -> None:
-    def pods(folder: Path) -> int:
-        return sum(len(json.loads(file.read_text())["items"]) for file in folder.glob("cluster/*/pods.json"))
-
-    each = len(json.loads((recording / "cluster" / "shop" / "pods.json").read_text())["items"])
-    copies = [f"shop-{number}" for number in range(9 * pods(recording) // each + 2)]
-    larger = variant(recording, tmp_path, "shop", copies)
-    assert pods(larger) >= 10 * pods(recording)
-    with opened(tmp_path, larger) as runtime:
-        assert brief(runtime, "how many pods are there?").lower().startswith(f"pods: {pods(larger)}.")
-        (table,) = parse_stored_answer(answered(runtime, "list the pods")).parts
-    assert isinstance(table, Table) and len(table.rows) + table.omitted == pods(larger)

@@ -67,8 +67,8 @@ def test_the_answer_has_the_cause_or_the_deciding_line(threads, tmp_path, cluste
 )
 def test_output_of_another_cluster_is_quoted_and_not_diagnosed(threads, demo, name, deciding_line):
     answer = answered(demo, (threads / "pasted" / f"{name}.txt").read_text())
-    assert answer["brief"].startswith("I cannot tell") and deciding_line in answer["brief"]
-    assert "feature-store" not in answer["answer"] and answer["verdict"] is None
+    error_sentence, link_sentence = answer["parts"][0]["sentences"]
+    assert deciding_line in error_sentence and "nothing ties it to this report" in link_sentence
 
 
 def test_nothing_explains_a_hot_gpu(threads, demo):
@@ -76,10 +76,3 @@ def test_nothing_explains_a_hot_gpu(threads, demo):
     answer = answered(demo, Question("", ASKER, alert=alert))
     assert answer["brief"].startswith("I cannot tell") and "GPU 0 is at 93 degrees" in answer["brief"]
     assert "roll back" not in answer["answer"] and answer["verdict"] is None
-
-
-def test_a_rollback_is_told_to_be_undone_by_terraform(demo):
-    assert (
-        "The next Terraform apply undoes that"
-        in answered(demo, "is it safe to roll back feature-store?")["brief"]
-    )

@@ -45,4 +45,4 @@ def test_a_whole_field_behind_the_name_of_its_object_holds(said: str, true: bool
     item = Evidence(
         generate_evidence_id(), "kubernetes_get", {}, "object", "ConfigMap geo/maps", text, NOW, "ana"
     )
-    assert is_supported_by_citations(said, [("E1", item)]) is true
+    assert is_supported_by_citations(said, [item]) is true

@@ -70,7 +70,7 @@ class DiagnosisResult:
         for claim in self.data["claims"]:
             cited = [self.report if each == "self" else self.evidence[each] for each in claim["evidence"]]
             cited = cited or [self.report]
-            if not is_supported_by_citations(claim["text"], cited):
+            if not is_supported_by_citations(claim["text"], cited, [self.report]):
                 found.append(f"{claim['text']} [{', '.join(e.tool for e in cited)}]")
         return found
 

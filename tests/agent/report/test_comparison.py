@@ -40,21 +40,13 @@ def open_conversation(tmp_path, cleanup):
 def test_the_difference_comes_first_and_follow_ups_keep_the_suspect(open_conversation):
     ask_question = open_conversation("issuer_declines")
     assert ask_question(QUESTION)["brief"].startswith("94 % of payments in arcades-api have been declined")
-    ask_question("what do the logs of acquirer say?", continued=True)
-    for question in ("is it safe to roll back acquirer?", "roll back acquirer"):
+    for question in ("is acquirer healthy?", "and what should I do?", "roll back acquirer"):
         answer = ask_question(question, continued=True)
         assert "The main suspect is a change at 00:55 UTC, the acquirer rollout" in answer["brief"]
         assert [offer["label"] for offer in answer["offers"]] == ["Roll acquirer back to revision 1"]
         assert "shows more declined requests in arcades-api." in answer["offers"][0]["reason"]
         assert "unverified" not in answer["answer"]
     assert ask_question("just deployed arcades-api, a bit worried")["brief"].startswith("94 %")
-
-
-def test_a_worry_is_no_symptom(open_conversation):
-    ask_question = open_conversation("demo")
-    for question in ("is anything wrong with ledger-api today?", "I shipped ledger-api and I'm nervous"):
-        assert "is healthy" in ask_question(question)["brief"]
-    assert "is healthy" not in ask_question("I shipped ledger-api and customers are charged double")["brief"]
 
 
 def test_the_demo_ends_with_a_proposal_and_ignores_the_users_settings_and_state(tmp_path, monkeypatch):

@@ -1,0 +1,104 @@
+"""A report quotes a clearly matching runbook whole, with its author's numbers, below three lines about the problems."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+
+from evals.runner import answered, opened
+from interlock.agent.answers.parts import render_part_lines
+from interlock.agent.context.search import FileLine
+from interlock.agent.report.procedure_layout import build_procedure_parts
+from interlock.agent.report.runbook_steps import split_runbook_sections
+from interlock.surfaces.answers import MAX_PART_LINES
+from tests.support.database.migrated import migrated
+
+STEPS = [f"Check segment {number} of the catalogue." for number in range(1, 41)]
+WARNING = "Never restore while the import runs."
+PAGE = "\n".join(
+    [
+        "# Restore the catalogue",
+        WARNING,
+        "## Steps",
+        *(f"{number}. {step}" for number, step in enumerate(STEPS, 1)),
+    ]
+)
+
+
+def lay_out(text):
+    lines = [FileLine("ledger.md", number, line, "E1") for number, line in enumerate(text.split("\n"), 1)]
+    return list(build_procedure_parts(split_runbook_sections(lines), ("E1",)))
+
+
+@pytest.fixture(scope="module")
+def runtime(tmp_path_factory, replay):
+    folder = tmp_path_factory.mktemp("procedures")
+    (folder / "pages").mkdir()
+    (folder / "pages" / "restore.md").write_text(PAGE)
+    (folder / "pages" / "owners.md").write_text("# Owners\nThe wish list team owns wish-api.\n")
+    migrated(folder / "state")
+    with opened(folder, replay, knowledge=[folder / "pages"]) as opened_runtime:
+        yield opened_runtime
+
+
+def test_the_problem_leads_and_the_whole_procedure_follows_directly(runtime):
+    answer = answered(runtime, "how do I restore the catalogue?")
+    assert answer["brief"].startswith("cart-api (shop) is killed for memory")
+    pointer, introduction, steps, *_ = answer["parts"]
+    assert pointer["sentences"][0].startswith("pages/restore.md:1 matches your words.")
+    assert (introduction["sentences"], steps["steps"]) == ([WARNING], STEPS)
+
+
+def test_a_page_that_only_names_the_workload_is_not_quoted(runtime):
+    parts = answered(runtime, "is wish-api ok?")["parts"]
+    assert not any("wish list team" in str(part) for part in parts)
+
+
+def test_the_short_form_cuts_no_step():
+    _, steps = lay_out(PAGE)
+    assert len(render_part_lines(steps, MAX_PART_LINES)) == len(STEPS)
+
+
+def test_numbered_headings_are_the_steps():
+    introduction, steps = lay_out(
+        "# Ledger\n## Restore\nLog in:\n```sh\nlogin\n```\n### 1. Pick\nEither:\n1. List.\n2. Choose.\n"
+        "### 2. Create\n#### By hand\nRun it.\n### 3. Open the restored ledger backup\nWait."
+    )
+    assert introduction.steps == ("Restore:\nLog in:\n```sh\nlogin\n```",)
+    assert steps.steps == (
+        "Pick\n\nEither:\n\n1. List.\n\n2. Choose.",
+        "Create\n\nBy hand:\nRun it.",
+        "Open the restored ledger backup\n\nWait.",
+    )
+
+
+@pytest.mark.parametrize("second_number", [1, 2])
+def test_other_text_does_not_shift_the_numbers_of_a_list(second_number):
+    restore, undo = lay_out(
+        f"## Restore\n1. Pick a backup.\n\nIt is slow.\n\n{second_number}. Load it.\n## Undo\n1. Drop it."
+    )
+    assert (restore.title, restore.steps) == ("Restore", ("Pick a backup.\n\nIt is slow.", "Load it."))
+    assert (undo.title, undo.steps) == ("Undo", ("Drop it.",))
+
+
+@pytest.mark.parametrize("seed", range(30))
+def test_every_line_is_shown_in_order_and_each_step_keeps_its_number(seed):
+    chance = random.Random(seed)
+    lines, expected_lines, number = [], [], 0
+    for section in range(chance.randint(1, 5)):
+        lines += [f"## Part {section}", ""]
+        number = chance.choice([0, number])
+        for position in range(chance.randint(1, 4)):
+            text = f"Text {section}-{position}."
+            if chance.random() < 0.6:
+                number += 1
+                expected_lines.append((f"{number}. ", text))
+                lines += [f"{number}. {text}", ""]
+            else:
+                expected_lines.append(("", text))
+                lines += [text, ""]
+    shown_text = "\n".join(line for part in lay_out("\n".join(lines)) for line in render_part_lines(part))
+    for prefix, text in expected_lines:
+        before, separator, shown_text = shown_text.partition(text)
+        assert separator and prefix in before, (text, lines)

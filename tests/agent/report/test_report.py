@@ -1,0 +1,189 @@
+"""Without a model, exact names choose the report. No other word of a question changes a finding."""
+
+from __future__ import annotations
+
+import json
+import random
+import re
+
+import pytest
+
+from evals.runner import ASKER, answered, opened
+from interlock.agent.alerts.alert import parse_alert
+from interlock.agent.question.model import Question
+from interlock.agent.question.quotes import Quote
+from interlock.agent.question.words import COMMON_QUESTION_WORDS
+from interlock.agent.report.pasted_output import find_main_error_line, split_pasted_output
+from interlock.core.settings import Settings
+from tests.fakes import openai_server
+from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
+from tests.support.database.migrated import migrated
+
+CRASH = "ValueError: tide table 4711 has no rows"
+JUDGEMENT_PATTERN = re.compile(r"(?i)^(yes|no)[:,.]|\b(safe|healthy|unrelated)\b|nothing is wrong")
+WORDS = sorted(COMMON_QUESTION_WORDS - {"default"})
+
+
+def build_harbour():
+    cluster = SmallCluster()
+    cluster.node("node-a")
+    for namespace in ("harbour", "airflow", "quay"):
+        cluster.add("Namespace", "namespaces", namespace, "", {})
+    cluster.workload("berth-api", "harbour")
+    cluster.log("harbour", pod_name("berth-api"), (2, '"GET /berths HTTP/1.1" 200 21'))
+    cluster.workload("tide-import", "airflow", 1, **crashing("Error"))
+    cluster.log("airflow", pod_name("tide-import"), (3, CRASH))
+    cluster.workload("scheduler", "airflow", 1, restarts=(3,))
+    cluster.workload("gateway", "harbour", 1).workload("gateway", "quay", 1, **crashing())
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def recording(tmp_path_factory):
+    return build_harbour().write(tmp_path_factory.mktemp("report") / "cluster")
+
+
+@pytest.fixture(scope="module")
+def runtime(recording):
+    migrated(recording.parent / "state")
+    with opened(recording.parent, recording) as opened_runtime:
+        yield opened_runtime
+
+
+def list_findings(answer):
+    return answer["brief"], answer["verdict"]["state"], answer["about"]
+
+
+def find_part(answer, title):
+    return next(part for part in answer["parts"] if part["title"] == title)
+
+
+@pytest.mark.parametrize("name", ["berth-api", "scheduler", "quay", ""])
+def test_other_words_change_no_finding_and_get_no_judgement(runtime, name):
+    chance = random.Random(name)
+    plain_answer = answered(runtime, f"what about {name}?")
+    questions = [
+        f"is {name} healthy?",
+        f"is it safe to restart {name}?",
+        f"{name} bills skippers double, why?",
+    ]
+    questions += [
+        " ".join([*chance.sample(WORDS, 4), name.upper(), *chance.sample(WORDS, 3)]) for _ in range(3)
+    ]
+    for question in questions:
+        answer = answered(runtime, question)
+        assert list_findings(answer) == list_findings(plain_answer), question
+        assert not JUDGEMENT_PATTERN.search(answer["brief"]), question
+        assert all(claim["verified"] for claim in answer["claims"]), question
+        assert json.dumps(answer).lower().count("no language model") == 1, question
+
+
+def test_a_providers_outage_gets_the_same_report(runtime, recording, tmp_path):
+    migrated(tmp_path / "state")
+    with openai_server.serving(lambda _: openai_server.Reply(status=500)) as provider:
+        settings = Settings({"agent": {"model": "openai:gpt-test", "retries": 0}})
+        environment = {"OPENAI_API_KEY": "key", "OPENAI_BASE_URL": provider.url}
+        cache = recording.parent / "cache"
+        with opened(tmp_path, recording, cache=cache, settings=settings, environment=environment) as degraded:
+            answer = answered(degraded, "is scheduler ok?")
+    assert provider.requests
+    assert list_findings(answer) == list_findings(answered(runtime, "is scheduler ok?"))
+    assert (
+        answer["notices"][-1]
+        == "No language model read your question: this is a fixed report on namespace airflow."
+    )
+
+
+def test_a_problem_in_another_namespace_changes_no_report(runtime, brief):
+    cluster = build_harbour().workload("crane", "quay", 1, **crashing())
+    assert brief(cluster, "is berth-api ok?") == answered(runtime, "is berth-api ok?")["brief"]
+
+
+def test_a_workload_without_a_fault_gets_its_neighbours_problem_and_its_own_row(runtime):
+    answer = answered(runtime, "is scheduler ok?")
+    assert answer["brief"].startswith("tide-import (airflow)")
+    assert find_part(answer, "Workloads")["rows"][0][:4] == [
+        "deployment/scheduler",
+        "airflow",
+        "1 of 1 ready",
+        "3",
+    ]
+    assert "interlock manual connect/models" in answer["notices"][0]
+
+
+def test_a_calm_namespace_says_what_was_not_read(runtime):
+    answer = answered(runtime, "skippers are billed double in harbour, why?")
+    assert answer["brief"].startswith("No check finds a fault in namespace harbour.")
+    assert re.search(r"Not read: .*monitors \(none configured\)", answer["answer"])
+
+
+@pytest.mark.parametrize("question", ["is berth ok?", "is berth-apl ok?", "is berth api ok?"])
+def test_a_name_that_is_not_exact_gets_the_whole_cluster(runtime, question):
+    answer = answered(runtime, question)
+    assert "a fixed report on the cluster." in answer["notices"][0]
+    assert {"Deployment airflow/tide-import", "Deployment quay/gateway"} == set(answer["about"])
+
+
+@pytest.mark.parametrize(
+    ("question", "channel_namespace", "scope"),
+    [
+        ("how is gateway?", "", "namespaces harbour and quay"),
+        ("how is gateway in harbour?", "quay", "namespace harbour"),
+        ("how is gateway?", "harbour", "namespace harbour"),
+        ("how is scheduler?", "harbour", "namespace airflow"),
+        ("what is broken?", "harbour", "namespace harbour"),
+        (f"why does {pod_name('tide-import')} crash?", "", "namespace airflow"),
+    ],
+)
+def test_names_come_before_the_channels_namespace(runtime, question, channel_namespace, scope):
+    answer = answered(runtime, Question(question, ASKER, namespace=channel_namespace))
+    assert f"a fixed report on {scope}." in answer["notices"][0]
+
+
+def test_a_question_without_a_name_keeps_the_threads_subject(brief):
+    text = brief(build_harbour(), "how is berth-api?", "is it safe to restart it?", "and what changed?")
+    assert text.startswith("No check finds a fault in namespace harbour.")
+
+
+@pytest.mark.parametrize(
+    "output",
+    [
+        "ValueError: tide table 9 has no rows",
+        f"NAME  READY  STATUS  AGE\n{pod_name('tide-import')}  0/1  CrashLoopBackOff  40m",
+    ],
+)
+def test_pasted_and_piped_output_leads_to_the_workload_that_it_comes_from(runtime, output):
+    pasted_answer = answered(runtime, f"any idea?\n```\n{output}\n```")
+    piped_answer = answered(
+        runtime, Question("any idea?", ASKER, quotes=(Quote("question", "input", output),))
+    )
+    assert list_findings(pasted_answer) == list_findings(piped_answer)
+    assert piped_answer["about"] == ["Deployment airflow/tide-import"]
+
+
+def test_the_error_of_another_system_is_quoted_and_tied_to_no_problem(runtime):
+    answer = answered(runtime, "the import crashes:\n```\nKeyError: 'moon phase'\n```")
+    assert find_part(answer, "From your text")["sentences"] == [
+        "The first error in your text is “KeyError: 'moon phase'”",
+        "I found it in no workload's newest log lines, so nothing ties it to this report.",
+    ]
+
+
+def test_a_name_in_a_fence_is_no_output():
+    assert split_pasted_output("is ```berth-api``` ok?") == ("is ```berth-api``` ok?", "")
+
+
+def test_the_first_exception_decides():
+    assert (
+        find_main_error_line("ERROR start failed\nOSError: no disk\nRuntimeError: see above")
+        == "OSError: no disk"
+    )
+
+
+def test_an_alert_about_something_else_does_not_get_the_problem_of_its_namespace(runtime):
+    labels = {"alertname": "FanStopped", "namespace": "airflow"}
+    alert = parse_alert(json.dumps({"labels": labels, "annotations": {"summary": "Fan 2 stands still"}}))
+    answer = answered(runtime, Question("", ASKER, alert=alert))
+    assert answer["brief"].startswith("I cannot tell: nothing that I can read explains the alert FanStopped")
+    assert answer["verdict"] is None
+    assert not JUDGEMENT_PATTERN.search(answer["brief"])
