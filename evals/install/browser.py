@@ -60,6 +60,14 @@ def ask(tab: Tab, question: str) -> str:
     )
 
 
+def confirm_offer(tab: Tab, url: str, name: str = "") -> None:
+    """Press the button on the page that a Review button in Slack links to. `name` signs in if that is needed."""
+    tab.open(url)
+    sign_in(tab, name)
+    tab.script("document.querySelector('.offers button').focus()")
+    tab.submit()
+
+
 def open_change(tab: Tab, url: str, name: str) -> None:
     """Open a change's page with a login that is fresh enough to decide."""
     tab.open(url)

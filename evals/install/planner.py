@@ -22,7 +22,7 @@ import yaml
 from pydantic import JsonValue
 
 from evals.bench.report import Figure, report
-from evals.install import code_calls, one_pod, page, stand_ins
+from evals.install import browser, code_calls, one_pod, page, stand_ins
 from evals.install.cloud import (
     AWS_URL,
     PRODUCTION_VARIABLES_FILE,
@@ -341,15 +341,14 @@ def check_questions(installation: Installation) -> Iterator[Figure]:
 def check_draft(installation: Installation) -> Iterator[Figure]:
     """The chat's preview and the card, which the approvals service computes again, both show the replacement."""
     thread = installation.slack.ask_question(_DRAFT_QUESTION)
-    message = thread.wait_for_message("Request: ")
+    message = thread.wait_for_message("Review: ")
     yield fact("the draft shows a replacement", "would be replaced" in thread.tool_results[0])
     buttons = (
         button for block in message["blocks"] if block["type"] == "actions" for button in block["elements"]
     )
-    labels = (button["text"]["text"] for button in buttons if "text" in button)
-    thread.workspace.press(
-        stand_ins.SLACK_USER, message, next(label for label in labels if "Request: " in label)
-    )
+    url = next(button["url"] for button in buttons if "/offers/" in button.get("url", ""))
+    with browser.chromium(*installation.company.browser_arguments()) as chromium:
+        browser.confirm_offer(chromium.tab(), url, REQUESTER)
     card = _read_shown_text(thread.wait_for_message("edits 1 file"))
     yield fact("its card shows the replacement", "aws_sqs_queue.orders" in card and "replace" in card, card)
 

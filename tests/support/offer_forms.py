@@ -3,5 +3,5 @@
 import re
 
 
-def read_offer_form(page_text, index=0):
+def read_offer_form(page_text: str, index: int = 0) -> dict[str, str]:
     return {"offer": re.search(rf'name="offer" value="({index}-\w+)"', page_text)[1]}

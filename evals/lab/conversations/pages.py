@@ -15,6 +15,7 @@ from evals.lab.scenarios import LabError
 from interlock.index.readers.html_tokens import iter_html_tokens
 from interlock.surfaces.http.changes import CSRF_HEADER
 from tests.fakes.identity_provider import Provider
+from tests.support.offer_forms import read_offer_form
 
 _LINE_TAG = re.compile(r"h\d|p|div|li|tr|dt|pre|br|summary|form|section|figure")
 
@@ -42,7 +43,8 @@ class Pages:
         """Press the button on the page that a Review button links to."""
         path = httpx.URL(path).path
         with self._open_session(person) as client:
-            response = client.post(path, headers={"accept": "text/html", "origin": self._url})
+            form = read_offer_form(client.get(path).text, int(path.rpartition("/")[2]))
+            response = client.post(path, data=form, headers={"accept": "text/html", "origin": self._url})
         return f"HTTP {response.status_code}\n{_render_html(response.text)}"
 
     def approve_change(self, person: str, change: str, reason: str) -> str:

@@ -14,6 +14,7 @@ from typing import Any
 import click
 
 from evals.bench.report import Figure, report
+from evals.install.browser import confirm_offer
 from evals.lab.cluster import ClusterOptions, open_cluster
 from evals.lab.cluster import report as report_progress
 from evals.lab.fixes.picture import PHONE_WIDTH, save_phone_picture
@@ -133,10 +134,15 @@ def _request_and_approve(team: Team, gitops: GitOps, browser: Any) -> dict[str, 
     team.sign_in(requester_tab, "UONCALL")
     team.sign_in(approver_tab, "UAPPROVER")
     thread = team.slack.say("UONCALL", CHANNEL, f"<@U0BOT> {_REQUEST}")
-    team.press("UONCALL", _wait_for_message(team, "Here is the draft"), "Request: ")
+    confirm_offer(
+        requester_tab, team.press("UONCALL", _wait_for_message(team, "Here is the draft"), "Review: ")["url"]
+    )
     _wait_for_message(team, "edits 2 files")
     team.slack.say("UONCALL", CHANNEL, f"<@U0BOT> {_REFINEMENT}", thread=thread)
-    team.press("UONCALL", _wait_for_message(team, "in staging and prod"), "Request: ")
+    confirm_offer(
+        requester_tab,
+        team.press("UONCALL", _wait_for_message(team, "in staging and prod"), "Review: ")["url"],
+    )
     card = _wait_for_message(team, "edits 3 files")
     first_card = _wait_for_message(team, "is REVOKED")
     direct_message = team.message("edits 3 files", channel="DUAPPROVER")

@@ -186,8 +186,8 @@ def _has_right_reports(stage: MergeStage, case: MergeCase, number: str) -> bool:
         for message in _list_reports(stage, number, channel)
     ]
     if case.headline != _ALARM:
-        return len(texts) == 1 and texts[0].startswith(case.headline) and "Request: " not in texts[0]
-    parts = (_ALARM, "incident inc_", f"Request: Revert pull request {number}")
+        return len(texts) == 1 and texts[0].startswith(case.headline) and "Review: " not in texts[0]
+    parts = (_ALARM, "incident inc_", f"Review: Revert pull request {number}")
     return len(texts) == 2 and all(part in text for part in parts for text in texts)
 
 

@@ -64,10 +64,12 @@ class MergeStage:
             for message in self.team.slack.messages
         )
 
-    def press_button(self, message_id: str, label: str = "Request: ") -> str:
-        """Press a button as the on-call person."""
+    def press_button(self, message_id: str, label: str = "Review: ") -> str:
+        """Press a button. An offer with a page of its own is confirmed there."""
         message = next(message for message in self.team.slack.messages if message["ts"] == message_id)
-        self.team.press("UONCALL", message, label)
+        button = self.team.press("UONCALL", message, label)
+        if label.startswith("Review: "):
+            return Pages(self.team.url, self.team.provider).confirm_offer("ana", button["url"])
         return "pressed"
 
     def approve_change(self, change: str) -> str:

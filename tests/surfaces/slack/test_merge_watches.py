@@ -98,7 +98,7 @@ def test_words_and_setting_give_the_same_single_report_across_a_restart(chat):
         in_thread, in_channel = chat.run_checks(2)
         assert in_thread["thread_ts"] and not in_channel.get("thread_ts")
         assert shown(in_thread) == shown(in_channel)
-        assert "Request: Revert pull request 7" in shown(in_thread)
+        assert "Review: Revert pull request 7" in shown(in_thread)
         assert chat.runtime.approvals.change_client.list_visible_changes(ANA) == []
         (incident,) = IncidentClient(chat.runtime).list(ANA, states=["firing"])
         assert incident.id in shown(in_thread) and incident.care == "list"
