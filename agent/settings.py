@@ -146,8 +146,8 @@ class AgentSettings(LazyModel):
 
     model: str = Field(
         default="",
-        description="The language model that answers, as `provider:name`. If it is empty, the built-in model "
-        "answers.",
+        description="The language model that answers, as `provider:name`. If it is empty, a question gets "
+        "the fixed report.",
     )
     base_url: str = Field(
         default="",

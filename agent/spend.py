@@ -12,7 +12,7 @@ from interlock.agent.settings import AgentSettings, Price
 from interlock.core.strict_model import StrictModel
 
 RESERVED_TIME_SHARE, MAX_RESERVED_SECONDS = 0.2, 15.0
-"""The end of a question's time is reserved for the built-in model: this share of the time, but at most
+"""The end of a question's time is reserved for the fixed report: this share of the time, but at most
 `MAX_RESERVED_SECONDS`.
 """
 

@@ -41,7 +41,7 @@ _CITED_SENTENCE_END_PATTERN = re.compile(r"(?<=[.!?”…])((?: \[E\d+(?:, ?E\d+
 def render_short_answer(answer: Answer, more_hint: str = "") -> list[str]:
     """Render the short form of an answer, with the evidence that its first paragraph cites.
 
-    For the built-in model, the sentences of the brief (the opening summary) and the parts (steps,
+    For the fixed report, the sentences of the brief (the opening summary) and the parts (steps,
     tables, code) are shown. For a language model, its whole text is shown. At most two requested changes are
     listed. `more_hint` tells the user how to see the rest.
     """

@@ -174,12 +174,12 @@ class Answer(StrictModel):
     needs_cluster: bool = Field(
         default=False,
         exclude_if=lambda is_needed: not is_needed,
-        description="the built-in model found nothing, and no cluster is configured",
+        description="the fixed report found nothing, and no cluster is configured",
     )
 
     @property
     def is_built_in(self) -> bool:
-        """Whether the built-in model answered. Otherwise the text is a language model's Markdown."""
+        """Whether no language model answered. Otherwise the text is a model's Markdown."""
         return self.mode == "built-in"
 
     @property

@@ -81,7 +81,7 @@ def _parse_call_record(raw_call: JsonView) -> CallRecord:
 
 
 def _parse_text_sections(record: Mapping[str, JsonValue]) -> list[Sentences]:
-    """Releases without `parts` stored the titled lists of a built-in answer only in its text."""
+    """Releases without `parts` stored the titled lists of an answer without a model only in its text."""
     if "parts" in record or record.get("mode") != "built-in":
         return []
     return [

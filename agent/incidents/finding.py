@@ -41,7 +41,7 @@ def derive_finding(answer: Answer, load_data: DataLoader, now: datetime) -> Find
 
 
 def _select_reported_diagnosis(answer: Answer, load_data: DataLoader) -> Shown | None:
-    """Without a verdict, the built-in model reports a diagnosis only if it opens with its first problem."""
+    """Without a verdict, the fixed report states a diagnosis only if it opens with its first problem."""
     diagnoses = [evidence for evidence in answer.evidence if evidence.tool == "diagnose"]
     first_claim_ids = answer.claims[0].evidence if answer.claims else []
     leading_diagnoses = [diagnosis for diagnosis in diagnoses if diagnosis.id in first_claim_ids]

@@ -1,4 +1,4 @@
-"""Finds a similar past incident for a triage of the built-in model.
+"""Finds a similar past incident for a triage without a language model.
 
 An incident is similar if it has the same cause, ignoring times and numbers, or the same alert in the same
 namespace.

@@ -223,7 +223,7 @@ class IncidentTriage:
         return list(alert_by_name.values())
 
     def _find_similar_incident(self, incident: Incident) -> Incident | None:
-        """Recall for the built-in model. A language model gets the earlier incidents before it answers."""
+        """Recall for the fixed report. A language model gets the earlier incidents before it answers."""
         candidates = self.incidents.list(states=["resolved"], limit=MAX_RECALL_CANDIDATES)
         principal = self.settings.build_triage_principal(incident.channel)
         while similar_incident := find_similar_past_incident(incident, candidates):

@@ -66,7 +66,7 @@ def build_offers_for_reply(
     requested. If it requested none, they are the fixes that a language model wrote as commands, or else the
     remedies for the ongoing problems that the brief (the answer's short summary) names.
 
-    `reply` is the checked answer of the built-in model or a language model, and `evidence` is the data that
+    `reply` is the checked report or answer of a language model, and `evidence` is the data that
     was read for it. `cluster` is the cluster of the question. `question` is the user's text, which becomes
     the reason of a requested change. `tool_runner` reads each target object, which shows whether GitOps
     manages it. `git_ownership` decides which changes go through Git.

@@ -73,7 +73,7 @@ approvals:                      # the service that previews, takes decisions and
     requests: {cpu: 50m, memory: 192Mi}   # what the node reserves for it
     limits: {memory: 512Mi}     # the most that it may use
 
-model:                          # without it: the built-in model
+model:                          # without it: the fixed report
   name: ""                      # provider:name (docs/connect/models.md)
   url: ""                       # the address of the model's API; empty: the provider's usual one
   secret: ""                    # the Secret that holds the API key; empty: the chart passes no key

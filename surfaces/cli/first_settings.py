@@ -109,7 +109,7 @@ def _render_clusters_section(choices: InitChoices) -> Iterator[str]:
 
 
 def _render_model_section(choices: InitChoices) -> Iterator[str]:
-    yield "# A language model gets redacted cluster data; without one the built-in model answers (`interlock manual connect/models`)."
+    yield "# A language model gets redacted cluster data; without one you get a fixed report (`interlock manual connect/models`)."
     yield "# Its key stays in the environment."
     comment_prefix = "" if choices.model else "# "
     yield f"{comment_prefix}agent:"

@@ -107,7 +107,7 @@ def build_answer_message(
 ) -> dict[str, JsonValue]:
     """Build the first message of an answer, with its first chart and its buttons.
 
-    It shows a language model's whole text. For a built-in answer it shows the short summary, the essential
+    It shows a language model's whole text. For the fixed report it shows the short summary, the essential
     details that the summary lacks, and parts such as tables.
     """
     answer = turn.answer
@@ -250,7 +250,7 @@ class Answerer:
         return approvals.change_client.settle_holds(slack_id, delivery.id, is_read=is_read)
 
     def _is_read(self, turn: Turn | None) -> bool:
-        """The built-in model does not stand in for a language model, because it cannot withdraw a request."""
+        """The fixed report does not stand in for a language model, because it cannot withdraw a request."""
         if turn is None:
             return False
         answer = turn.answer

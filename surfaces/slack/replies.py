@@ -65,7 +65,7 @@ class ReplyFilter:
     def should_answer(
         self, reply: ThreadQuestion, person: SlackPerson, author_name: str, on_unread: Callable[[], object]
     ) -> bool:
-        """If no model judges, answer only a question, or the reply to a question of the built-in model."""
+        """If no model judges, answer only a question, or the reply to a question that Interlock asked."""
         conversation = self._threads.find_conversation_id(reply.thread)
         if self._runtime.has_language_model and self._can_model_hear(reply, person, conversation):
             with _suppress_model_failure():

@@ -1,4 +1,4 @@
-"""Turns a runbook hit into the procedure that a model, an MCP client and the built-in answers all receive.
+"""Turns a runbook hit into the procedure that a model, an MCP client and the fixed report all receive.
 
 Guarantee: the text says which lines of how many it shows, so a part never looks like a whole page.
 

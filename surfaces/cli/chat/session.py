@@ -72,7 +72,7 @@ class ChatSession:
         """Say which cluster and model are used, and repeat the last answer of a continued conversation."""
         runtime = self._runtime
         model = (
-            f"model {runtime.limits.model}" if runtime.limits.model else "built-in model (no language model)"
+            f"model {runtime.limits.model}" if runtime.limits.model else "fixed reports (no language model)"
         )
         if runtime.recording:
             print_wrapped(f"Recorded cluster · {model}", dim=True)

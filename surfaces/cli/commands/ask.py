@@ -19,11 +19,12 @@ if TYPE_CHECKING:
 @click.command(
     epilog="\b\nExamples:\n"
     "  interlock ask 'why is deployment checkout-api not ready in shop?'\n"
-    "  interlock ask --replay demo 'what changed in the last hour?'\n"
+    "  interlock ask --replay demo 'how is ledger-api?'\n"
     "  interlock ask --demo 'why are all payments in wisteria declined?'\n"
-    "  interlock ask --continue 'and which code sets that?'\n"
     "  kubectl logs web-0 | interlock ask 'why does it crash?'\n"
     "  interlock ask E3                 open evidence E3 of the last answer\n"
+    "\n\b\nWith a language model:\n"
+    "  interlock ask --continue 'and which code sets that?'\n"
     "  interlock ask 'give the API 3 replicas in staging' && interlock ask --patch | git apply\n"
     "  interlock ask --full 'why is checkout slow?'"
 )
@@ -61,6 +62,7 @@ def ask(
     """Ask one question, also about piped text.
 
     Every statement in the answer cites its evidence. `interlock ask help` lists what you can ask here.
+    Without a language model, you get a fixed report on the namespaces and workloads that you name.
     """
     text = " ".join(question).strip()
     if csv_id:
