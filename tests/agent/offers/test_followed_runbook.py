@@ -37,7 +37,7 @@ def list_offers(tmp_path, cache):
         with opened(
             tmp_path, cache, settings, replay, model=lambda: ScriptedModel(script=choose_reply)
         ) as runtime:
-            return ask(runtime, "how do I follow the runbook ledger.md?").answer.get("offers", [])
+            return ask(runtime, "how do I follow the runbook ledger.md?").answer_json.get("offers", [])
 
     return ask_model
 
