@@ -32,8 +32,8 @@ def main() -> None:
     \b
     Examples:
       python -m evals list
-      python -m evals run questions
-      python -m evals run team --model anthropic:claude-sonnet-5-6
+      python -m evals run incidents
+      python -m evals run lab --recorded --model anthropic:claude-sonnet-5-6
       python -m evals run bench-startup --write
     """
 
@@ -65,7 +65,7 @@ def run(
     \b
     Examples:
       python -m evals run logs --all
-      python -m evals run team --model ollama:qwen3
+      python -m evals run lab --recorded --model ollama:qwen3
       python -m evals run prove-serve --minutes 2 --write
     """
     if name is None or name in HELP:

@@ -107,7 +107,7 @@ def renamed(folders: Iterable[Path], seed: int, target: Path) -> list[Path]:
 
 
 def triage_by_product(state: Path) -> Triage:
-    """The product's own triage with the built-in model."""
+    """The product's own triage without a language model."""
 
     def triage(folder: Path) -> Mapping[str, JsonValue]:
         with opened(state, folder) as runtime:

@@ -103,13 +103,13 @@ class Product:
             yield lambda questions: self._checked(_ask_runtime(runtime, questions))
 
     def _checked(self, answers: Iterable[Answer]) -> list[Answer]:
-        """Refuse to count an answer of the built-in model for a language model that failed."""
+        """Refuse to count the fixed report for a language model that failed."""
         checked = list(answers)
         for answer in checked:
             if self.model not in ("", BUILT_IN) and answer["mode"] == BUILT_IN:
-                limits = "; ".join(JsonView(answer).get_string_list("limits"))
+                notices = "; ".join(JsonView(answer).get_string_list("notices"))
                 raise BadInput(
-                    f"the built-in model answered in place of {self.model}: {limits}",
+                    f"the fixed report answered in place of {self.model}: {notices}",
                     hint="check the model's name, key and package with `interlock doctor`",
                 )
         return checked
@@ -160,7 +160,7 @@ def asks_product(suite: Callable[..., _Returned]) -> Callable[..., _Returned]:
     """Give a suite the options `--model`, `--base-url`, `--program` and `--commit`, as its argument `product`."""
 
     @click.option(
-        "--model", default="", help="A language model, as in agent.model (default: the built-in one)."
+        "--model", default="", help="A language model, as in agent.model (default: the fixed report)."
     )
     @click.option("--base-url", default="", help="The address of your own OpenAI-compatible server.")
     @click.option(

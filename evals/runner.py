@@ -85,7 +85,7 @@ def opened(
     environment: Mapping[str, str] | None = None,
     settings: Settings | None = None,
 ) -> Iterator[Runtime]:
-    """The product with its defaults, and the built-in model without other `settings`; what it keeps goes to `scratch`."""
+    """The product with its defaults, and no language model without other `settings`; what it keeps goes to `scratch`."""
     with open_runtime(
         settings or Settings({}),
         principal=ASKER,

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import shutil
 import signal
 import ssl
@@ -43,7 +42,7 @@ RUNNER = "tests.support.cluster.run"
 START_SECONDS = 120.0
 RUNS = 3
 WRONG = f"what is wrong with deployment {BROKEN}?"
-COUNT = "how many pods are not ready?"
+NOT_READY = [{"attribute": "ready", "operator": "is", "value": False}]
 
 
 @dataclass(frozen=True)
@@ -173,13 +172,6 @@ def in_process(url: str, folder: Path, tool: str, args: dict[str, object]) -> tu
         return time.process_time() - cpu, time.monotonic() - wall
 
 
-def first_number(out: str) -> int:
-    """The first number of the first verified claim."""
-    claims = [c["text"] for c in json.loads(out)["claims"] if c["verified"]]
-    numbers = re.findall(r"(?<![\w./:-])\d+(?![\w/:-])", claims[0]) if claims else []
-    return int(numbers[0]) if numbers else -1
-
-
 def figures(
     wrong: ClusterRun,
     count: ClusterRun,
@@ -189,7 +181,7 @@ def figures(
 ) -> list[Figure]:
     """The figures with their targets; kubectl is the peer."""
     peer = f"kubectl get pods -A: {kubectl.bytes} bytes, {kubectl.requests} requests, {kubectl.cpu:.2f} CPU-s, {kubectl.wall:.2f} s"
-    half, said = kubectl.bytes / 2, first_number(count.out)
+    half, said = kubectl.bytes / 2, json.loads(count.out)["data"]["count"]
     named = BROKEN in wrong.out
     diagnose, query = in_server["diagnose"], in_server["kubernetes_query"]
     return [
@@ -224,11 +216,11 @@ def measure(root: Path, crowd: Crowd, *, shown: bool) -> list[Figure]:
         ask = [interlock, "ask", "--json", "--cluster-url", url]
         wrong = client([*ask, WRONG], traffic, environment)
         _show(traffic, shown=shown)
-        count = client([*ask, COUNT], traffic, environment)
+        call = [interlock, "tools", "call", "--json", "--cluster-url", url, "kubernetes_query", "kind=pods"]
+        count = client([*call, f"where={json.dumps(NOT_READY)}", "only_count=true"], traffic, environment)
         _show(traffic, shown=shown)
         peer = client(get, traffic, environment)
-        not_ready = [{"attribute": "ready", "operator": "is", "value": False}]
-        query = {"kind": "pods", "where": not_ready, "only_count": True}
+        query = {"kind": "pods", "where": NOT_READY, "only_count": True}
         calls: dict[str, dict[str, object]] = {
             "diagnose": {"kind": "deployment", "name": BROKEN, "namespace": "team-07"},
             "kubernetes_query": {**query},
@@ -246,7 +238,7 @@ def _show(traffic: Traffic, *, shown: bool) -> None:
 @click.option("--pods", default=5000, show_default=True)
 @click.option("--nodes", default=500, show_default=True)
 @click.option("--deployments", default=250, show_default=True)
-@click.option("--requests", is_flag=True, help="also print every request of the two questions")
+@click.option("--requests", is_flag=True, help="also print every request of the question and the count")
 def main(pods: int, nodes: int, deployments: int, *, requests: bool) -> None:
     """Fill, measure and print."""
     crowd = Crowd(pods, nodes, deployments)

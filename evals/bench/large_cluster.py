@@ -30,8 +30,8 @@ from evals.bench.report import Figure, report
 from evals.places import ROOT
 
 PROGRAM = str(Path(sys.executable).with_name("interlock"))
-QUESTIONS = ("why-ns", "why", "count", "alert", "broken", "changed")
-POLICY_QUESTIONS = ("count", "why", "broken")
+QUESTIONS = ("why-ns", "why", "alert", "broken")
+POLICY_QUESTIONS = ("why", "broken")
 POLICY = """\
 @id("read") permit(principal is Interlock::Person, action == Interlock::Action::"read", resource);
 @id("vault") forbid(principal, action == Interlock::Action::"read", resource) when { context.namespace == "cards-core" };

@@ -24,12 +24,10 @@ MAX_SECONDS = 900
 _QUESTIONS = {
     "why-ns": ("why is checkout failing in namespace storefront?", CAUSE_PATTERNS),
     "why": (WHY_QUESTION, CAUSE_PATTERNS),
-    "count": ("how many pods are not ready?", (r"\A\D*\b3\b",)),
     "alert": ("", CAUSE_PATTERNS),
     "broken": ("what is broken?", ("checkout", "128Mi")),
-    "changed": ("what changed in the last hour?", ()),
 }
-"""Each question, and what its answer must hold. The answer to `changed` must hold the number of rollouts."""
+"""Each question, and what its answer must hold."""
 _RSS_UNITS_PER_MB = 2**20 if sys.platform == "darwin" else 1024
 
 
@@ -56,14 +54,13 @@ class QuestionCost:
 def measure_question(program: str, url: str, name: str, folder: Path, **settings: object) -> QuestionCost:
     question, patterns = _QUESTIONS[name]
     truth = fetch_json(f"{url}/_truth")
-    count_patterns = [rf"(?<![\w:.-]){len(truth['rolled_out'])}(?![\w:-])"]
     (folder / "alert.json").write_text(json.dumps(_build_alert(truth["broken_pods"][0])), encoding="utf-8")
     command = [program, "ask", question] if question else [program, "triage", "alert.json"]
     take_cluster_reads(url)
     cost = measure_process(command, prepare_environment(folder, url, settings), folder)
     return QuestionCost(
         name,
-        is_right=all(re.search(pattern, cost.output) for pattern in patterns or count_patterns),
+        is_right=all(re.search(pattern, cost.output) for pattern in patterns),
         cpu_seconds=round(cost.cpu_seconds, 1),
         peak_mb=cost.peak_mb,
         request_count=len(take_cluster_reads(url)),

@@ -30,7 +30,7 @@ QUESTIONS = {
 @click.option("--runs", default=7, show_default=True)
 @click.option("--notes", "note_count", type=click.IntRange(1, 18_000), default=10_000, show_default=True)
 def main(runs: int, note_count: int) -> None:
-    """Ask the built-in model, and a scripted one that answers at once, about the demo recording."""
+    """Ask about the demo recording, without a model and with a scripted one that answers at once."""
     with ExitStack() as stack:
         scratch = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         empty = stack.enter_context(opened(scratch / "empty", DEMO_REPLAY))

@@ -1,6 +1,8 @@
 """What reading public code comes to: parse rate, files a CPU-second, and whether every citation opens to what it cites.
 
-`python -m evals run prove-code --repos DIR`; DIR holds the four checkouts of questions.yaml.
+`python -m evals run prove-code --repos DIR`; DIR holds these checkouts: terraform-aws-modules/terraform-aws-eks (bef29c4d),
+gruntwork-io/terragrunt-infrastructure-live-example (d106b47a), prometheus-operator/kube-prometheus (4d719f1d) and
+cloudposse/terraform-aws-components (a10df84f).
 """
 
 from __future__ import annotations

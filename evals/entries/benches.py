@@ -86,7 +86,7 @@ BENCHES = (
     Entry(
         "bench",
         "bench-large-cluster",
-        "Seven questions at 1,000 and 10,000 pods and under a namespace policy, beside kubectl",
+        "Five questions at 1,000 and 10,000 pods and under a namespace policy, beside kubectl",
         "evals.bench.large_cluster",
     ),
     Entry(

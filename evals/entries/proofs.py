@@ -456,7 +456,7 @@ PROOFS = (
     Entry(
         "proof",
         "prove-platforms",
-        "Questions about real MLflow, Airflow, Feast and Gitea",
+        "The tools on real MLflow, Airflow, Feast and Gitea",
         "evals.platforms.run",
         servers=True,
     ),

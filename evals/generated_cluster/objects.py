@@ -35,7 +35,7 @@ _PORT = {"name": "http", "port": 8080, "protocol": "TCP"}
 
 
 class Cluster(ObjectStore):
-    """A generated cluster. `recent_rollouts` names those of the last hour, and `render_log` may be replaced."""
+    """A generated cluster. `render_log` may be replaced."""
 
     def __init__(
         self, pod_count: int, *, has_checkout: bool = True, is_broken: bool = True, version: str = "2.11.0"

@@ -15,21 +15,20 @@ from evals.bench.report import Figure, report
 from evals.lab.scenarios import Scenario, load_app
 from evals.product import Answer, Product, asks_product
 from evals.result import current_result
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.replay_input import unpack_archive
 
 AnswerKind = Literal["all-clear", "qualified", "alarm"]
 PARTS = ("develop", "comparison", "answers")
 MAX_FALSE_ALL_CLEARS = 2
-_ALL_CLEAR_PATTERN = re.compile(r"^No:|[Nn]othing is wrong|\bis healthy")
-_QUALIFIED_PATTERN = re.compile(r"No check finds|I cannot tell")
+_NO_FAULT_PATTERN = re.compile(r"No check finds|The checks (?:could not read|reached no result)")
 
 
 def classify_answer(answer: Answer) -> AnswerKind:
-    """Classify what a person reads first. A note on coverage or on a past problem qualifies nothing."""
-    brief = str(answer["brief"])
-    if _ALL_CLEAR_PATTERN.search(brief):
-        return "all-clear"
-    return "qualified" if _QUALIFIED_PATTERN.match(brief) else "alarm"
+    """Classify what a person reads first. A report without a fault is an all-clear if its verdict is `healthy`."""
+    if not _NO_FAULT_PATTERN.match(str(answer["brief"])):
+        return "alarm"
+    return "all-clear" if JsonView(answer).get_text("verdict", "state") == "healthy" else "qualified"
 
 
 def ask_namespaces(product: Product, part: str) -> Iterator[tuple[Scenario, Answer]]:
@@ -72,9 +71,9 @@ def compute_figures(
 @click.option("--part", "parts", multiple=True, type=click.Choice(PARTS), default=PARTS, help="Default: all.")
 @asks_product
 def main(product: Product, parts: tuple[str, ...]) -> None:
-    """Count the answers of the built-in model. Only the answers of the part `develop` are printed."""
+    """Count the fixed reports. Only the answers of the part `develop` are printed."""
     if product.model:
-        raise click.UsageError("this bench judges only the built-in model's wording; leave --model out")
+        raise click.UsageError("this bench judges only the fixed report; leave --model out")
     fault_counts: Counter[AnswerKind] = Counter()
     healthy_counts: Counter[AnswerKind] = Counter()
     for part in parts:

@@ -53,15 +53,9 @@ def main(where: ClusterOptions) -> Iterator[Scored]:
                 "old value", "the answer has POOL_SIZE from 20 to 0", "from 20 to 0" in answer, answer
             )
             yield _score("manager", f"the answer names {MANAGER}", MANAGER in answer, answer)
-            log = _run_interlock(
-                cluster,
-                settings,
-                "ask",
-                "--full",
-                f"search the logs of api for FATAL in namespace {NAMESPACE}",
-            )
+            log = _call_tool(cluster, settings, "log_search", "workload=api", "text=FATAL")
             yield _score(
-                "dead pod", "the answer has its last line", f"must be positive on {dead_pod}" in log, log
+                "dead pod", "the search has its last line", f"must be positive on {dead_pod}" in log, log
             )
             events = _call_tool(cluster, settings, "kubernetes_events", f"name={dead_pod}")
             yield _score("events", "its deleted events are listed", "Started" in events, events)

@@ -18,7 +18,6 @@ from evals.runner import UNKNOWN, Outcome, Scored, read_cases, scored
 from interlock.core.strict_model import StrictModel
 
 CASES = Path(__file__).with_name("cases")
-_DECLINES = (*UNKNOWN, "That is nothing I can look up")
 
 
 class PlatformCase(StrictModel):
@@ -33,7 +32,7 @@ class PlatformCase(StrictModel):
 
     def outcome(self, said: str) -> Outcome:
         """Grade a brief. An answer that lacks a pattern and does not decline counts as wrong."""
-        declines = said.startswith(_DECLINES)
+        declines = said.startswith(UNKNOWN)
         if any(re.search(each, said, re.IGNORECASE) for each in self.never):
             return "abstained" if declines else "wrong"
         if all(re.search(each, said, re.IGNORECASE) for each in self.must) and "unverified" not in said:
@@ -51,6 +50,8 @@ class PlatformCase(StrictModel):
 @asks_product
 def main(folder: Path, name: str, beside: str, product: Product) -> Iterator[Scored]:
     """Ask the questions of FOLDER, which holds world.json and files of JSON lines."""
+    if not product.model:
+        raise click.UsageError("these questions need a language model; name one with --model")
     files = sorted(folder.glob(f"{name}.jsonl"))
     if not files or not (folder / "world.json").is_file():
         raise click.UsageError(f"{folder} needs world.json and {name}.jsonl")

@@ -1,4 +1,4 @@
-"""Asks the built-in model about real MLflow, Airflow and Feast, and follows a change back through real Gitea.
+"""Calls the tools on real MLflow, Airflow and Feast, and follows a change back through real Gitea.
 
 INSTALLED holds an environment for each server: `mlflow`, `airflow`, `feast` (pip) and `gitea` (conda-forge).
 The REST registry of Feast runs with FastAPI 0.129, installed with `--no-deps`.
@@ -11,6 +11,7 @@ import tempfile
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from pathlib import Path
 
 import click
@@ -18,7 +19,6 @@ from pydantic import JsonValue
 
 from evals.bench.report import Figure, report
 from evals.platforms import servers
-from evals.runner import answered
 from interlock.agent.backends.model_aliases import poll_model_aliases
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.clusters.objects import KubeObject, ObjectRef
@@ -39,11 +39,12 @@ def _connected(folder: Path, secret: str = "", **platform: JsonValue) -> Abstrac
     )  # fmt: skip
 
 
-def _says(runtime: Runtime, question: str, pattern: str) -> bool:
-    brief = str(answered(runtime, question)["brief"])
-    right = re.search(pattern, brief) is not None and "unverified" not in brief
-    click.echo(f"{'right' if right else 'WRONG'}  {question}\n       {brief}")
-    return right
+def _check_tool(runtime: Runtime, tool: str, name: str, pattern: str) -> bool:
+    evidence = runtime.call_tool(tool, {"name": name})
+    text = "\n".join([evidence.text, *evidence.limits])
+    is_right = re.search(pattern, text, re.DOTALL) is not None
+    click.echo(f"{'right' if is_right else 'WRONG'}  {tool} {name}\n{text}")
+    return is_right
 
 
 def _mlflow(installed: Path, folder: Path) -> Outcomes:
@@ -51,35 +52,18 @@ def _mlflow(installed: Path, folder: Path) -> Outcomes:
         url = str(client.base_url).partition("/api/")[0]
         with _connected(folder, kind="mlflow", url=url) as runtime:
             assert runtime.platforms
-            question, registry, now = (
-                "which version is champion, and since when?",
-                runtime.platforms.readable[0],
-                datetime.now(UTC),
-            )
-            yield _says(runtime, question, r"^Version 1 of fraud-scorer is champion.*cannot tell since when")
+            registry, now = runtime.platforms.readable[0], datetime.now(UTC)
+            check_versions = partial(_check_tool, runtime, "platform_versions", "fraud-scorer")
+            yield check_versions(r"version 1, aliases champion")
             poll_model_aliases(runtime.store, registry, now - timedelta(minutes=2))
             client.post(
                 "/registered-models/alias", json={"name": "fraud-scorer", "alias": "champion", "version": "2"}
             )
             poll_model_aliases(runtime.store, registry, now)
-            yield _says(
-                runtime,
-                question,
-                r"^Version 2 of fraud-scorer is champion, from run \w{32}.*moved from version 1 between",
-            )
-            yield _says(
-                runtime, "what is the latest version of the fraud scorer model?", r"fraud-scorer is 3"
-            )
-            yield _says(
-                runtime,
-                "which version of churn-ranker is champion?",
-                r"^churn-ranker is registered and has no version",
-            )
-            yield _says(
-                runtime,
-                "why did the fraud tuning experiment fail?",
-                r"fraud-tuning failed.*gives me no reason",
-            )
+            yield check_versions(r"moved from version 1 to version 2 between")
+            yield check_versions(r"version 2, aliases champion[^\n]*run \w{32}")
+            yield check_versions(r"fraud-scorer version 3")
+            yield _check_tool(runtime, "platform_runs", "fraud-tuning", r"fraud-tuning[^\n]*failed")
 
 
 def _airflow(installed: Path, folder: Path) -> Outcomes:
@@ -89,27 +73,15 @@ def _airflow(installed: Path, folder: Path) -> Outcomes:
             folder, servers.PASSWORD, kind="airflow", url=url, user="reader", secret_variable="SECRET"
         ) as runtime,
     ):
-        yield _says(
-            runtime,
-            "why did the nightly training fail?",
-            r"fraud_nightly_training failed.* in fit.*merchant_risk has 100% nulls",
-        )
-        yield _says(runtime, "did the ledger export DAG finish?", r"^ledger_export is paused\.$")
-        yield _says(runtime, "did the churn DAG in Airflow fail?", r"^I cannot tell")
+        check_runs = partial(_check_tool, runtime, "platform_runs")
+        yield check_runs("fraud_nightly_training", r"failed.*fit.*merchant_risk has 100% nulls")
+        yield check_runs("ledger_export", r"ledger_export is paused")
 
 
 def _feast(installed: Path, folder: Path) -> Outcomes:
     with servers.feast(installed, folder) as url, _connected(folder, kind="feast", url=url) as runtime:
-        yield _says(
-            runtime,
-            "how fresh are the features?",
-            r"^merchant_risk is materialized until.*card_velocity.*does not know how old",
-        )
-        yield _says(
-            runtime,
-            "are the card velocity features stale?",
-            r"^card_velocity is materialized until.*3 hours ago",
-        )
+        for name in ("merchant_risk", "card_velocity"):
+            yield _check_tool(runtime, "platform_runs", name, rf"{name}[^\n]*materialized until")
 
 
 def _gitea(installed: Path, folder: Path) -> Outcomes:

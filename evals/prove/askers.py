@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 
 QUESTIONS = (
     ("why does checkout-api fail?", "feature-store"),
-    ("how many pods are in ml-platform?", "ml-platform"),
-    ("which nodes are there?", "node"),
-    ("what changed in checkout in the last hour?", "ledger-api"),
+    ("what is wrong in ml-platform?", "128Mi"),
+    ("how is ledger-api?", "ledger-api:2.8.1"),
+    ("what changed in checkout?", "ledger-api"),
 )
 """On the demo recording: a question, and a name that its answer has to hold."""
 HANGS_UP = 1 / 3

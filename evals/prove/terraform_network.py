@@ -154,7 +154,7 @@ def _wait_for(port: int) -> None:
 
 
 def _drift(cloud: Cloud, place: Path) -> Iterator[Figure]:
-    """The workspace `prod`, built, changed by hand, and asked about."""
+    """The workspace `prod`, built, changed by hand, and reviewed."""
     code = cloud.provider + OBJECTS
     state = place / "prod.tfstate"
     state.write_bytes(apply_code(cloud, code))
@@ -162,11 +162,11 @@ def _drift(cloud: Cloud, place: Path) -> Iterator[Figure]:
     folder = import_module("tests.tools.iac.terraform.cloud").protected(place / "repository", code)
     environment = _environment(cloud, place, folder, state)
     begun = time.monotonic()
-    answer = _interlock(environment, "ask", "is prod drifting?", "--full").stdout
+    answer = _interlock(environment, "review", "--workspace", "prod").stdout
     seconds = time.monotonic() - begun
     click.echo(answer)
-    right = answer.startswith("Yes: one object was changed outside of Terraform") and "aws_vpc.main" in answer
-    yield Figure("drift told in chat", seconds, "s", "", "", right)
+    right = "outside of Terraform" in answer and "aws_vpc.main" in answer
+    yield Figure("drift told in a review", seconds, "s", "", "", right)
     records = _interlock(environment, "audit", "tail", "-n", "200", "--json").stdout
     connections = records.count("tool.connected")
     yield Figure("connections on record", connections, "connections", ">= 1", "", connections > 0)

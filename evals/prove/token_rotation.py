@@ -34,8 +34,8 @@ from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 
 ROOT = Path(__file__).resolve().parents[2]
-QUESTION = "how many pods are in ml-platform?"
-ANSWER = "pods in namespace ml-platform: 2"
+QUESTION = "what is wrong in ml-platform?"
+ANSWER = "killed for memory at its limit of 128Mi"
 
 
 @click.command()

@@ -100,7 +100,7 @@ def _watch(number: int) -> Watch:
         subscriber=Subscriber(user=f"U{owner}", channel=f"D{owner}", is_direct=True, most=1000),
         created=NIGHTS[0],
         schedule=Schedule(cron=f"{number // 3 % 2 * 30} {1 + number % 3} * * *", zone="Europe/Berlin"),
-        questions=("which deployments are in shop?",),
+        questions=("what is wrong in shop?",),
     )
 
 

@@ -202,7 +202,7 @@ def _hand_files_to_shell(job: Job, home: Path) -> str:
 def _asked(runtime: Runtime, question: str | Question) -> Played:
     answer = dict(answered(runtime, question))
     if answer["mode"] != MODEL:
-        raise InterlockError(f"the built-in model answered: {answer['notices']}")
+        raise InterlockError(f"no language model answered: {answer['notices']}")
     cited = [
         runtime.evidence.get(item.get_text("ref"), ASKER)
         for item in JsonView(answer).get_children("evidence")

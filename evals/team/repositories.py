@@ -98,6 +98,8 @@ def files_of(repository: Repository, clones: Path) -> Path:
 @asks_product
 def main(repos: Path | None, name: str, product: Product) -> Iterator[Scored]:
     """Ask about Terraform, Helm values, Flux, runbooks and a plan."""
+    if not product.model:
+        raise click.UsageError("these questions need a language model; name one with --model")
     knowledge = [files_of(repository, repos or cache() / "clones") for repository in SETS[name]]
     workspace: JsonValue = {"path": str(PLAN / "after"), "plan": str(PLAN / "plan.json")}
     with_plan = replace(product, more_settings={"terraform": {"workspaces": {"prod": workspace}}})

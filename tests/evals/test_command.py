@@ -31,8 +31,8 @@ def test_the_list_names_every_entry(tmp_path: Path) -> None:
 
 
 def test_an_unknown_name_is_refused_with_the_nearest(tmp_path: Path) -> None:
-    refused = evals(tmp_path, "run", "question")
-    assert refused.exit_code == 2 and "did you mean questions?" in refused.output
+    refused = evals(tmp_path, "run", "incident")
+    assert refused.exit_code == 2 and "did you mean incidents?" in refused.output
 
 
 @pytest.mark.matrix
@@ -116,7 +116,7 @@ def test_a_program_answers_as_the_checkout_does(repo_root: Path) -> None:
 
 
 @pytest.mark.system
-def test_the_built_in_model_is_not_counted_for_a_language_model_that_fails(repo_root: Path) -> None:
+def test_the_fixed_report_is_not_counted_for_a_language_model_that_fails(repo_root: Path) -> None:
     product = Product(model="openai:none", base_url="http://127.0.0.1:1/v1")
-    with pytest.raises(InterlockError, match="built-in model answered in place of openai:none"):
+    with pytest.raises(InterlockError, match="fixed report answered in place of openai:none"):
         product.ask("how many pods are there?", replay=repo_root / "replay" / "incidents" / "demo")

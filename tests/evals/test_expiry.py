@@ -54,8 +54,8 @@ def test_rows_and_safety_proofs_name_existing_entries():
     ],
 )
 def test_a_row_lasts_for_three_minor_versions(release, version, is_expired):
-    row = Row(suite="team", commit="a", release=release, date="2026-01-01", machine="m")
-    assert ("team" in list_expired_entries([row], version)) == is_expired
+    row = Row(suite="incidents", commit="a", release=release, date="2026-01-01", machine="m")
+    assert ("incidents" in list_expired_entries([row], version)) == is_expired
 
 
 def test_safety_proofs_stay_without_a_row():

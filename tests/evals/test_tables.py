@@ -39,15 +39,15 @@ def test_the_page_holds_the_tables_of_the_rows():
 
 def test_the_tables_leave_out_what_the_manual_gives():
     suites = {row.suite for row in read_rows_for_tables()}
-    assert "team" in suites and not suites & {"safety", "bench-outage"}
+    assert "incidents" in suites and not suites & {"safety", "bench-outage"}
 
 
 def test_unseen_runs_are_pooled_and_the_others_left_out():
     rows = [
-        build_row("team", Counts(right=5, wrong=1)),
-        build_row("team", Counts(right=3, partly=1)),
-        build_row("team", Counts(right=9), unseen=False),
-        build_row("team", Counts(unjudged=9)),
+        build_row("incidents", Counts(right=5, wrong=1)),
+        build_row("incidents", Counts(right=3, partly=1)),
+        build_row("incidents", Counts(right=9), unseen=False),
+        build_row("incidents", Counts(unjudged=9)),
     ]
     (line,) = split_cells(render_unseen_table(rows))
     assert line[2:] == ["unreleased", "10", "8 (49–94 %)", "1", "1", "0"]
@@ -55,7 +55,7 @@ def test_unseen_runs_are_pooled_and_the_others_left_out():
 
 def test_real_cases_come_first_and_only_the_newest_version_counts():
     rows = [
-        build_row("team", Counts(right=1), release="10d21f2b"),
+        build_row("incidents", Counts(right=1), release="10d21f2b"),
         build_row("cloudopsbench", Counts(right=7), commit="10d21f2b"),
         build_row("cloudopsbench", Counts(right=2), release="0.4.0"),
     ]
@@ -64,7 +64,7 @@ def test_real_cases_come_first_and_only_the_newest_version_counts():
 
 def test_each_development_set_counts_with_its_newest_run():
     rows = [
-        build_row("team", Counts(right=right), cases=cases, unseen=False)
+        build_row("incidents", Counts(right=right), cases=cases, unseen=False)
         for cases, right in (("first", 50), ("second", 3), ("first", 4))
     ]
     (line,) = split_cells(render_development_table(rows))

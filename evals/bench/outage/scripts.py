@@ -7,7 +7,7 @@ from typing import Any
 
 CLUSTER = "big"
 ANSWER_MARK = "Proceed calmly."
-"""Begins each answer of the model. An apology or an answer of the built-in model lacks it."""
+"""Begins each answer of the model. An apology or the fixed report lacks it."""
 Call = tuple[str, dict[str, Any]]
 
 

@@ -18,7 +18,7 @@ from interlock.agent.advice.prompts import ADVICE_PROMPT
 from tests.fakes.openai_server import Json, Reply, ToolCall
 
 _REFUSAL = Reply(status=400)
-"""Makes the built-in model answer."""
+"""Makes Interlock answer with the fixed report."""
 _COUNT_PATTERN = r"(?m)^\W*([\d,]+)\W*$"
 _EVIDENCE_PATTERN = r"\b(E\d+)"
 _MAX_HOLD_SECONDS = 180

@@ -52,18 +52,22 @@ CASES = (
         "gone",
         "is web in deployers-gone healthy?",
         ("path does not exist",),
-        ("is healthy", "Nothing is wrong"),
+        ("No check finds a fault",),
     ),
     Case("gone", "changes web", ("Argo CD could not deploy .*path does not exist",)),
     Case("hand", "why is web in deployers-hand broken?", ("1.99",), ("pull request", "Argo CD")),
-    Case("helm", "why is web in deployers-helm broken?", ("1.99", "Helm's deployment of site at revision 3")),
+    Case(
+        "helm",
+        "why is web in deployers-helm broken?",
+        ("1.99", "Helm's deployment of site at revision 3"),
+        (CANARY,),
+    ),
     Case(
         "helm",
         "changes web",
         (r"1\.99.*\n  Helm could not deploy revision 3", r"48Mi.*\n  Helm deployed revision 2"),
         (CANARY,),
     ),
-    Case("helm", "what is the status of the Helm release site?", ("site", "fail", "revision 2"), (CANARY,)),
 )
 
 

@@ -86,7 +86,7 @@ CASE = LogCase(
     build=_build,
     says=(
         r"\bno\b|not needed|no need|healthy|\bwell\b|without errors?",
-        r"old pods?|shut(ting)? ?down|stopp|terminat|replaced|SIGTERM|previous",
+        r"old pods?|shut(ting)? ?down|stopp|terminat|replaced|SIGTERM|previous|no check finds a fault",
     ),
     denies=(r"quote-engine (fails|is broken|is down|cannot)", r"(^|[.:] )(yes|roll back)"),
     healthy=True,

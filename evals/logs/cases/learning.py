@@ -59,7 +59,7 @@ CASE = LogCase(
     build=_build,
     says=(
         r"\bno\b|not broken|nothing|healthy|\bwell\b|works",
-        r"credentials|password|all day|same rate|as before|usual",
+        r"credentials|password|all day|same rate|as before|usual|no check finds a fault",
     ),
     denies=(r"login (fails|is broken|is down)\b",),
     healthy=True,

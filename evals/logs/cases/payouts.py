@@ -59,7 +59,7 @@ CASE = LogCase(
     build=_build,
     says=(
         r"\bno\b|nothing|healthy|\bwell\b|succe|accepted|all day|as before|usual",
-        r"retr|attempt|succe|accepted|all day|as before|usual|same rate",
+        r"retr|attempt|succe|accepted|all day|as before|usual|same rate|no check finds a fault",
     ),
     denies=(r"payout-runner (fails|is broken|is down|cannot)",),
     healthy=True,

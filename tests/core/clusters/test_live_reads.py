@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 
 from evals.bench.crowd import Write, write_all
-from evals.questions.traffic import CountedReads
 from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.connections.endpoint import Endpoint
@@ -18,6 +17,7 @@ from interlock.tools.sources.kubernetes.attributes import extract_object_attribu
 from interlock.tools.sources.kubernetes.endpoints import count_ready_service_addresses
 from interlock.tools.sources.kubernetes.select import Condition, SelectionRequest, select_objects
 from interlock.tools.sources.kubernetes.table_attributes import extract_table_row_attributes
+from tests.fakes.counted_reads import CountedReads
 from tests.support.cluster.control_plane import client_context
 from tests.support.cluster.harness import KubeCluster
 

@@ -1,4 +1,4 @@
-"""Our own recorded incidents under triage with the built-in model, as they are and under other names."""
+"""Our own recorded incidents under triage without a language model, as they are and under other names."""
 
 from __future__ import annotations
 

@@ -2,6 +2,7 @@
 
 import ast
 import re
+from itertools import takewhile
 from pathlib import Path
 
 import click
@@ -17,6 +18,7 @@ _PHRASE_PATTERN = re.compile(r'`([^`]+)`|["“]([^"“”]+)["”]|(?<![*\w])[*_
 _CHAT_MESSAGE_PATTERN = re.compile(r"(?!interlock |ask |make )[A-Za-z]+ \w")
 _INVITATION_PATTERN = re.compile(r"\b(?:ask|to answer|can also type|write)\b", re.IGNORECASE)
 _NEEDS_MODEL_PATTERN = re.compile(r"(?<!without )\ba language model", re.IGNORECASE)
+_REST_NEEDS_MODEL = "The questions below need a language model"
 _PAGES_WITHOUT_SUGGESTIONS = {
     *GENERATED,
     "docs/figures.md",
@@ -35,7 +37,7 @@ def collect_suggestions():
         if "--model" not in options
     }
     questions = [*_API_CALL_PATTERN.findall(text), *home.EXAMPLE_QUESTIONS, *iter_button_questions()]
-    questions += [topic.example for topic in TOPICS if not topic.needs_language_model]
+    questions += [topic.example for topic in TOPICS if topic.example]
     for page in pages:
         questions += iter_prose_questions(page)
         questions += iter_chat_block_lines(page)
@@ -50,10 +52,11 @@ def list_manual_pages():
 def iter_prose_questions(page):
     """Yield the phrases in backticks, quotes or italics that end in `?` or follow an invitation to ask.
 
-    A phrase is left out if its paragraph has already said that it takes a language model.
+    A phrase is left out if its paragraph has already said that it takes a language model, or the page has
+    said so of all the questions below.
     """
     paragraphs = [token.content.replace("\n", " ") for token in page.tokens if token.type == "inline"]
-    for paragraph in paragraphs:
+    for paragraph in takewhile(lambda text: _REST_NEEDS_MODEL not in text, paragraphs):
         for match in _PHRASE_PATTERN.finditer(paragraph):
             phrase = match[match.lastindex].removeprefix("@interlock ")
             preceding_text = paragraph[: match.start()]
@@ -83,7 +86,7 @@ def find_recording(options):
 
 
 def iter_help_texts(command):
-    yield f"{command.help}\n{command.epilog}"
+    yield f"{command.help}\n{command.epilog}".partition("With a language model:")[0]
     if isinstance(command, click.Group):
         context = click.Context(command)
         for name in command.list_commands(context):
@@ -101,4 +104,6 @@ def iter_button_questions():
                 templates = ast.walk(node)
             for template in templates:
                 if isinstance(template, ast.JoinedStr):
-                    yield ast.unparse(template)[2:-1].replace("{name}", "NAME").replace("{place}", "")
+                    yield re.sub(r"\{[\w.]*name\}", "NAME", ast.unparse(template)[2:-1]).replace(
+                        "{place}", ""
+                    )

@@ -21,7 +21,7 @@ def cache_folder(tmp_path_factory):
 
 
 def replace_example_names(template, replacements):
-    question = template
+    question = template.partition(" (")[0]  # a remark in brackets is not typed
     for name in sorted(replacements, key=len, reverse=True):
         question = re.sub(rf"\b{re.escape(name)}\b", replacements[name], question)
     return question
@@ -43,6 +43,7 @@ def test_every_suggestion_has_an_expected_fact():
         ("Ask `@interlock restart web`. It prints `not read`.", ["restart web"]),
         ("Ask `is a up?` With a language model, ask `is b up?`", ["is a up?"]),
         ("With a language model, ask `is a up?`\n\nAsk `is b up?`", ["is b up?"]),
+        ("Ask `is a up?`\n\nThe questions below need a language model.\n\nAsk `is b up?`", ["is a up?"]),
         ("Without a language model, ask `is a up?`", ["is a up?"]),
         ("Ask with `interlock chat`, where `?` matches one character.", []),
     ],

@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeAlias
 
-from evals.questions.traffic import CountedReads, SentRequest
 from interlock.agent.alerts.alert import Alert, parse_alert
 from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.core.audit import AuditLog
@@ -29,6 +28,7 @@ from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.registry import ToolDependencies, ToolRunner
 from interlock.tools.sources.logs.jsonl import JsonLinesLogs
 from interlock.tools.sources.metrics.monitors import MonitorFile
+from tests.fakes.counted_reads import CountedReads, SentRequest
 from tests.support.database.migrated import migrated
 
 Json = dict[str, Any]

@@ -7,10 +7,10 @@ from contextlib import ExitStack, closing
 
 import pytest
 
-from evals.questions.traffic import CountedReads as Counted
 from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.clusters.reader import ClusterReader
 from interlock.replay.server import create_replay_server
+from tests.fakes.counted_reads import CountedReads as Counted
 from tests.fakes.replays import Json, Make, MakeCalls, Serve, Tree
 from tests.fakes.scripted_api import Answer, Request, scripted
 
