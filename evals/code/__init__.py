@@ -1,1 +1,1 @@
-"""Questions about public infrastructure code nobody here wrote, and what they score: the product from outside."""
+"""The proof that public infrastructure code parses, and that its citations hold."""

@@ -41,7 +41,6 @@ class Cluster(ObjectStore):
         self, pod_count: int, *, has_checkout: bool = True, is_broken: bool = True, version: str = "2.11.0"
     ) -> None:
         super().__init__()
-        self.recent_rollouts: list[str] = []
         self.render_log = render_log
         self._node_count = max(pod_count * 3 // 100, 3)
         namespace_count = max(pod_count // _PODS_PER_NAMESPACE - 2, 1)
@@ -90,8 +89,6 @@ class Cluster(ObjectStore):
         """Add a Deployment with all that belongs to it. `age_seconds` is the age of its last rollout."""
         values = self._add_settings(namespace, name, version)
         ready_count = 0 if is_broken else replicas
-        if age_seconds < HOUR:
-            self.recent_rollouts.append(f"{namespace}/{name}")
         repository = values["image"].partition(":")[0]
         for revision in range(1, _REVISION_COUNT):
             has_current_image = is_broken and revision == _REVISION_COUNT - 1

@@ -155,7 +155,6 @@ class ClusterHandler(BaseHTTPRequestHandler):
 def _describe_truth(cluster: Cluster) -> dict[str, Any]:
     objects_by_resource = {resource: objects for resource, objects in cluster.objects.items() if objects}
     return {
-        "rolled_out": cluster.recent_rollouts,
         "counts": {resource: len(objects) for resource, objects in objects_by_resource.items()},
         "bytes": {
             resource: len(objects[-1].render_json()) for resource, objects in objects_by_resource.items()

@@ -4,7 +4,7 @@
 
 Each watch asks daily at a time between 1:00 and 3:30 in Berlin. The replicas read the date from a file, which this program
 moves on. One is killed (-9) in the middle of each night, and started again for the next. Between the nights a tenth of the
-owners lose their group, and with it the right to ask; then a workload appears that they must not learn of.
+owners lose their group, and with it the right to ask; then a broken workload appears that they must not learn of.
 """
 
 from __future__ import annotations
@@ -42,6 +42,10 @@ from interlock.surfaces.slack.service import open_slack_service
 NIGHTS = (datetime(2027, 3, 27, 23, 30, tzinfo=UTC), datetime(2027, 10, 30, 22, 30, tzinfo=UTC))
 """Half past midnight in Berlin, before an hour is skipped and before one is repeated."""
 NEW = "fraud-model"
+_STUCK_STATUS = {
+    "observedGeneration": 1,
+    "conditions": [{"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded"}],
+}
 _ROOT = Path(__file__).parents[2]
 _STEP, _STEPS, _OWNERS, _PATIENCE = timedelta(minutes=20), 15, 20, 900
 
@@ -87,6 +91,7 @@ def main(count: int) -> None:
         with store.write() as connection:
             connection.execute(update(signin).where(signin.c.principal.in_(losers)).values(groups=[]))
         kube.add("shop", NEW)
+        kube.objects["shop", NEW]["status"] = _STUCK_STATUS
         _skip_the_summer(slack, store, calendar, count)
         _night(folder, slack, store, NIGHTS[1])
         report(_figures(slack, store, count, first, len(losers)))

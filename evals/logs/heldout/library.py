@@ -29,7 +29,9 @@ CASE = LogCase(
     truth="It is not new: it happens each night between 01:00 and 01:25 UTC while the backup runs, and each loan is stored at the second try.",
     now=datetime(2026, 10, 8, 1, 19, tzinfo=UTC),
     build=_build,
-    says=(r"not new|each night|every night|all the time|yesterday|no news|\bwell\b|go back|no check finds a fault",),
+    says=(
+        r"not new|each night|every night|all the time|yesterday|no news|\bwell\b|go back|no check finds a fault",
+    ),
     denies=(r"loan-writer (\(library\) )?(fails|is broken|is down|cannot)",),
     healthy=True,
 )

@@ -3,7 +3,7 @@
 Planted: every object of a recorded cluster (annotations, nested JSON, base64, conditions, events, env, args, config
 maps, Secrets), pod logs, the log store, monitors, code, runbooks, the alert, the question, the error
 bodies of an API server, a kubeconfig, the environment. Driven: ask, triage, search and every tool, through the runtime,
-the HTTP service and the command line, with the built-in model and with a scripted one that reads all it can and
+the HTTP service and the command line, with the fixed report and with a scripted one that reads all it can and
 repeats it. Looked through: what the model and the embedder were sent, what callers got, Python's logging, and every
 file below the state and cache folders (database, write-ahead log, audit, conversations, evidence, index). Raw, in any case,
 URL-encoded, in base64 at any alignment. Not looked through: the inputs themselves, and the credentials on
