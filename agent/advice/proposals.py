@@ -13,11 +13,10 @@ from typing import TYPE_CHECKING, Protocol
 from pydantic import JsonValue
 
 from interlock.agent.advice.model import Advice
-from interlock.agent.advice.session import AdviceSession, ToolScope
+from interlock.agent.advice.session import AdviceSession, SessionServices, ToolScope
 from interlock.agent.advice.stored import store_advice, store_surroundings
 from interlock.agent.advice.surroundings import read_surroundings
 from interlock.agent.source_contract.registry import find_sources_owning_tool
-from interlock.agent.turn.state import TurnServices
 from interlock.agent.visibility.call_records import add_call_records
 from interlock.agent.visibility.changes import read_change_reason
 from interlock.core.clusters.read_tracking import ObjectNames
@@ -38,7 +37,7 @@ _UNUSED_TOOLS = frozenset({DRAFT_TOOL, "iac_review", "terraform_plan"})
 """The card already has what these slow tools would compute."""
 
 
-class AdviceServices(TurnServices, Protocol):
+class AdviceServices(SessionServices, Protocol):
     """What advising on a proposal needs."""
 
     @property

@@ -10,6 +10,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from hashlib import sha256
+from typing import Protocol
 
 from pydantic import JsonValue
 
@@ -21,11 +22,11 @@ from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.llm.agent_loop import ModelAnswer, ModelRun, request_corrected_answer, run_agent_loop
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.llm.model_calls import ModelCalls, ModelFallbacks
+from interlock.agent.llm.model_choice import ModelServices, build_call_context, list_configured_models
 from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.question.quotes import ChatRead, Quote
+from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.spend import Spend
-from interlock.agent.turn.model_choice import build_call_context, list_configured_models
-from interlock.agent.turn.state import TurnServices
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import format_time
@@ -52,10 +53,14 @@ class ToolScope:
     fixed_arguments: Mapping[str, JsonValue] = field(default_factory=dict)
 
 
+class SessionServices(SourceServices, ModelServices, Protocol):
+    """The sources and the models."""
+
+
 class AdviceSession:
     """The evidence and the budget of one piece of advice. It reads with the rights of `principal`."""
 
-    def __init__(self, runtime: TurnServices, principal: Principal, cluster: str = "") -> None:
+    def __init__(self, runtime: SessionServices, principal: Principal, cluster: str = "") -> None:
         self._runtime = runtime
         self._principal = principal
         self._evidence = EvidenceList()

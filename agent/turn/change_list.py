@@ -6,8 +6,10 @@ from pydantic import Field, JsonValue
 
 from interlock.agent.question.quotes import render_quote_rows
 from interlock.agent.turn.change_request import ChangeRequester
-from interlock.agent.turn.own_records import build_change_record, can_send_to_models
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.models import TurnModels
+from interlock.agent.turn.own_records import build_change_record
+from interlock.agent.turn.services import TurnServices
+from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.approvals.state.states import OPEN_STATES
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names
@@ -33,8 +35,16 @@ class ListChanges(Tool[ChangeListArgs]):
     systems = ("changes",)
     args = ChangeListArgs
 
-    def __init__(self, turn: ActiveTurn, requester: ChangeRequester) -> None:
-        self._turn = turn
+    def __init__(
+        self,
+        runtime: TurnServices,
+        models: TurnModels,
+        origin_tracker: OriginTracker,
+        requester: ChangeRequester,
+    ) -> None:
+        self._runtime = runtime
+        self._models = models
+        self._origin_tracker = origin_tracker
         self._requester = requester
 
     def run(self, args: ChangeListArgs, context: Context) -> Result:
@@ -43,11 +53,11 @@ class ListChanges(Tool[ChangeListArgs]):
         changes = client.list_visible_changes(self._requester.principal, states=states, limit=_MAX_CHANGES)
         rows: list[JsonValue] = []
         locators = []
-        names = load_display_names(self._turn.runtime.store, self._turn.runtime.people)
+        names = load_display_names(self._runtime.store, self._runtime.people)
         for change in changes:
             record = build_change_record(change, names.format_name_with_id)
-            if can_send_to_models(self._turn, record.origins):
-                self._turn.origin_tracker.add_origins(record.origins)
+            if self._models.can_receive(record.origins):
+                self._origin_tracker.add_origins(record.origins)
                 rows.append({"source": record.quote.label, "text": record.quote.text})
                 locators.append(QueryLocator(system="changes", query=change.id))
         limits = [f"changes before the newest {_MAX_CHANGES}"] if len(changes) == _MAX_CHANGES else []

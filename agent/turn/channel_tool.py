@@ -20,8 +20,11 @@ from interlock.agent.question.discussion import (
 from interlock.agent.question.quotes import Quote, format_unread_notices
 from interlock.agent.question.watches import WATCH_TOOL_NAME
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME, WithdrawChange
-from interlock.agent.turn.own_records import OWN_RECORDS_PROMPT, OWN_RECORDS_SUBJECT, collect_own_records
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.destination import Destination
+from interlock.agent.turn.own_records import OWN_RECORDS_PROMPT, OWN_RECORDS_SUBJECT, OwnRecords
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.remarks import Remarks
+from interlock.agent.turn.services import TurnServices
 from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.events import Event
 from interlock.tools.tool import Args
@@ -38,22 +41,28 @@ _RECORDS_PROMPT = (
 _ACTING_TOOLS = frozenset({CHANGE_TOOL_NAME, WithdrawChange.name, FIX_TOOL_NAME, WATCH_TOOL_NAME})
 
 
-def build_channel_tool(turn: ActiveTurn, read_channel: Callable[[], ChannelContent]) -> CompositeTool:
+def build_channel_tool(
+    runtime: TurnServices,
+    reads: TurnReads,
+    remarks: Remarks,
+    destination: Destination,
+    own_records: OwnRecords,
+    read_channel: Callable[[], ChannelContent],
+) -> CompositeTool:
     def read_channel_for_model(_args: Args, _emit: Callable[[Event], None]) -> str:
         content = read_channel()
-        turn.forbid_changes()
-        turn.summary_conversation = content.answer_conversation
-        turn.record_quoted_authors(sorted(turn.quoted_author_ids))
-        turn.unread_notices += map(turn.runtime.redactor.clean_text, format_unread_notices(content.gaps))
-        blocks = format_discussion_blocks(turn, content.messages, conversations=())
+        destination.forbid_changes()
+        destination.divert_answer(content.answer_conversation)
+        remarks.unread_notices += map(runtime.redactor.clean_text, format_unread_notices(content.gaps))
+        blocks = format_discussion_blocks(reads, remarks, own_records, content.messages, conversations=())
         return "\n\n".join([*blocks, _RECORDS_PROMPT])
 
     return CompositeTool(CHANNEL_TOOL, _DESCRIPTION, Args, read_channel_for_model)
 
 
-def refuse_action_after_channel(turn: ActiveTurn, tool: str) -> None:
+def refuse_action_after_channel(destination: Destination, tool: str) -> None:
     """Raise PolicyDenied for a tool that acts in the asker's name, once the channel was read."""
-    if turn.summary_conversation and tool in _ACTING_TOOLS:
+    if destination.summary_conversation and tool in _ACTING_TOOLS:
         raise PolicyDenied(
             f"{tool} cannot follow {CHANNEL_TOOL}",
             rule="no-wish",
@@ -62,16 +71,22 @@ def refuse_action_after_channel(turn: ActiveTurn, tool: str) -> None:
 
 
 def format_discussion_blocks(
-    turn: ActiveTurn, messages: Sequence[Quote], conversations: Sequence[str]
+    reads: TurnReads,
+    remarks: Remarks,
+    own_records: OwnRecords,
+    messages: Sequence[Quote],
+    conversations: Sequence[str],
 ) -> list[str]:
     """Return the messages and Interlock's own records of these conversations, as evidence for the model."""
-    discussion = convert_discussion_to_evidence(messages, turn.tool_runner)
-    blocks = turn.format_evidence_blocks(discussion) or ["No message of the channel was read."]
+    discussion = convert_discussion_to_evidence(messages, reads.tool_runner)
+    blocks = reads.format_evidence_blocks(discussion) or ["No message of the channel was read."]
     blocks.append(DISCUSSION_PROMPT)
-    if own_records := collect_own_records(turn, conversations):
-        record_evidence = convert_discussion_to_evidence(own_records, turn.tool_runner, OWN_RECORDS_SUBJECT)
-        blocks += [*turn.format_evidence_blocks(record_evidence), OWN_RECORDS_PROMPT]
-    if turn.unread_notices:
-        notices = "\n".join(turn.unread_notices)
+    if record_quotes := own_records.collect_quotes(conversations):
+        record_evidence = convert_discussion_to_evidence(
+            record_quotes, reads.tool_runner, OWN_RECORDS_SUBJECT
+        )
+        blocks += [*reads.format_evidence_blocks(record_evidence), OWN_RECORDS_PROMPT]
+    if remarks.unread_notices:
+        notices = "\n".join(remarks.unread_notices)
         blocks.append(wrap_in_evidence_markers("Readers see this below the answer", notices))
     return blocks

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from itertools import chain, islice
 
 from pydantic import JsonValue
@@ -27,8 +28,12 @@ from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.conversation_access import build_answer_condition
 from interlock.agent.team.memory import IncidentMemory, Occurrence
 from interlock.agent.team.triage_readers import keeps_triage_readers
-from interlock.agent.turn.own_records import can_send_to_models
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.destination import Destination
+from interlock.agent.turn.inquiry import Inquiry
+from interlock.agent.turn.models import TurnModels
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.remarks import Remarks
+from interlock.agent.turn.services import TurnServices
 from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
 from interlock.agent.visibility.named_readers import build_readers_call
 from interlock.core.cancellation import Stopped
@@ -78,60 +83,120 @@ class RecalledIncidents(Tool[Args]):
         return Result(kind="table", subject=subject, data={"lines": lines}, locators=tuple(locators))
 
 
-def recall_earlier_incidents(
-    turn: ActiveTurn, reader: Reader, subject: str, alert: Mapping[str, JsonValue] | None
-) -> list[str]:
-    """Return the blocks for the model, and file the turn under its subjects for later investigations."""
-    cluster = turn.investigated_clusters[-1] or turn.runtime.clusters.default
-    try:
-        subject_keys = _file_subjects(turn, reader, cluster, subject, alert)
-        with capture_gaps() as gap_log:
-            occurrences = _select_occurrences(turn, cluster, subject_keys)
-        notices = [_UNCHECKED_NOTICE] if UNCHECKED_RIGHTS in gap_log.list_gaps() else []
-        turn.unread_notices += notices
-        if not occurrences:
-            return notices
+@dataclass(frozen=True)
+class EarlierIncidents:
+    """The incidents that one asker and the turn's models may get."""
+
+    runtime: TurnServices
+    inquiry: Inquiry
+    models: TurnModels
+    reads: TurnReads
+    remarks: Remarks
+    destination: Destination
+
+    def recall_incidents(
+        self, reader: Reader, subject: str, alert: Mapping[str, JsonValue] | None
+    ) -> list[str]:
+        """Return the blocks for the model, and file the turn under its subjects for later investigations."""
+        cluster = self.reads.investigated_clusters[-1] or self.runtime.clusters.default
+        try:
+            subject_keys = self._file_subjects(reader, cluster, subject, alert)
+            with capture_gaps() as gap_log:
+                occurrences = self._select_occurrences(cluster, subject_keys)
+            notices = [_UNCHECKED_NOTICE] if UNCHECKED_RIGHTS in gap_log.list_gaps() else []
+            self.remarks.unread_notices += notices
+            if not occurrences:
+                return notices
+            for occurrence in occurrences:
+                if self.destination.find_uncounted_authors(occurrence.spoken_turns):
+                    occurrence.cause = append_brief(occurrence.triage_cause, LEFT_OUT_TEXT)
+                if (
+                    occurrence.is_private and not self.inquiry.question.shared
+                ):  # its owner can share this page later
+                    occurrence.calls.append(build_readers_call(self.runtime, [self.inquiry.asker]))
+            tools = {PAST_INCIDENTS_TOOL: RecalledIncidents(occurrences)}
+            runner = self.runtime.calls(
+                self.inquiry.asker, self.inquiry.conversation, cluster=cluster, more=tools
+            )
+            evidence = runner.call_tool(PAST_INCIDENTS_TOOL, {})
+        except PolicyDenied:
+            return []
+        except Stopped:
+            raise
+        except Exception as error:  # one damaged record must not block every later triage of its workload
+            _log.warning("the earlier incidents were not read: %s", type(error).__name__)
+            self.remarks.unread_notices.append("Not read: the earlier incidents.")
+            return self.remarks.unread_notices[-1:]
         for occurrence in occurrences:
-            if turn.find_uncounted_authors(occurrence.spoken_turns):
-                occurrence.cause = append_brief(occurrence.triage_cause, LEFT_OUT_TEXT)
-            if occurrence.is_private and not turn.question.shared:  # its owner can share this page later
-                occurrence.calls.append(build_readers_call(turn.runtime, [turn.question.principal]))
-        tools = {PAST_INCIDENTS_TOOL: RecalledIncidents(occurrences)}
-        runner = turn.runtime.calls(turn.question.principal, turn.conversation, cluster=cluster, more=tools)
-        evidence = runner.call_tool(PAST_INCIDENTS_TOOL, {})
-    except PolicyDenied:
-        return []
-    except Stopped:
-        raise
-    except Exception as error:  # one damaged record must not block every later triage of its workload
-        _log.warning("the earlier incidents were not read: %s", type(error).__name__)
-        turn.unread_notices.append("Not read: the earlier incidents.")
-        return turn.unread_notices[-1:]
-    for occurrence in occurrences:
-        turn.origin_tracker.add_origins(occurrence.origins)
-    return [*turn.format_evidence_blocks([evidence]), MEMORY_PROMPT, *notices]
+            self.reads.origin_tracker.add_origins(occurrence.origins)
+        return [*self.reads.format_evidence_blocks([evidence]), MEMORY_PROMPT, *notices]
 
+    def _file_subjects(
+        self, reader: Reader, cluster: str, subject: str, alert: Mapping[str, JsonValue] | None
+    ) -> set[str]:
+        """Return the keys to look up. A namespace counts only if the question names nothing in it."""
+        alerts = [JsonView(alert), *JsonView(alert).get_children("others")] if alert else []
+        refs = [ref for member in alerts for ref in _find_alert_objects(reader, member)]
+        if not alerts:
+            refs = _find_named_objects(reader, subject)
+        workload_keys = {
+            build_subject_key("object", cluster, ref.namespace, ref.name) for ref in refs if ref.namespace
+        }
+        alert_keys = {
+            build_subject_key(
+                "alert", cluster, member.get_text("labels", "namespace"), member.get_text("name")
+            )
+            for member in alerts
+        }
+        namespaces = {ref.namespace or ref.name for ref in refs}
+        namespaces.update(member.get_text("labels", "namespace") for member in alerts)
+        namespace_keys = {build_subject_key("object", cluster, namespace) for namespace in namespaces}
+        self.destination.subject_keys |= workload_keys | alert_keys | namespace_keys
+        return (workload_keys | alert_keys) or namespace_keys
 
-def _file_subjects(
-    turn: ActiveTurn, reader: Reader, cluster: str, subject: str, alert: Mapping[str, JsonValue] | None
-) -> set[str]:
-    """Return the keys to look up. A namespace counts only if the question names nothing in it."""
-    alerts = [JsonView(alert), *JsonView(alert).get_children("others")] if alert else []
-    refs = [ref for member in alerts for ref in _find_alert_objects(reader, member)]
-    if not alerts:
-        refs = _find_named_objects(reader, subject)
-    workload_keys = {
-        build_subject_key("object", cluster, ref.namespace, ref.name) for ref in refs if ref.namespace
-    }
-    alert_keys = {
-        build_subject_key("alert", cluster, member.get_text("labels", "namespace"), member.get_text("name"))
-        for member in alerts
-    }
-    namespaces = {ref.namespace or ref.name for ref in refs}
-    namespaces.update(member.get_text("labels", "namespace") for member in alerts)
-    namespace_keys = {build_subject_key("object", cluster, namespace) for namespace in namespaces}
-    turn.subject_keys |= workload_keys | alert_keys | namespace_keys
-    return (workload_keys | alert_keys) or namespace_keys
+    def _select_occurrences(self, cluster: str, subject_keys: Collection[str]) -> list[Occurrence]:
+        """Take the closest occurrence, and then prefer those with a fix, a change or a correction."""
+        question = self.inquiry.question
+        can_open = build_answer_condition(question)
+        with self.runtime.store.read() as connection:
+            matches = find_conversations(connection, subject_keys, can_open)
+            if question.alert:
+                titles = {format_incident_title(alert) for alert in (question.alert, *question.alert.members)}
+                matches += find_titled_conversations(connection, cluster, titles)
+
+        def can_use(calls: Sequence[CallRecord], origins: Origins) -> bool:
+            return self.models.can_receive(origins) and keeps_triage_readers(self.runtime, question, calls)
+
+        def is_earlier(occurrence: Occurrence) -> bool:
+            if occurrence.ended_at:
+                return True
+            return occurrence.conversation != self.inquiry.conversation and (
+                occurrence.has_lesson or not occurrence.incident
+            )
+
+        memory = IncidentMemory(self.runtime, question.principal, can_open, can_use)
+
+        def iter_earlier(conversations: Iterable[str]) -> Iterator[Occurrence]:
+            occurrences = chain.from_iterable(map(memory.iter_occurrences, dict.fromkeys(conversations)))
+            return filter(is_earlier, occurrences)
+
+        closest = islice(iter_earlier(conversation for conversation, _ in matches), _MAX_COMPARED)
+        with_outcome = iter_earlier(conversation for conversation, has_outcome in matches if has_outcome)
+        with_lesson = islice(
+            (occurrence for occurrence in with_outcome if occurrence.has_lesson), _MAX_COMPARED
+        )
+        # A merged incident's conversation leads to its successor.
+        candidates = list(
+            {
+                (occurrence.conversation, occurrence.at): occurrence
+                for occurrence in chain(closest, with_lesson)
+            }.values()
+        )
+        others = sorted(
+            candidates[1:],
+            key=lambda other: (not (other.fix or other.changes), not other.has_lesson, not other.cause),
+        )
+        return [*candidates[:1], *others][:MAX_RECALLED]
 
 
 def _find_named_objects(reader: Reader, text: str) -> list[ObjectRef]:
@@ -158,48 +223,6 @@ def _find_alert_objects(reader: Reader, alert: JsonView) -> list[ObjectRef]:
         return refs
     named_refs = _find_named_objects(reader, f"{alert.get_text('summary')} {alert.get_text('description')}")
     return [ref for ref in named_refs if namespace in ("", ref.namespace)]
-
-
-def _select_occurrences(turn: ActiveTurn, cluster: str, subject_keys: Collection[str]) -> list[Occurrence]:
-    """Take the closest occurrence, and then prefer those with a fix, a change or a correction."""
-    question = turn.question
-    can_open = build_answer_condition(question)
-    with turn.runtime.store.read() as connection:
-        matches = find_conversations(connection, subject_keys, can_open)
-        if question.alert:
-            titles = {format_incident_title(alert) for alert in (question.alert, *question.alert.members)}
-            matches += find_titled_conversations(connection, cluster, titles)
-
-    def can_use(calls: Sequence[CallRecord], origins: Origins) -> bool:
-        return can_send_to_models(turn, origins) and keeps_triage_readers(turn.runtime, question, calls)
-
-    def is_earlier(occurrence: Occurrence) -> bool:
-        if occurrence.ended_at:
-            return True
-        return occurrence.conversation != turn.conversation and (
-            occurrence.has_lesson or not occurrence.incident
-        )
-
-    memory = IncidentMemory(turn.runtime, question.principal, can_open, can_use)
-
-    def iter_earlier(conversations: Iterable[str]) -> Iterator[Occurrence]:
-        occurrences = chain.from_iterable(map(memory.iter_occurrences, dict.fromkeys(conversations)))
-        return filter(is_earlier, occurrences)
-
-    closest = islice(iter_earlier(conversation for conversation, _ in matches), _MAX_COMPARED)
-    with_outcome = iter_earlier(conversation for conversation, has_outcome in matches if has_outcome)
-    with_lesson = islice((occurrence for occurrence in with_outcome if occurrence.has_lesson), _MAX_COMPARED)
-    # A merged incident's conversation leads to its successor.
-    candidates = list(
-        {
-            (occurrence.conversation, occurrence.at): occurrence for occurrence in chain(closest, with_lesson)
-        }.values()
-    )
-    others = sorted(
-        candidates[1:],
-        key=lambda other: (not (other.fix or other.changes), not other.has_lesson, not other.cause),
-    )
-    return [*candidates[:1], *others][:MAX_RECALLED]
 
 
 def _format_occurrence(occurrence: Occurrence) -> list[str]:

@@ -21,7 +21,11 @@ from interlock.agent.answers.markers import wrap_in_evidence_markers
 from interlock.agent.context.quoted_alerts import extract_quoted_text
 from interlock.agent.context.runbooks import build_runbook_query, choose_runbook_scope
 from interlock.agent.llm.evidence_text import format_evidence_for_model
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.inquiry import Inquiry
+from interlock.agent.turn.models import TurnModels
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.remarks import Remarks
+from interlock.agent.turn.services import TurnServices
 from interlock.core.cancellation import BackgroundCall, raise_if_stopped
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
@@ -43,13 +47,25 @@ NOT_READY_MESSAGE = (
 class FirstRunbookSearch:
     """Starts the search."""
 
-    def __init__(self, turn: ActiveTurn, previous_question: str) -> None:
-        self._turn = turn
-        self._deadline = time.monotonic() + turn.runtime.limits.initial_read_seconds
+    def __init__(
+        self,
+        runtime: TurnServices,
+        inquiry: Inquiry,
+        models: TurnModels,
+        reads: TurnReads,
+        remarks: Remarks,
+        previous_question: str,
+    ) -> None:
+        self._runtime = runtime
+        self._inquiry = inquiry
+        self._models = models
+        self._reads = reads
+        self._remarks = remarks
+        self._deadline = time.monotonic() + runtime.limits.initial_read_seconds
         query = build_runbook_query(
-            turn.question_text,
-            alert=turn.alert,
-            quoted_texts=[extract_quoted_text(evidence) for evidence in turn.quoted_evidence.values()],
+            inquiry.text,
+            alert=inquiry.alert,
+            quoted_texts=[extract_quoted_text(evidence) for evidence in reads.quoted_evidence.values()],
             previous_question=previous_question,
         )
         self._args: dict[str, JsonValue] = {"query": query, "limit": _MAX_PAGES}
@@ -64,21 +80,20 @@ class FirstRunbookSearch:
             evidence = self._wait_for_evidence(self._search)
         except InterlockError as error:
             if isinstance(error, MissedDeadline):
-                self._turn.limit_messages.append(NOT_READY_MESSAGE)
+                self._remarks.limits.append(NOT_READY_MESSAGE)
             emit(ToolFinished(call=_CALL_ID, tool=_TOOL, error=error.message))
             return ["The runbooks were not searched."]
-        turn = self._turn
         data = view_json(evidence.data)
         link_notes = data.get_string_list("link_notes")
         if data.get_bool("link_missed"):
-            turn.limit_messages += link_notes[:1]
+            self._remarks.limits += link_notes[:1]
         if not data.get_children("pieces") or not self._can_send_evidence(evidence):
             emit(ToolFinished(call=_CALL_ID, tool=_TOOL, summary="no page"))
             title = "No runbook comes with this question; a search of your own may find one."
             return [wrap_in_evidence_markers(title, "\n".join(link_notes)) if link_notes else title]
-        turn.origin_tracker.add_evidence_origins(evidence)
-        display_id = turn.evidence.assign_display_id(evidence)
-        turn.evidence.unasked_ids.add(display_id)
+        self._reads.origin_tracker.add_evidence_origins(evidence)
+        display_id = self._reads.evidence.assign_display_id(evidence)
+        self._reads.evidence.unasked_ids.add(display_id)
         emit(
             ToolFinished(call=_CALL_ID, tool=_TOOL, evidence=display_id, summary=summarize_evidence(evidence))
         )
@@ -87,19 +102,17 @@ class FirstRunbookSearch:
         ]
 
     def _start_search(self, query: str) -> BackgroundCall[Evidence] | None:
-        turn = self._turn
-        library = turn.tool_runner.get_backend(KnowledgeBase)
-        if library is None or not query or turn.question.asks_for_summary:
+        library = self._reads.tool_runner.get_backend(KnowledgeBase)
+        if library is None or not query or self._inquiry.question.asks_for_summary:
             return None
         scope = choose_runbook_scope(
-            library,
-            query,
-            is_shared=turn.question.shared,
-            can_send=partial(can_send_source, turn),
+            library, query, is_shared=self._inquiry.question.shared, can_send=self._can_send_source
         )
         if scope is None:
             return None
-        runner = turn.runtime.calls(turn.question.principal, turn.conversation, cluster=turn.target.cluster)
+        runner = self._runtime.calls(
+            self._inquiry.asker, self._inquiry.conversation, cluster=self._reads.target.cluster
+        )
         runner.add_backend(scope)
         return BackgroundCall(partial(runner.call_tool, _TOOL, self._args))
 
@@ -114,25 +127,24 @@ class FirstRunbookSearch:
     def _can_send_evidence(self, evidence: Evidence) -> bool:
         """A result can name a source that was not searched."""
         return all(
-            can_send_source(self._turn, label)
-            for source in self._turn.runtime.sources
+            self._can_send_source(label)
+            for source in self._runtime.sources
             for label in source.find_evidence_origins(evidence).sources
         )
 
-
-def can_send_source(turn: ActiveTurn, label: str) -> bool:
-    """Return whether data of a knowledge source would lock out none of the providers that the turn can use."""
-    runtime = turn.runtime
-    recipients: set[tuple[str, Purpose]] = {(model.provider, "model") for model in turn.models}
-    recipients.update((system, "tool") for tool in runtime.remote.values() for system in tool.systems)
-    if check_model := runtime.limits.check_model:
-        recipients.add((check_model.partition(":")[0], "model"))
-    if embedding_provider := runtime.knowledge.means.provider:
-        recipients.add((embedding_provider, "embedding"))
-    can_send = partial(can_send_to_provider, runtime.policy, turn.question.principal)
-    current_origins = turn.origin_tracker.get_origins()
-    return all(
-        can_send(provider, purpose, Origins(sources=frozenset({label})))
-        for provider, purpose in recipients
-        if can_send(provider, purpose, current_origins)
-    )
+    def _can_send_source(self, label: str) -> bool:
+        """Return whether data of a knowledge source would lock out none of the providers that the turn can use."""
+        runtime = self._runtime
+        recipients: set[tuple[str, Purpose]] = {(model.provider, "model") for model in self._models.choices}
+        recipients.update((system, "tool") for tool in runtime.remote.values() for system in tool.systems)
+        if check_model := runtime.limits.check_model:
+            recipients.add((check_model.partition(":")[0], "model"))
+        if embedding_provider := runtime.knowledge.means.provider:
+            recipients.add((embedding_provider, "embedding"))
+        can_send = partial(can_send_to_provider, runtime.policy, self._inquiry.asker)
+        current_origins = self._reads.origin_tracker.get_origins()
+        return all(
+            can_send(provider, purpose, Origins(sources=frozenset({label})))
+            for provider, purpose in recipients
+            if can_send(provider, purpose, current_origins)
+        )

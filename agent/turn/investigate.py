@@ -1,181 +1,157 @@
-"""Has a language model investigate a question, and checks its reply. Importing this module loads LangChain."""
+"""Has a language model investigate a question, and returns the outcome. Importing this module loads LangChain."""
 
 from __future__ import annotations
 
-from collections.abc import Generator, Sequence
-from dataclasses import replace
-from functools import partial
+from collections.abc import Callable, Generator
+from dataclasses import dataclass, replace
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
 from interlock.agent.answers.finding import REVISION_LINE_PATTERN, REVISION_PROMPT
-from interlock.agent.charts.named_series import (
-    CHART_PROMPT,
-    parse_named_forms,
-    parse_named_series,
-    remove_display_lines,
-)
-from interlock.agent.checking import second_reading
-from interlock.agent.checking.agreement import (
-    agrees_with_diagnosis,
-    select_diagnosis_for_answer,
-    summarize_diagnosis,
-)
-from interlock.agent.checking.repair import check_and_repair_answer
-from interlock.agent.checking.statements import StatementChecker
-from interlock.agent.commands.cautions import add_command_cautions
-from interlock.agent.commands.review import CommandReviewer
-from interlock.agent.llm.agent_loop import (
-    ModelAnswer,
-    ModelRun,
-    ask_checker_model,
-    request_corrected_answer,
-    run_agent_loop,
-)
+from interlock.agent.charts.named_series import CHART_PROMPT, parse_named_forms, parse_named_series
+from interlock.agent.context.calls import ToolCaller
+from interlock.agent.llm.agent_loop import ModelAnswer, ModelRun, run_agent_loop
 from interlock.agent.llm.earlier_evidence import load_earlier_evidence
 from interlock.agent.llm.model_calls import ModelCalls, ModelFallbacks
+from interlock.agent.llm.model_choice import build_call_context
 from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
+from interlock.agent.llm.tools import CompositeTool
 from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
-from interlock.agent.turn.channel_tool import build_channel_tool
-from interlock.agent.turn.clusters import adopt_read_cluster, describe_readable_clusters
-from interlock.agent.turn.investigation_tool import build_investigation_tool
-from interlock.agent.turn.model_choice import build_call_context, build_fallback_model
-from interlock.agent.turn.model_tool_calls import call_tool_for_model
-from interlock.agent.turn.record_context import format_incident_record
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.team.briefing import TeamBriefing
+from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
+from interlock.agent.turn.clusters import adopt_read_cluster
+from interlock.agent.turn.inquiry import Inquiry
+from interlock.agent.turn.models import TurnModels
+from interlock.agent.turn.outcome import Outcome
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.remarks import Remarks
+from interlock.agent.turn.reply_check import check_model_reply, remove_control_lines
+from interlock.agent.turn.services import TurnServices
 from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.core.clock import format_time
-from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent
+from interlock.core.messaging.events import Event, StatusEvent
 from interlock.tools.iac.drafts.report import DRAFT_TOOL
 
 
-def ask_language_models(
-    turn: ActiveTurn, initial_context: str, change_events: Sequence[ProposalEvent]
-) -> Generator[Event, None, CheckedReply | None]:
-    """Ask the configured models. Yield progress events, and return the checked reply or None if all fail."""
-    runtime = turn.runtime
-    redact = runtime.redactor.clean_text
-    turn.limit_cluster_reads(runtime.limits.max_seconds)
-    if previous_evidence := load_earlier_evidence(turn.previous_turns, runtime, turn.question, turn.evidence):
-        initial_context += f"\n\n{previous_evidence}"
-    initial_context += turn.drafts.describe_earlier_draft()
-    offering = build_tool_offering(runtime.sources, turn.tool_runner)
-    composite_tools = [] if "diagnose" in offering.omitted_tools else [build_investigation_tool(turn)]
-    if read_channel := turn.question.read_channel:
-        composite_tools.append(build_channel_tool(turn, read_channel))
-    fallbacks = ModelFallbacks(turn.models, limits=turn.limit_messages, notices=turn.notices)
-    call_context = build_call_context(
-        runtime, turn.question.principal, turn.conversation, turn.spend, turn.origin_tracker.get_origins
-    )
-    model_run = ModelRun(
-        ModelCalls(fallbacks, call_context),
-        turn.evidence,
-        partial(call_tool_for_model, turn),
-        {**runtime.remote, **turn.extra_tools},
-        replace(offering, omitted_tools=offering.omitted_tools | {"diagnose"}),
-        system_prompt=build_system_prompt(
-            can_request_changes=bool(turn.change_requester),
-            allows_steps=runtime.settings.get_section(ApprovalsSettings).steps,
-            can_draft=DRAFT_TOOL not in offering.omitted_tools,
+@dataclass(frozen=True)
+class ModelInvestigation:
+    """The agent loop of one question, with its tools."""
+
+    runtime: TurnServices
+    inquiry: Inquiry
+    models: TurnModels
+    reads: TurnReads
+    remarks: Remarks
+    spend: Spend
+    briefing: TeamBriefing | None
+    call_tool: ToolCaller
+    investigation_tool: CompositeTool
+    channel_tool: CompositeTool | None
+
+    def ask_language_models(
+        self, initial_context: str, earlier_draft: str, format_record: Callable[[], str]
+    ) -> Generator[Event, None, Outcome | None]:
+        """Ask the configured models. Yield progress events, and return the checked reply or None if all fail."""
+        inquiry = self.inquiry
+        reads = self.reads
+        runtime = self.runtime
+        reads.limit_cluster_reads(runtime.limits.max_seconds)
+        if previous_evidence := load_earlier_evidence(
+            inquiry.previous_turns, runtime, inquiry.question, reads.evidence
+        ):
+            initial_context += f"\n\n{previous_evidence}"
+        initial_context += earlier_draft
+        offering = build_tool_offering(runtime.sources, reads.tool_runner)
+        composite_tools = [] if "diagnose" in offering.omitted_tools else [self.investigation_tool]
+        if self.channel_tool:
+            composite_tools.append(self.channel_tool)
+        fallbacks = ModelFallbacks(
+            self.models.choices, limits=self.remarks.limits, notices=self.remarks.notices
         )
-        + CHART_PROMPT
-        + REVISION_PROMPT,
-        initial_context=initial_context,
-        composite_tools=composite_tools,
-        load_instructions=turn.briefing.load_instructions_for_evidence if turn.briefing else lambda _: "",
-    )
-    model_output = ModelAnswer("", failed=True)
-    for event in run_agent_loop(
-        model_run,
-        turn.previous_turns,
-        turn.question_prompt + _format_default_namespace_hint(turn),
-        format_incident_record(turn, change_events),
-    ):
-        if isinstance(event, ModelAnswer):
-            model_output = event
+        call_context = build_call_context(
+            runtime, inquiry.asker, inquiry.conversation, self.spend, reads.origin_tracker.get_origins
+        )
+        model_run = ModelRun(
+            ModelCalls(fallbacks, call_context),
+            reads.evidence,
+            self.call_tool,
+            {**runtime.remote, **reads.extra_tools},
+            replace(offering, omitted_tools=offering.omitted_tools | {"diagnose"}),
+            system_prompt=build_system_prompt(
+                can_request_changes=CHANGE_TOOL_NAME in reads.extra_tools,
+                allows_steps=runtime.settings.get_section(ApprovalsSettings).steps,
+                can_draft=DRAFT_TOOL not in offering.omitted_tools,
+            )
+            + CHART_PROMPT
+            + REVISION_PROMPT,
+            initial_context=initial_context,
+            composite_tools=composite_tools,
+            load_instructions=self.briefing.load_instructions_for_evidence if self.briefing else lambda _: "",
+        )
+        model_output = ModelAnswer("", failed=True)
+        for event in run_agent_loop(
+            model_run,
+            inquiry.previous_turns,
+            inquiry.prompt + self._format_default_namespace_hint(),
+            format_record(),
+        ):
+            if isinstance(event, ModelAnswer):
+                model_output = event
+            else:
+                yield event
+        if fallbacks.quotes_provider:  # A refusal can repeat what the model read.
+            reads.uncited_calls += list_uncited_calls(reads.list_focused_evidence(), inquiry.previous_turns)
+        if model_output.failed:
+            return None
+        return (yield from self._stream_outcome(model_output, model_run.calls))
+
+    def _stream_outcome(
+        self, model_output: ModelAnswer, model_calls: ModelCalls
+    ) -> Generator[Event, None, Outcome]:
+        mode = model_calls.fallbacks.name  # the check may move on to another model
+        single_cluster, fleet_report = adopt_read_cluster(self.runtime, self.inquiry, self.reads)
+        text = remove_control_lines(self.runtime.redactor.clean_text(model_output.text))
+        named_forms = parse_named_forms(model_output.text)
+        step_marks: set[str] = set()
+        if text:
+            if self.spend.stop_reason:
+                self.remarks.notices.append(f"stopped early: {self.spend.stop_reason}")
+            yield StatusEvent(text="checking the answer against its evidence")
+            reply = check_model_reply(
+                self.runtime,
+                self.inquiry,
+                self.reads,
+                text,
+                model_output,
+                model_calls,
+                is_about_fleet=bool(fleet_report),
+            )
+            reply = replace(reply, named_forms=named_forms)
+            self.remarks.notices += reply.notices
+            # A repair may drop a sentence that failed the check, but that does not undo a stop.
+            step_marks = read_step_marks(reply.text) | (read_step_marks(text) & {"stopped"})
+        elif named_forms:
+            text = f"See {', '.join(named_forms)}."
+            reply = CheckedReply(
+                text, claims=[], brief=text, diagnosis_id="", rejects_diagnosis=True, named_forms=named_forms
+            )
         else:
-            yield event
-    turn.mode = fallbacks.name
-    if fallbacks.quotes_provider:  # A refusal can repeat what the model read.
-        turn.uncited_calls += list_uncited_calls(turn.list_focused_evidence(), turn.previous_turns)
-    if model_output.failed:
-        return None
-    adopt_read_cluster(turn)
-    text = _remove_control_lines(redact(model_output.text))
-    turn.named_series = parse_named_series(model_output.text)
-    is_later_answer = bool(turn.previous_turns) and not (turn.alert or turn.summary_conversation)
-    turn.revises_finding = is_later_answer and bool(REVISION_LINE_PATTERN.search(model_output.text))
-    named_forms = parse_named_forms(model_output.text)
-    if named_forms and not text:
-        text = f"See {', '.join(named_forms)}."
-        return CheckedReply(
-            text, claims=[], brief=text, diagnosis_id="", rejects_diagnosis=True, named_forms=named_forms
+            from interlock.agent.turn.fallback import build_budget_exhausted_reply
+
+            self.remarks.notices.append(NO_MODEL_TEXT_NOTICE)
+            reply = build_budget_exhausted_reply(self.runtime, self.reads, self.spend)
+        is_later_answer = bool(self.inquiry.previous_turns) and not self.inquiry.alert
+        return Outcome(
+            reply,
+            single_cluster,
+            mode=mode,
+            fleet_report=fleet_report,
+            named_series=parse_named_series(model_output.text),
+            step_marks=step_marks,
+            revises_finding=is_later_answer and bool(REVISION_LINE_PATTERN.search(model_output.text)),
         )
-    if not text:
-        turn.notices.append(NO_MODEL_TEXT_NOTICE)
-        from interlock.agent.turn.fallback import build_budget_exhausted_reply
 
-        return build_budget_exhausted_reply(turn)
-    turn.notices += [f"stopped early: {turn.spend.stop_reason}"] if turn.spend.stop_reason else []
-    yield StatusEvent(text="checking the answer against its evidence")
-    reply = _check_and_repair_reply(turn, text, model_output, model_run.calls)
-    return replace(reply, named_forms=named_forms)
-
-
-def _remove_control_lines(text: str) -> str:
-    return remove_display_lines(REVISION_LINE_PATTERN.sub("", text))
-
-
-def _check_and_repair_reply(
-    turn: ActiveTurn, text: str, model_output: ModelAnswer, model_calls: ModelCalls
-) -> CheckedReply:
-    """Check a model's reply against the evidence, with a review by a model and one round of repair.
-
-    The repair is skipped if the `repair` setting is off.
-    """
-    limits = turn.runtime.limits
-    check_models = [build_fallback_model(limits.check_model, turn.runtime)] if limits.check_model else []
-    check_model = ModelCalls(ModelFallbacks(check_models), model_calls.context) if check_models else None
-    now = format_time(turn.prompt_time)
-    clusters = describe_readable_clusters(turn)
-    preface = f"It is {now}. {clusters} The question was: {turn.question_prompt}\n\n"
-    diagnosis_id = "" if turn.fleet_report else select_diagnosis_for_answer(text, turn.evidence)
-    checker = StatementChecker(
-        turn.evidence,
-        lambda prompt: ask_checker_model(
-            model_calls, check_model, second_reading.REVIEW_SYSTEM_PROMPT, preface + prompt
-        ),
-        f"{turn.question_prompt}\n{clusters}",
-        summarize_diagnosis(diagnosis_id, turn.evidence),
-        now=now,
-    )
-    reviewer = CommandReviewer(
-        turn.create_context_reader(lambda _: None, Spend(limits)),
-        turn.runtime.cache_dir,
-        has_code="iac_owner" not in build_tool_offering(turn.runtime.sources, turn.tool_runner).omitted_tools,
-        contexts=turn.build_cluster_contexts(),
-    )
-    reply = check_and_repair_answer(
-        text,
-        checker,
-        lambda instruction: (
-            _remove_control_lines(request_corrected_answer(model_calls, model_output, instruction))
-            if limits.repair
-            else ""
-        ),
-        reviewer.review_commands,
-    )
-    reply = add_command_cautions(reply, reviewer.contexts)
-    turn.notices += reply.notices
-    # A repair may drop a sentence that failed the check, but that does not undo a stop.
-    turn.step_marks = read_step_marks(reply.text) | (read_step_marks(text) & {"stopped"})
-    if agrees_with_diagnosis(reply, diagnosis_id):
-        return replace(reply, diagnosis_id=diagnosis_id)
-    return replace(reply, diagnosis_id="", rejects_diagnosis=True)
-
-
-def _format_default_namespace_hint(turn: ActiveTurn) -> str:
-    namespace = turn.default_namespace
-    return f"\n\nWhere the question names none, namespace {namespace} is meant." if namespace else ""
+    def _format_default_namespace_hint(self) -> str:
+        namespace = self.inquiry.choose_default_namespace(self.reads.quoted_evidence)
+        return f"\n\nWhere the question names none, namespace {namespace} is meant." if namespace else ""

@@ -17,7 +17,11 @@ from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, describe_change_r
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.question.quotes import Quote
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.inquiry import Inquiry
+from interlock.agent.turn.models import TurnModels
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.remarks import Remarks
+from interlock.agent.turn.services import TurnServices
 from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.agent.visibility.changes import can_all_see_change
 from interlock.agent.visibility.data_origins import OriginTracker
@@ -26,7 +30,7 @@ from interlock.core.clock import parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity.display_names import load_display_names
-from interlock.core.policy.egress import Origins, can_send_to_provider
+from interlock.core.policy.egress import Origins
 from interlock.core.text.wording import format_count, format_time_of_day, shorten_with_ellipsis
 
 if TYPE_CHECKING:
@@ -50,58 +54,71 @@ class _Record:
     origins: Origins
 
 
-def collect_own_records(turn: ActiveTurn, conversations: Iterable[str]) -> list[Quote]:
-    """Return the answers and changes of these conversations, oldest first. Report what is left out."""
-    records: list[_Record] = []
-    withheld_count = 0
-    for conversation in dict.fromkeys(conversations):
-        try:
-            candidates = list(_iter_records(turn, conversation))
-        except InterlockError as error:
-            turn.unread_notices.append(f"Not read: Interlock's records of one thread ({error.message}).")
-            continue
-        allowed_records = [
-            record for record in candidates if record and can_send_to_models(turn, record.origins)
-        ]
-        withheld_count += len(candidates) - len(allowed_records)
-        records += allowed_records
-    records.sort(key=lambda record: record.at)
-    if withheld_count:
-        turn.unread_notices.append(f"Not read: {withheld_count} of {OWN_RECORDS_SUBJECT} (the policy).")
-    if older_records := records[:-_MAX_RECORDS]:
-        count_text = format_count(len(older_records), "older record")
-        turn.unread_notices.append(f"Not read: {count_text} of Interlock (too much text).")
-    newest_records = records[-_MAX_RECORDS:]
-    for record in newest_records:
-        turn.origin_tracker.add_origins(record.origins)
-        turn.uncited_calls += record.calls
-    return [record.quote for record in newest_records]
+@dataclass(frozen=True)
+class OwnRecords:
+    """Reads the records for one asker."""
 
+    runtime: TurnServices
+    inquiry: Inquiry
+    models: TurnModels
+    reads: TurnReads
+    remarks: Remarks
 
-def _iter_records(turn: ActiveTurn, conversation: str) -> Iterator[_Record | None]:
-    """Yield None for each record that the asker may not see."""
-    runtime = turn.runtime
-    asker = turn.question.principal
-    answers = load_thread_answers(runtime, conversation, asker)
-    for _ in range(answers.hidden_count):
-        yield None
-    for answer_turn in answers.turns:
-        yield _build_answer_record(turn, answer_turn)
-    if runtime.approvals is None:
-        return
-    client = runtime.approvals.change_client
-    names = load_display_names(runtime.store, runtime.people)
-    for change in list_conversation_changes(runtime, asker, conversation):
-        if can_all_see_change(runtime, [asker], change):
-            yield build_change_record(
-                client.add_waiting_details(change, shows_names=False), names.format_name
+    def collect_quotes(self, conversations: Iterable[str]) -> list[Quote]:
+        """Return the answers and changes of these conversations, oldest first. Report what is left out."""
+        records: list[_Record] = []
+        withheld_count = 0
+        for conversation in dict.fromkeys(conversations):
+            try:
+                candidates = list(self._iter_records(conversation))
+            except InterlockError as error:
+                self.remarks.unread_notices.append(
+                    f"Not read: Interlock's records of one thread ({error.message})."
+                )
+                continue
+            allowed_records = [
+                record for record in candidates if record and self.models.can_receive(record.origins)
+            ]
+            withheld_count += len(candidates) - len(allowed_records)
+            records += allowed_records
+        records.sort(key=lambda record: record.at)
+        if withheld_count:
+            self.remarks.unread_notices.append(
+                f"Not read: {withheld_count} of {OWN_RECORDS_SUBJECT} (the policy)."
             )
-        else:
+        if older_records := records[:-_MAX_RECORDS]:
+            count_text = format_count(len(older_records), "older record")
+            self.remarks.unread_notices.append(f"Not read: {count_text} of Interlock (too much text).")
+        newest_records = records[-_MAX_RECORDS:]
+        for record in newest_records:
+            self.reads.origin_tracker.add_origins(record.origins)
+            self.reads.uncited_calls += record.calls
+        return [record.quote for record in newest_records]
+
+    def _iter_records(self, conversation: str) -> Iterator[_Record | None]:
+        """Yield None for each record that the asker may not see."""
+        runtime = self.runtime
+        asker = self.inquiry.asker
+        answers = load_thread_answers(runtime, conversation, asker)
+        for _ in range(answers.hidden_count):
             yield None
+        for answer_turn in answers.turns:
+            yield _build_answer_record(self.runtime, answer_turn)
+        if runtime.approvals is None:
+            return
+        client = runtime.approvals.change_client
+        names = load_display_names(runtime.store, runtime.people)
+        for change in list_conversation_changes(runtime, asker, conversation):
+            if can_all_see_change(runtime, [asker], change):
+                yield build_change_record(
+                    client.add_waiting_details(change, shows_names=False), names.format_name
+                )
+            else:
+                yield None
 
 
-def _build_answer_record(turn: ActiveTurn, answer_turn: Turn) -> _Record:
-    origin_tracker = OriginTracker(turn.runtime, "")
+def _build_answer_record(runtime: TurnServices, answer_turn: Turn) -> _Record:
+    origin_tracker = OriginTracker(runtime, "")
     origin_tracker.add_turn_origins([answer_turn])
     answered_at = parse_time(answer_turn.at)
     # The ids of that answer's evidence mean something else in this turn.
@@ -145,13 +162,3 @@ def describe_request(change: Change) -> str:
     if change.action == PULL_REQUEST_DRAFT:
         return "open a pull request with a draft"  # its title and files come from a repository
     return f"{describe_change_request(change.action, change.args)} ({change.target})"
-
-
-def can_send_to_models(turn: ActiveTurn, origins: Origins) -> bool:
-    providers = [model.provider for model in turn.models]
-    if check_model := turn.runtime.limits.check_model:
-        providers.append(check_model.partition(":")[0])
-    return all(
-        can_send_to_provider(turn.runtime.policy, turn.question.principal, provider, "model", origins)
-        for provider in providers
-    )

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from interlock.agent.llm.single_call import SingleCall
 from interlock.agent.question.model import Question
 from interlock.agent.question.pictures import (
     MAX_PICTURE_BYTES,
@@ -20,8 +21,7 @@ from interlock.agent.question.pictures import (
     detect_picture_type,
 )
 from interlock.agent.spend import Spend
-from interlock.agent.turn.single_call import SingleCall
-from interlock.agent.turn.state import TurnServices
+from interlock.agent.turn.services import TurnServices
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.policy import authorize, refusal

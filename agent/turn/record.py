@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import dataclass
 from hashlib import sha256
 
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import list_request_targets
 from interlock.agent.answers.stored import FINDING_FIELD
 from interlock.agent.answers.turns import Turn
@@ -16,7 +18,12 @@ from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.question.model import ALERT_QUESTION, Question, StoredQuestion, format_question_prompt
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
-from interlock.agent.turn.state import ActiveTurn, TurnServices
+from interlock.agent.turn.destination import Destination
+from interlock.agent.turn.inquiry import Inquiry
+from interlock.agent.turn.models import TurnModels
+from interlock.agent.turn.outcome import Outcome
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.services import TurnServices
 from interlock.agent.visibility.call_records import add_call_records
 from interlock.agent.visibility.places import select_place_calls
 from interlock.core.errors import StoreFailed
@@ -24,20 +31,77 @@ from interlock.core.errors import StoreFailed
 NOT_STORED_MESSAGE = "not in the audit log: our own database could not be written"
 
 
-def store_answer(turn: ActiveTurn, answer: Answer) -> Answer:
-    """Store and audit the turn. Return the answer, which then says what could not be stored."""
-    if turn.revises_finding:
-        from interlock.agent.turn.revision import KEPT_FINDING_NOTICE, mark_as_revision, revise_incident
+@dataclass(frozen=True)
+class TurnRecorder:
+    """Stores one answer with all that decides who may see it."""
 
-        if revision := mark_as_revision(turn, answer, build_stored_turn(turn, answer)):
-            with suppress(StoreFailed):
-                if store_and_audit_turn(turn.runtime, revision, turn.question):
-                    revise_incident(turn, answer)
-                    return answer
-            return _add_not_stored_limit(answer)
-        answer = answer.model_copy(update={"notices": [*answer.notices, KEPT_FINDING_NOTICE]})
-    is_stored = store_and_audit_turn(turn.runtime, build_stored_turn(turn, answer), turn.question)
-    return answer if is_stored else _add_not_stored_limit(answer)
+    runtime: TurnServices
+    inquiry: Inquiry
+    models: TurnModels
+    reads: TurnReads
+    destination: Destination
+    outcome: Outcome
+    finding: Finding
+
+    def store_answer(self, answer: Answer) -> Answer:
+        """Store and audit the turn. Return the answer, which then says what could not be stored."""
+        if self.outcome.revises_finding and not self.destination.summary_conversation:
+            from interlock.agent.turn.revision import KEPT_FINDING_NOTICE, mark_as_revision, revise_incident
+
+            if revision := mark_as_revision(
+                self.runtime, self.inquiry, self.finding, answer, self._build_stored_turn(answer)
+            ):
+                with suppress(StoreFailed):
+                    if store_and_audit_turn(self.runtime, revision, self.inquiry.question):
+                        revise_incident(self.runtime, self.inquiry, answer)
+                        return answer
+                return _add_not_stored_limit(answer)
+            answer = answer.model_copy(update={"notices": [*answer.notices, KEPT_FINDING_NOTICE]})
+        is_stored = store_and_audit_turn(self.runtime, self._build_stored_turn(answer), self.inquiry.question)
+        return answer if is_stored else _add_not_stored_limit(answer)
+
+    def _build_stored_turn(self, answer: Answer) -> Turn:
+        """Build the turn to store, including its call records and data origins."""
+        evidence = (evidence_entry for _, evidence_entry in self.reads.evidence.list_with_display_ids())
+        uncited_calls = [*self.reads.uncited_calls, *self.reads.tool_runner.failed_calls]
+        is_group_post = self.inquiry.question.group_reader and self.outcome.is_from_model
+        if is_group_post or _holds_unchecked_text(self.reads, answer):
+            for focused_evidence in self.reads.list_focused_evidence():
+                uncited_calls += focused_evidence.list_call_records()
+        answer_json = answer.model_dump(mode="json")
+        if finding_json := self.finding.model_dump(mode="json", exclude_defaults=True):
+            answer_json[FINDING_FIELD] = finding_json
+        stored_answer = add_call_records(
+            answer_json, evidence, uncited_calls, self.reads.tool_runner.object_names, self.runtime.sources
+        )
+        question = _build_stored_question(self.runtime, self.inquiry, self.outcome)
+        if answer.offers and answer.mode != BUILT_IN_MODEL:
+            question = question.model_copy(update={"reason_calls": self.reads.list_read_calls()})
+        asked_cluster = self.inquiry.given_cluster if self.models.choices else question.cluster
+        return Turn(
+            self.destination.conversation,
+            format_question_prompt(question.text, question.alert, asked_cluster),
+            stored_answer,
+            self.reads.origin_tracker.to_json(),
+            key=self.inquiry.question.key,
+            question_fields=question.model_dump(mode="json"),
+            subject_keys=self._collect_subject_keys(answer),
+        )
+
+    def _collect_subject_keys(self, answer: Answer) -> tuple[str, ...]:
+        """Add the objects that an investigation blames or offers to change, and the proposed note."""
+        if self.destination.summary_conversation:
+            return ()
+        keys = {*self.destination.subject_keys, *([answer.note.id] if answer.note else [])}
+        if self.reads.investigated_clusters or self.inquiry.alert:
+            targets = {
+                target for offer in answer.offers for target in list_request_targets(offer.action, offer.args)
+            }
+            if origin := self.finding.origin:
+                targets.add((origin.namespace, origin.name))
+            cluster = self.outcome.single_cluster or self.runtime.clusters.default
+            keys.update(build_subject_key("object", cluster, *target) for target in targets)
+        return tuple(sorted(keys))
 
 
 def _add_not_stored_limit(answer: Answer) -> Answer:
@@ -45,79 +109,30 @@ def _add_not_stored_limit(answer: Answer) -> Answer:
     return answer.model_copy(update={"limits": limits})
 
 
-def build_stored_turn(turn: ActiveTurn, answer: Answer) -> Turn:
-    """Build the turn to store, including its call records and data origins."""
-    evidence = (evidence_entry for _, evidence_entry in turn.evidence.list_with_display_ids())
-    uncited_calls = [*turn.uncited_calls, *turn.tool_runner.failed_calls]
-    is_group_post = turn.question.group_reader and turn.mode != BUILT_IN_MODEL
-    if is_group_post or _holds_unchecked_text(turn, answer):
-        for focused_evidence in turn.list_focused_evidence():
-            uncited_calls += focused_evidence.list_call_records()
-    answer_json = answer.model_dump(mode="json")
-    if finding_json := turn.finding.model_dump(mode="json", exclude_defaults=True):
-        answer_json[FINDING_FIELD] = finding_json
-    stored_answer = add_call_records(
-        answer_json,
-        evidence,
-        uncited_calls,
-        turn.tool_runner.object_names,
-        turn.runtime.sources,
-    )
-    question = _build_stored_question(turn)
-    if answer.offers and answer.mode != BUILT_IN_MODEL:
-        question = question.model_copy(update={"reason_calls": turn.list_read_calls()})
-    asked_cluster = turn.given_cluster if turn.models else question.cluster
-    return Turn(
-        turn.summary_conversation or turn.conversation,
-        format_question_prompt(question.text, question.alert, asked_cluster),
-        stored_answer,
-        turn.origin_tracker.to_json(),
-        key=turn.question.key,
-        question_fields=question.model_dump(mode="json"),
-        subject_keys=_collect_subject_keys(turn, answer),
-    )
-
-
-def _collect_subject_keys(turn: ActiveTurn, answer: Answer) -> tuple[str, ...]:
-    """Add the objects that an investigation blames or offers to change, and the proposed note."""
-    if turn.summary_conversation:
-        return ()
-    keys = {*turn.subject_keys, *([answer.note.id] if answer.note else [])}
-    if turn.investigated_clusters or turn.alert:
-        targets = {
-            target for offer in answer.offers for target in list_request_targets(offer.action, offer.args)
-        }
-        if origin := turn.finding.origin:
-            targets.add((origin.namespace, origin.name))
-        cluster = turn.single_cluster or turn.runtime.clusters.default
-        keys.update(build_subject_key("object", cluster, *target) for target in targets)
-    return tuple(sorted(keys))
-
-
-def _holds_unchecked_text(turn: ActiveTurn, answer: Answer) -> bool:
+def _holds_unchecked_text(reads: TurnReads, answer: Answer) -> bool:
     """Return whether the answer has a model's reason or title, which no check compares with its citations."""
     has_offered_fix = any(
-        evidence.tool == FIX_TOOL_NAME for _, evidence in turn.evidence.list_with_display_ids()
+        evidence.tool == FIX_TOOL_NAME for _, evidence in reads.evidence.list_with_display_ids()
     )
     cites_reason = any(evidence.tool == CHANGE_TOOL_NAME for evidence in answer.evidence)
     return has_offered_fix or cites_reason or answer.draft is not None
 
 
-def _build_stored_question(turn: ActiveTurn) -> StoredQuestion:
+def _build_stored_question(runtime: TurnServices, inquiry: Inquiry, outcome: Outcome) -> StoredQuestion:
     """Return the question to store. If a fleet tool's findings are in one cluster, a follow-up goes there."""
-    findings = turn.fleet_report.objects if turn.fleet_report else ()
+    findings = outcome.fleet_report.objects if outcome.fleet_report else ()
     clusters = {finding.cluster for finding in findings}
-    cluster = clusters.pop() if len(clusters) == 1 else turn.single_cluster
-    text = turn.runtime.redactor.clean_text(turn.question.text)
-    asker = turn.question.principal
-    has_place = bool(asker.channel and select_place_calls(turn.question.source_calls))
+    cluster = clusters.pop() if len(clusters) == 1 else outcome.single_cluster
+    text = runtime.redactor.clean_text(inquiry.question.text)
+    asker = inquiry.asker
+    has_place = bool(asker.channel and select_place_calls(inquiry.question.source_calls))
     return StoredQuestion(
         text=text if text.strip() else ALERT_QUESTION,
-        alert=turn.alert,
+        alert=inquiry.alert,
         cluster=cluster,
-        asker_ids=[turn.question.principal.id, *turn.question.fed_by],
-        is_public=turn.question.is_public,
-        channel=turn.question.channel,
+        asker_ids=[inquiry.asker.id, *inquiry.question.fed_by],
+        is_public=inquiry.question.is_public,
+        channel=inquiry.question.channel,
         is_for_members=has_place and asker.kind == "person",
     )
 

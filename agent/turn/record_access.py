@@ -14,9 +14,8 @@ from functools import cached_property
 from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.team.conversation_access import build_answer_condition, build_reader_condition
 from interlock.agent.team.triage_readers import keeps_triage_readers
-from interlock.agent.turn.own_records import can_send_to_models
+from interlock.agent.turn.record_backend import RecordBackend
 from interlock.agent.turn.record_rows import RecordRow, RecordView
-from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.evidence.gaps import report_gap
@@ -41,7 +40,7 @@ class RecordAccess:
         self._name = name
         self._tools = tools
         self._context = context
-        self._turn = context.get_backend(ActiveTurn)
+        self._backend = context.get_backend(RecordBackend)
         self._visibility_by_call: dict[str, bool] = {}
 
     def require_tools(self) -> None:
@@ -60,8 +59,8 @@ class RecordAccess:
 
     def open_view(self, scan: Scan) -> RecordView:
         can_open = build_reader_condition(self._asker)
-        if self._turn and not is_direct_channel(self._turn.question.channel):
-            can_open = build_answer_condition(self._turn.question)
+        if self._backend and not is_direct_channel(self._backend.question.channel):
+            can_open = build_answer_condition(self._backend.question)
         return RecordView(self._runtime, self.readers, scan, can_open, self._can_use)
 
     def select_rows(self, rows: Iterable[RecordRow]) -> Iterator[RecordRow]:
@@ -75,15 +74,15 @@ class RecordAccess:
     def inherit_sources(self, rows: Sequence[RecordRow]) -> None:
         """Give the result the readers and the origins of selected rows."""
         report_nested_calls({repr(call): call for row in rows for call in row.calls}.values())
-        if self._turn:
+        if self._backend:
             for origins in {row.origins for row in rows}:
-                self._turn.origin_tracker.add_origins(origins)
+                self._backend.origin_tracker.add_origins(origins)
 
     @cached_property
     def _members(self) -> list[Principal]:
-        if self._turn is None or self._name == "usage":
+        if self._backend is None or self._name == "usage":
             return []
-        return [member for member in self._turn.question.list_audience() if member.id != self._asker.id]
+        return [member for member in self._backend.question.list_audience() if member.id != self._asker.id]
 
     @cached_property
     def _requests(self) -> list[AuthzRequest]:
@@ -109,9 +108,9 @@ class RecordAccess:
     def _can_use(self, calls: Sequence[CallRecord], origins: Origins) -> bool:
         if not all(map(self._is_visible, calls)):
             return False
-        if self._turn and not keeps_triage_readers(self._runtime, self._turn.question, calls):
+        if self._backend and not keeps_triage_readers(self._runtime, self._backend.question, calls):
             return False
-        if self._turn and origins != Origins() and not can_send_to_models(self._turn, origins):
+        if self._backend and origins != Origins() and not self._backend.models.can_receive(origins):
             report_gap("records", "denied", f"{self._name} that the policy keeps from the model")
             return False
         return True

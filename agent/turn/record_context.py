@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -13,8 +13,13 @@ from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
 from interlock.agent.incidents.record import IncidentRecord, load_incident_record
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.question.quotes import ChatRead
-from interlock.agent.turn.own_records import build_change_record, can_send_to_models
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.change_request import ChangeRequester
+from interlock.agent.turn.inquiry import Inquiry
+from interlock.agent.turn.models import TurnModels
+from interlock.agent.turn.own_records import build_change_record
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.remarks import Remarks
+from interlock.agent.turn.services import TurnServices
 from interlock.agent.visibility.changes import can_all_read_namespaces
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
@@ -35,65 +40,79 @@ _MAX_CHANGES = 10
 _MAX_LINE_LENGTH = 1_000
 
 
-def format_incident_record(turn: ActiveTurn, change_events: Sequence[ProposalEvent]) -> str:
-    """Return what the asker may see of the record, marked as data, or '' if it is empty."""
-    if turn.change_requester is None:
-        return ""
-    try:
-        record = load_incident_record(turn.runtime, turn.change_requester.principal, turn.conversation)
-    except InterlockError as error:
-        turn.unread_notices.append(f"Not read: the changes of this conversation ({error.message}).")
-        return turn.unread_notices[-1]
-    has_hidden_answer = _has_hidden_answer_since_offer(turn, record)
-    record = replace(
-        record, turns=turn.previous_turns
-    )  # The policy for models knows only these turns' origins.
-    changes = _select_changes(turn, record.changes)
-    change_ids = {change.id for change in changes}
-    event_lines = [
-        f"{event.change} is {event.state}: {event.text}"
-        for event in change_events
-        if event.change in change_ids
-    ]
-    omitted_lines = [
-        f"{change.id} is {change.state}"
-        for change in record.changes
-        if change.id not in change_ids and (change.is_open or change.is_running)
-    ]
-    offer_block = _format_block("The fix that was last offered", _format_newest_offers(record))
-    blocks = [
-        _HIDDEN_ANSWER_NOTICE if has_hidden_answer else offer_block,
-        _format_block("Changes that can be withdrawn, newest first, without their details", omitted_lines),
-        _format_block("What became of the changes since the last answer", event_lines),
-        _add_change_evidence(turn, changes) if changes else "",
-    ]
-    return "\n\n".join(filter(None, blocks))
+@dataclass(frozen=True)
+class ConversationRecord:
+    """The record as one asker and the turn's models may get it."""
+
+    runtime: TurnServices
+    inquiry: Inquiry
+    models: TurnModels
+    reads: TurnReads
+    remarks: Remarks
+    requester: ChangeRequester | None
+
+    def format_record(self, change_events: Sequence[ProposalEvent]) -> str:
+        """Return what the asker may see of the record, marked as data, or '' if it is empty."""
+        if self.requester is None:
+            return ""
+        try:
+            record = load_incident_record(self.runtime, self.requester.principal, self.inquiry.conversation)
+        except InterlockError as error:
+            self.remarks.unread_notices.append(
+                f"Not read: the changes of this conversation ({error.message})."
+            )
+            return self.remarks.unread_notices[-1]
+        has_hidden_answer = _has_hidden_answer_since_offer(self.inquiry, record)
+        record = replace(
+            record, turns=self.inquiry.previous_turns
+        )  # The policy for models knows only these turns' origins.
+        changes = self._select_changes(record.changes)
+        change_ids = {change.id for change in changes}
+        event_lines = [
+            f"{event.change} is {event.state}: {event.text}"
+            for event in change_events
+            if event.change in change_ids
+        ]
+        omitted_lines = [
+            f"{change.id} is {change.state}"
+            for change in record.changes
+            if change.id not in change_ids and (change.is_open or change.is_running)
+        ]
+        offer_block = _format_block("The fix that was last offered", _format_newest_offers(record))
+        blocks = [
+            _HIDDEN_ANSWER_NOTICE if has_hidden_answer else offer_block,
+            _format_block(
+                "Changes that can be withdrawn, newest first, without their details", omitted_lines
+            ),
+            _format_block("What became of the changes since the last answer", event_lines),
+            _add_change_evidence(self.runtime, self.reads, changes) if changes else "",
+        ]
+        return "\n\n".join(filter(None, blocks))
+
+    def _select_changes(self, changes: Sequence[Change]) -> list[Change]:
+        """Select the changes that the models may receive. Those that need a person come first."""
+        allowed_changes = [
+            change for change in changes if self.models.can_receive(build_change_record(change).origins)
+        ]
+        if group_reader := self.inquiry.question.group_reader:
+            can_group_read = partial(can_all_read_namespaces, self.runtime, [group_reader])
+            allowed_changes = list(filter(can_group_read, allowed_changes))
+        allowed_changes.sort(key=lambda change: not (change.is_open or change.awaits_review))
+        selected_changes = allowed_changes[:_MAX_CHANGES]
+        if omitted_count := len(changes) - len(selected_changes):
+            self.remarks.unread_notices.append(f"Not read: {omitted_count} of this conversation's changes.")
+        return selected_changes
 
 
-def _has_hidden_answer_since_offer(turn: ActiveTurn, record: IncidentRecord) -> bool:
+def _has_hidden_answer_since_offer(inquiry: Inquiry, record: IncidentRecord) -> bool:
     """It ignores what a hidden answer holds, so the reply cannot depend on that."""
-    shown_numbers = {earlier.number for earlier in turn.previous_turns}
+    shown_numbers = {earlier.number for earlier in inquiry.previous_turns}
     for earlier in reversed(record.turns[-LAST_CONTEXT_TURNS:]):
         if earlier.number not in shown_numbers:
-            return not turn.is_about_alert
+            return not inquiry.is_about_alert
         if earlier.answer.offers:
             break
     return False
-
-
-def _select_changes(turn: ActiveTurn, changes: Sequence[Change]) -> list[Change]:
-    """Select the changes that the models may receive. Those that need a person come first."""
-    allowed_changes = [
-        change for change in changes if can_send_to_models(turn, build_change_record(change).origins)
-    ]
-    if group_reader := turn.question.group_reader:
-        can_group_read = partial(can_all_read_namespaces, turn.runtime, [group_reader])
-        allowed_changes = list(filter(can_group_read, allowed_changes))
-    allowed_changes.sort(key=lambda change: not (change.is_open or change.awaits_review))
-    selected_changes = allowed_changes[:_MAX_CHANGES]
-    if omitted_count := len(changes) - len(selected_changes):
-        turn.unread_notices.append(f"Not read: {omitted_count} of this conversation's changes.")
-    return selected_changes
 
 
 def _format_newest_offers(record: IncidentRecord) -> list[str]:
@@ -113,13 +132,13 @@ def _format_block(title: str, lines: Sequence[str]) -> str:
     return wrap_in_evidence_markers(title, text) if lines else ""
 
 
-def _add_change_evidence(turn: ActiveTurn, changes: Sequence[Change]) -> str:
+def _add_change_evidence(runtime: TurnServices, reads: TurnReads, changes: Sequence[Change]) -> str:
     """The locators restrict an answer that uses this evidence to the readers of each change."""
-    names = load_display_names(turn.runtime.store, turn.runtime.people)
+    names = load_display_names(runtime.store, runtime.people)
     change_records = [build_change_record(change, names.format_name_with_id) for change in changes]
     for change_record in change_records:
-        turn.origin_tracker.add_origins(change_record.origins)
+        reads.origin_tracker.add_origins(change_record.origins)
     tool = ChatRead("thread", [change_record.quote for change_record in change_records], _CHANGES_SUBJECT)
     locators = tuple(QueryLocator(system="changes", query=change.id) for change in changes)
-    evidence = turn.tool_runner.store_user_input_as_evidence(tool, replace(tool.result, locators=locators))
-    return format_evidence_for_model(turn.evidence.assign_display_id(evidence), evidence)
+    evidence = reads.tool_runner.store_user_input_as_evidence(tool, replace(tool.result, locators=locators))
+    return format_evidence_for_model(reads.evidence.assign_display_id(evidence), evidence)

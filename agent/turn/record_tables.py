@@ -15,9 +15,10 @@ from typing import cast
 
 from interlock.agent.question.speakers import LEFT_OUT_TEXT, is_service_id
 from interlock.agent.source_contract.source import SourceServices
+from interlock.agent.turn.destination import Destination
 from interlock.agent.turn.record_access import RecordAccess
+from interlock.agent.turn.record_backend import RecordBackend
 from interlock.agent.turn.record_rows import RECORD_KINDS, RecordRow
-from interlock.agent.turn.state import ActiveTurn
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import format_time
@@ -46,10 +47,10 @@ class RecordTable:
         self._kind = RECORD_KINDS[name]
         self._access = RecordAccess(runtime, asker, name, (TOOL_NAME, *self._kind.tools), context)
         self._context = context
-        self._turn = context.get_backend(ActiveTurn)
+        self._backend = context.get_backend(RecordBackend)
 
     def open_table(self, *, feeds_model: bool) -> Table:
-        if feeds_model and self._turn is None:  # only a turn checks and tracks the rows' origins
+        if feeds_model and self._backend is None:  # only a turn checks and tracks the rows' origins
             raise BadInput(f"only a question can read the table {self._name}")
         if self._name == "usage" and self._asker.surface == TRIAGE_SURFACE:
             raise BadInput("a triage cannot read usage, because only operators could see its finding")
@@ -65,11 +66,11 @@ class RecordTable:
             report_gap("records", "cut", f"{self._name} of {cut_time} and earlier (limit ts in WHERE)")
         self._access.inherit_sources(rows)
         record_use = None
-        if self._turn and _SPOKEN_COLUMNS.intersection(scan.columns):
+        if self._backend and _SPOKEN_COLUMNS.intersection(scan.columns):
             if self._asker.surface == TRIAGE_SURFACE:
                 rows = [*map(_remove_spoken_cells, rows)]
             else:
-                record_use = partial(_record_authors, self._turn, rows)
+                record_use = partial(_record_authors, self._backend.destination, rows)
         writer.add_rows(self._redact_cells(rows, scan.columns))
         return replace(self._describe_coverage(view.notes, is_empty=not rows), record_use=record_use)
 
@@ -111,7 +112,7 @@ def _remove_spoken_cells(row: RecordRow) -> RecordRow:
     return replace(row, cells={**row.cells, **replacements})
 
 
-def _record_authors(turn: ActiveTurn, rows: Sequence[RecordRow]) -> None:
+def _record_authors(destination: Destination, rows: Sequence[RecordRow]) -> None:
     spoken_turns = (spoken for row in rows for spoken in row.spoken_turns)
     requester_ids = (author_id for row in rows for author_id in row.author_ids)
-    turn.record_quoted_authors(turn.find_uncounted_authors(spoken_turns, requester_ids))
+    destination.record_quoted_authors(destination.find_uncounted_authors(spoken_turns, requester_ids))

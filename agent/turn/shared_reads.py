@@ -21,7 +21,9 @@ from interlock.agent.sharing.cache import SharedCall
 from interlock.agent.sharing.copies import store_evidence_copies
 from interlock.agent.sharing.freshness import MAX_SHARED_AGE, Freshness
 from interlock.agent.sharing.rights import describe_read_rights
-from interlock.agent.turn.state import ActiveTurn
+from interlock.agent.turn.inquiry import Inquiry
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.services import TurnServices
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.errors import StoreFailed
 from interlock.core.evidence.model import Evidence
@@ -34,43 +36,55 @@ from interlock.tools.registry import NOT_AUDITED_NOTICE
 from interlock.tools.tool import ToolCall
 
 
-def open_shared_reads(turn: ActiveTurn, cluster: str) -> SharedReads | None:
+def open_shared_reads(
+    runtime: TurnServices, inquiry: Inquiry, reads: TurnReads, cluster: str
+) -> SharedReads | None:
     """Return the shared reads of a cluster, or None if this question must read for itself."""
-    if not turn.question.can_request_changes or turn.is_about_alert:
+    if not inquiry.question.can_request_changes or inquiry.is_about_alert:
         return None
-    now = turn.tool_runner.clock.now()
-    is_second_look = cluster in turn.investigated_clusters
-    asked_at = now if is_second_look else WorkQueue.read_arrival_time() or turn.prompt_time
+    now = reads.tool_runner.clock.now()
+    is_second_look = cluster in reads.investigated_clusters
+    asked_at = now if is_second_look else WorkQueue.read_arrival_time() or reads.prompt_time
     try:
-        is_repeated = is_second_look or _may_be_asking_again(turn)
-        changes = list(iter_executed_changes(turn.runtime, cluster, asked_at - MAX_SHARED_AGE))
+        is_repeated = is_second_look or _may_be_asking_again(runtime, inquiry)
+        changes = list(iter_executed_changes(runtime, cluster, asked_at - MAX_SHARED_AGE))
     except StoreFailed:
         return None
-    histories = turn.runtime.clusters.histories
+    histories = runtime.clusters.histories
     watchers = histories.cache_watchers.get(cluster, {}) if histories else {}
-    return SharedReads(turn, cluster, Freshness(now, changes, watchers, asked_at, is_repeated=is_repeated))
+    return SharedReads(
+        runtime, inquiry, reads, cluster, Freshness(now, changes, watchers, asked_at, is_repeated=is_repeated)
+    )
 
 
-def _may_be_asking_again(turn: ActiveTurn) -> bool:
-    conversations = turn.runtime.conversations
-    return bool(turn.previous_turns) or conversations.has_recent_turn(turn.question.principal, MAX_SHARED_AGE)
+def _may_be_asking_again(runtime: TurnServices, inquiry: Inquiry) -> bool:
+    conversations = runtime.conversations
+    return bool(inquiry.previous_turns) or conversations.has_recent_turn(inquiry.asker, MAX_SHARED_AGE)
 
 
 class SharedReads:
     """The calls of one investigation. `read_at` is the time of its oldest result. Without `freshness`, it takes none."""
 
-    def __init__(self, turn: ActiveTurn, cluster: str, freshness: Freshness | None = None) -> None:
-        self._turn = turn
-        self._runtime = turn.runtime
-        self._reader = turn.question.principal
+    def __init__(
+        self,
+        runtime: TurnServices,
+        inquiry: Inquiry,
+        reads: TurnReads,
+        cluster: str,
+        freshness: Freshness | None = None,
+    ) -> None:
+        self._runtime = runtime
+        self._inquiry = inquiry
+        self._reads = reads
+        self._reader = self._inquiry.asker
         self._cluster = cluster
-        self._runner = turn.tool_runner.copy_for_cluster(cluster)
+        self._runner = self._reads.tool_runner.copy_for_cluster(cluster)
         self._freshness = freshness
-        self._rights = describe_read_rights(turn.runtime.settings, turn.runtime.policy, self._reader)
+        self._rights = describe_read_rights(self._runtime.settings, self._runtime.policy, self._reader)
         now = freshness.now if freshness else self._runner.clock.now()
         self._read_times = [now]
         # A question keeps the objects that it has read.
-        self._snapshot_at = turn.prompt_time if _has_read_cluster(turn) else now
+        self._snapshot_at = self._reads.prompt_time if _has_read_cluster(self._reads) else now
 
     @property
     def read_at(self) -> datetime:
@@ -92,7 +106,7 @@ class SharedReads:
             has_waited = call.ended_at > asked_at
             trace = self._find_usable_trace(call) if has_waited or not call.cut_reason else None
             if has_waited:  # the time of a colleague's read does not count against our own
-                self._turn.limit_cluster_reads(self._runtime.limits.initial_read_seconds)
+                self._reads.limit_cluster_reads(self._runtime.limits.initial_read_seconds)
             # An outdated result is read again one at a time, which saves memory. After a failure, nobody waits twice.
             if trace is None and (call.trace or not has_waited):
                 return self._read_and_share(call, name, args).result
@@ -109,7 +123,7 @@ class SharedReads:
 
     def _build_key(self, name: str, args: Mapping[str, JsonValue]) -> Hashable:
         """The arguments are part of the key, so a result holds no words but those that its taker also gave."""
-        return self._rights, self._cluster, self._turn.question.sources, ToolCall(name, args).key
+        return self._rights, self._cluster, self._inquiry.question.sources, ToolCall(name, args).key
 
     def _find_usable_trace(self, call: SharedCall) -> CallTrace | None:
         if call.trace is None or self._freshness is None:
@@ -149,7 +163,7 @@ class SharedReads:
         request = AuthzRequest(trace.result.tool, self._cluster)
         policy_version = authorize(self._runtime.policy, self._reader, request).version
         copies = store_evidence_copies(
-            self._runtime.audit, trace.evidence, self._reader.id, self._turn.conversation, policy_version
+            self._runtime.audit, trace.evidence, self._reader.id, self._inquiry.conversation, policy_version
         )
         own_trace = replace(trace, evidence=copies)
         self._runner.adopt_trace(own_trace)
@@ -164,10 +178,12 @@ def _list_examined_namespaces(trace: CallTrace) -> set[str]:
     return namespaces
 
 
-def _has_read_cluster(turn: ActiveTurn) -> bool:
+def _has_read_cluster(reads: TurnReads) -> bool:
     calls = [
-        call for _, evidence in turn.evidence.list_with_display_ids() for call in evidence.list_call_records()
+        call
+        for _, evidence in reads.evidence.list_with_display_ids()
+        for call in evidence.list_call_records()
     ]
-    return bool(turn.tool_runner.failed_calls) or any(
+    return bool(reads.tool_runner.failed_calls) or any(
         call.find_source_reads(CLUSTER_PREFIX) for call in calls
     )

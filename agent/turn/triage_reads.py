@@ -15,8 +15,10 @@ from contextlib import suppress
 from pydantic import JsonValue
 
 from interlock.agent.context.names import WORKLOAD_KINDS
+from interlock.agent.turn.inquiry import Inquiry
+from interlock.agent.turn.reads import TurnReads
+from interlock.agent.turn.services import TurnServices
 from interlock.agent.turn.shared_reads import SharedReads
-from interlock.agent.turn.state import ActiveTurn
 from interlock.core.clusters.objects import KubeObject, ObjectRef, get_owning_workload_name
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
@@ -28,10 +30,14 @@ from interlock.tools.analysis.diagnose.problem import Problem, parse_problems
 class TriageReads:
     """The calls of one triage."""
 
-    def __init__(self, turn: ActiveTurn, cluster: str) -> None:
-        self._turn = turn
+    def __init__(self, runtime: TurnServices, inquiry: Inquiry, reads: TurnReads, cluster: str) -> None:
+        self._runtime = runtime
+        self._inquiry = inquiry
+        self._reads = reads
         self._cluster = cluster
-        self._runner = turn.tool_runner.copy_for_cluster(cluster) if cluster else turn.tool_runner
+        self._runner = (
+            self._reads.tool_runner.copy_for_cluster(cluster) if cluster else self._reads.tool_runner
+        )
 
     def call_tool(self, name: str, args: Mapping[str, JsonValue]) -> Evidence:
         if name == "diagnose" and "alert" in args:
@@ -48,10 +54,12 @@ class TriageReads:
         workloads = {self._find_alerted_workload(alert, namespaces[0]) for alert in alerts}
         if None in workloads:
             return None
-        shared_reads = SharedReads(self._turn, self._runner.resolve_cluster_name(self._cluster))
+        shared_reads = SharedReads(
+            self._runtime, self._inquiry, self._reads, self._runner.resolve_cluster_name(self._cluster)
+        )
         trace = shared_reads.read_for_colleagues("diagnose", {"namespace": namespaces[0]})
         if not _shows_only_trouble_of(parse_problems(trace.result.data), workloads):
-            self._turn.limit_cluster_reads(self._turn.runtime.limits.initial_read_seconds)
+            self._reads.limit_cluster_reads(self._runtime.limits.initial_read_seconds)
             return None
         self._runner.adopt_trace(trace)
         return trace.result

@@ -7,7 +7,7 @@ from importlib import import_module
 
 from interlock.agent.llm.access import resolve_model_access
 from interlock.agent.llm.models import open_chat_model
-from interlock.agent.turn.state import TurnServices
+from interlock.agent.turn.services import TurnServices
 from interlock.core.errors import InterlockError
 from interlock.tools.analysis.diagnose.checks.registry import load_all_checks
 from interlock.tools.registry import load_all_tools
@@ -31,6 +31,8 @@ def load_question_code(runtime: TurnServices) -> None:
         return
     import_module("interlock.agent.turn.gather")
     import_module("interlock.agent.turn.investigate")
+    import_module("interlock.agent.turn.model_tool_calls")
+    import_module("interlock.agent.turn.record_context")
     import_module("interlock.agent.context.initial_context")
     with suppress(InterlockError, ImportError):  # The first question reports a model that cannot be opened.
         library = resolve_model_access(runtime.limits.model, runtime.limits, runtime.environment).module

@@ -48,17 +48,15 @@ if TYPE_CHECKING:
 Kind = Literal["Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob", "Service", "Node"]
 
 
-class WatchServices(HasStore, HasPolicy, Protocol):
+class WatchServices(VisibilityServices, HasStore, HasPolicy, Protocol):
     """What starting and stopping a watch needs."""
 
 
-class TurnReads(Protocol):
+class ReadCalls(Protocol):
     """What the turn has read, and what its answer rests on without citing it."""
 
     uncited_calls: list[CallRecord]
 
-    @property
-    def runtime(self) -> VisibilityServices: ...
     def list_read_calls(self, text: str) -> list[CallRecord]: ...
 
 
@@ -99,9 +97,9 @@ class WatchTool(Tool[WatchArgs]):
     args = WatchArgs
 
     def __init__(
-        self, runtime: WatchServices, question: Question, subscriber: Subscriber, turn: TurnReads
+        self, runtime: WatchServices, question: Question, subscriber: Subscriber, reads: ReadCalls
     ) -> None:
-        self._turn = turn
+        self._reads = reads
         self._runtime, self._question, self._subscriber = runtime, question, subscriber
         self._owner = question.principal.id
         self._collected_evidence: list[Evidence] = []
@@ -176,7 +174,7 @@ class WatchTool(Tool[WatchArgs]):
             posts_always=args.post_always or bool(once_at),
         )
         watch = stored_watch.watch
-        self._turn.uncited_calls += watch.source_calls
+        self._reads.uncited_calls += watch.source_calls
         description = f"Watch {watch.id} asks {describe_watch(watch)}"
         if watch.schedule is None:
             return [description, "It answers here, whatever it finds, and then ends."]
@@ -193,9 +191,9 @@ class WatchTool(Tool[WatchArgs]):
             return []
         return [
             replace(call, fingerprints=None)  # A watch outlives changes of the settings.
-            for call in self._turn.list_read_calls(" ".join(questions))
+            for call in self._reads.list_read_calls(" ".join(questions))
             if not call.has_failed
-            or can_all_see_call_results(self._turn.runtime, [self._question.principal], [call])
+            or can_all_see_call_results(self._runtime, [self._question.principal], [call])
         ]
 
     def _create_merge_watch(self, args: WatchArgs, context: Context) -> Sequence[str]:
@@ -274,7 +272,7 @@ class WatchTool(Tool[WatchArgs]):
             "" if self._subscriber.is_direct else " in this channel",
         )
         for stored_watch in visible_watches:
-            self._turn.uncited_calls += stored_watch.watch.source_calls
+            self._reads.uncited_calls += stored_watch.watch.source_calls
         if not visible_watches:
             count_text = "no watches"
         elif len(visible_watches) == 1:

@@ -42,12 +42,12 @@ def test_every_package_has_a_place_in_some_order(rules, repo_root):
 @pytest.mark.system
 @pytest.mark.parametrize(
     ("importer", "imported", "exit_code"),
-    [("turn", "llm", 0), ("llm", "turn", 1), ("team", "composition", 1)],
+    [("turn", "llm", 0), ("llm", "turn", 1), ("team", "composition", 1), ("advice", "turn", 1)],
 )
 def test_only_downward_imports_pass(tmp_path, rules, importer, imported, exit_code):
     package = tmp_path / "planted"
     package.mkdir()
-    for name in ["__init__", *rules[CONTRACT]["layers"].replace(":", " ").split()]:
+    for name in ["__init__", *rules[CONTRACT]["layers"].replace(":", " ").replace("|", " ").split()]:
         (package / f"{name}.py").touch()
     (package / f"{importer}.py").write_text(f"def import_late():\n    import planted.{imported}\n")
     planted_rules = configparser.ConfigParser()

@@ -2,21 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Protocol
 
+from interlock.agent.interfaces import HasPolicy, HasSettings, HasStore
 from interlock.agent.llm.access import require_trusted_address
 from interlock.agent.llm.model_calls import FallbackModel, ModelCallContext
 from interlock.agent.llm.models import open_chat_model, validate_model_configuration
 from interlock.agent.spend import Spend
-from interlock.agent.turn.state import TurnServices
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
+
+if TYPE_CHECKING:
+    from langchain.agents.middleware import AgentMiddleware
+    from langchain_core.language_models import BaseChatModel
 
 INJECTED_MODEL_NAME = "given"
 """The name used for a model that the caller supplies instead of a configured one."""
 
 
-def list_configured_models(runtime: TurnServices, primary_name: str) -> list[FallbackModel]:
+class ModelServices(HasSettings, HasStore, HasPolicy, Protocol):
+    """What choosing and calling a language model needs."""
+
+    @property
+    def middleware(self) -> Sequence[AgentMiddleware]: ...
+    @property
+    def model(self) -> Callable[[], BaseChatModel] | None: ...
+
+
+def list_configured_models(runtime: ModelServices, primary_name: str) -> list[FallbackModel]:
     """Return the primary language model, and then the configured fallbacks.
 
     Raises BadInput if the primary model cannot be used. The message names the missing piece.
@@ -31,7 +45,7 @@ def list_configured_models(runtime: TurnServices, primary_name: str) -> list[Fal
     return [build_fallback_model(name, runtime) for name in names]
 
 
-def build_fallback_model(name: str, runtime: TurnServices) -> FallbackModel:
+def build_fallback_model(name: str, runtime: ModelServices) -> FallbackModel:
     """Describe a configured model, which is opened when it is asked."""
     require_trusted_address(name, runtime.settings.withheld)
     limits = runtime.limits
@@ -41,7 +55,7 @@ def build_fallback_model(name: str, runtime: TurnServices) -> FallbackModel:
 
 
 def build_call_context(
-    runtime: TurnServices,
+    runtime: ModelServices,
     principal: Principal,
     conversation: str,
     spend: Spend,

@@ -6,9 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from interlock.agent.llm.model_choice import ModelServices, build_call_context
 from interlock.agent.spend import Spend
-from interlock.agent.turn.model_choice import build_call_context
-from interlock.agent.turn.state import TurnServices
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
@@ -21,7 +20,7 @@ if TYPE_CHECKING:
 class SingleCall:
     """`origins` are the clusters and sources whose data the message may hold."""
 
-    runtime: TurnServices
+    runtime: ModelServices
     principal: Principal
     conversation: str
     spend: Spend
