@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
+from interlock.agent.answers.parts import render_part_lines
 from interlock.core.clock import parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import view_json
@@ -27,14 +28,15 @@ def build_missing_brief_sentences(evidence_store: EvidenceStore, turn: Turn) -> 
 
     Return an empty list if there is no active problem.
     """
-    brief, verdict = turn.answer.brief, turn.answer.verdict
+    verdict = turn.answer.verdict
     if verdict is None or verdict.state != "active":
         return []
-    sentences = []
+    brief, sentences = turn.answer.brief, []
+    shown_lines = [brief, *(line for part in turn.answer.parts for line in render_part_lines(part))]
     earliest_time = min((entry.at for entry in verdict.timeline if entry.at), default="")
     if earliest_time and not _SINCE_PATTERN.search(brief):
         sentences.append(f"First sign: {parse_time(earliest_time):%Y-%m-%d %H:%M} UTC.")
-    if not _NEXT_STEP_PATTERN.search(brief):
+    if not any(map(_NEXT_STEP_PATTERN.search, shown_lines)):
         sentences += _format_next_step(evidence_store, turn)
     return sentences
 

@@ -11,7 +11,12 @@ from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
 from interlock.agent.context.names import LIST_TOOL
 from interlock.agent.context.reader import Reader
 from interlock.agent.report import wording, workloads
-from interlock.agent.report.comparison import add_metric_candidates, lead_with_comparison, name_suspect_change
+from interlock.agent.report.comparison import (
+    add_metric_candidates,
+    has_harm_ended,
+    lead_with_comparison,
+    name_suspect_change,
+)
 from interlock.agent.report.problems import Findings, build_calm_reply, build_problem_reply
 from interlock.agent.report.reply import (
     Paragraph,
@@ -100,8 +105,11 @@ def _add_difference(reply: Reply, comparison: SubjectComparison) -> Reply:
     difference_reply = lead_with_comparison(Reply(()), comparison)
     if not difference_reply.statements:
         return reply
-    paragraph = Paragraph("What differs from before", difference_reply.statements[:3])
-    return replace(reply, parts=(paragraph,), sections=(*difference_reply.sections, *reply.sections))
+    reply = replace(reply, sections=(*difference_reply.sections, *reply.sections))
+    statements = difference_reply.statements[:3]
+    if has_harm_ended(comparison):
+        return replace(reply, statements=statements, parts=(Paragraph("The checks", reply.statements),))
+    return replace(reply, parts=(Paragraph("What differs from before", statements),))
 
 
 def complete_report(lead: Reply, text: str, subject: Subject, reader: Reader) -> Reply:

@@ -109,11 +109,12 @@ def build_report(message: Message, reader: Reader, evidence: EvidenceList) -> tu
         subject = message.context
         lead = report_problems(subject, reader)
     reply = complete_report(lead, f"{text} {error_line}".strip() or message.text, subject, reader)
-    if error_line:
-        is_unlinked = message.has_cluster and not (named_refs or source_refs)
+    if error_line and not message.has_cluster:
+        reply = replace(reply, statements=(_quote_error(error_line, attachment, evidence), *reply.statements))
+    elif error_line:
         statements = (
             _quote_error(error_line, attachment, evidence),
-            *([_UNLINKED_ERROR] if is_unlinked else []),
+            *([] if named_refs or source_refs else [_UNLINKED_ERROR]),
         )
         reply = replace(reply, parts=(Paragraph("From your text", statements), *reply.parts))
     return reply, subject

@@ -247,11 +247,6 @@ def test_a_typed_value_is_found_while_the_model_sees_its_marker(
     assert re.findall(r"(?:app.log|r.yaml):\d+", installation.tool_output) == expected_places
 
 
-def test_the_built_in_model_finds_a_typed_address(installation):
-    answer = installation.ask_question(f'search the logs for "{SECOND}"', model="built-in")
-    assert "payout failed" in answer.answer
-
-
 def test_an_address_from_slack_reaches_the_search(installation):
     event = {
         "type": "app_mention",

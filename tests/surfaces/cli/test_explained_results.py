@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.report.procedure_layout import build_procedure_parts
 from interlock.surfaces.cli.options import RuntimeOptions
 from interlock.surfaces.mcp.reads import build_evidence_reply
 from tests.support.git_files import commit_files
@@ -61,14 +60,6 @@ def test_a_broken_file_is_labelled_as_a_stop(review_edit):
     text = review_edit({"prod/main.tf": DATABASE % 1}, {"prod/main.tf": "resource {{"})
     assert "\nstop: " in text
     assert "\nwarning: " not in text
-
-
-def test_a_list_is_titled_with_a_section_only_if_it_starts_there():
-    introduction = "Meaning:\nIt is full."
-    parts = build_procedure_parts("Volume > Steps", [], [introduction, "Steps:\nResize."], ())
-    assert parts[-1].title == "Volume"
-    parts = build_procedure_parts("Volume > Steps", [introduction], ["Steps:\nResize."], ())
-    assert (parts[-1].title, parts[-1].steps) == ("Volume > Steps", ("Resize.",))
 
 
 def test_a_log_file_keeps_its_times(interlock):

@@ -51,7 +51,7 @@ def test_the_shell_completes_commands_and_recordings(interlock, monkeypatch, cap
 
 def test_a_question_with_nothing_configured_names_that_and_fails(command):
     done = command("ask", "why is api down")
-    assert done.code == 2 and "no cluster is connected" in done.out and "interlock init" in done.err
+    assert done.code == 2 and "No cluster is connected" in done.out and "interlock init" in done.err
 
 
 @pytest.mark.parametrize("name", ["logs", "changes", "compare"])
@@ -72,9 +72,10 @@ def test_the_recordings_are_listed_and_metrics_takes_one(command):
 
 def test_help_lists_what_this_installation_can_answer(command):
     topics, _, missing_sources = command("ask", "--replay", "alias_moved", "help").out.partition("Not set up")
-    assert "Pipelines" in topics and "Code" not in topics and "infrastructure code" in missing_sources
+    assert "pipelines" in topics and "infrastructure code" not in topics
+    assert "infrastructure code" in missing_sources
     topics, _, missing_sources = command("ask", "What can you do?").out.partition("Not set up")
-    assert "Root cause" not in topics and "a Kubernetes cluster" in missing_sources
+    assert "Problems" not in topics and "a Kubernetes cluster" in missing_sources
 
 
 @pytest.mark.parametrize("text", ["what can I do?", "help me with checkout", "what can you do about web?"])

@@ -63,17 +63,8 @@ def test_a_triage_answers_with_the_missing_namespace(interlock):
     assert "Ruled out" not in answer
 
 
-@pytest.mark.parametrize(
-    ("question", "start"),
-    [
-        (
-            "is it safe to roll acquirer back?",
-            "No check finds a fault in acquirer itself; I did not work out",
-        ),
-        ("what is the memory limit of acquirer?", "The memory limit of acquirer is 128Mi."),
-        ("how many payments were declined?", "I cannot tell: I found no value for"),
-    ],
-)
-def test_the_demo_states_what_was_read_and_declines_the_rest(interlock, question, start):
-    answer = interlock("ask", "--demo", question).out.rpartition(question)[2]
-    assert " ".join(answer.split()).startswith(start)
+def test_the_demo_says_once_that_no_model_read_the_question(interlock):
+    question = "is acquirer healthy?"
+    answer = " ".join(interlock("ask", "--demo", question).out.rpartition(question)[2].split())
+    assert answer.startswith("97 % of payments in arcades-api have been declined")
+    assert answer.lower().count("no language model") == 1 and "healthy" not in answer

@@ -100,8 +100,8 @@ def test_a_log_with_a_damaged_spot_is_read_and_the_spot_is_counted(pipe_to_stdin
 
 
 @pytest.mark.system
-def test_a_question_about_an_empty_pipe_gets_no_answer_about_something_else(interlock, pipe_to_stdin):
+def test_an_empty_pipe_is_named_and_the_report_names_its_own_subject(interlock, pipe_to_stdin):
     pipe_to_stdin(b"")
     process = interlock("ask", "--replay", "demo", "--json", "what does this error mean?")
     assert "standard input was empty" in process.err
-    assert "I could not read what you attached" in json.loads(process.out)["answer"]
+    assert "this is a fixed report on the cluster" in " ".join(json.loads(process.out)["notices"])

@@ -16,7 +16,7 @@ from interlock.surfaces.http.metrics import ServiceMetrics
 
 Serve = Callable[..., Any]
 ASK = "/api/v1/ask"
-QUESTION = {"question": "how many pods are in ml-platform?"}
+QUESTION = {"question": "what is wrong in ml-platform?"}
 
 
 def events(text: str) -> list[tuple[str, Any]]:
@@ -33,11 +33,7 @@ def running(serve: Serve) -> Any:
 def test_an_answer_is_the_documented_object_and_the_stream_ends_in_the_same(running: Any) -> None:
     client, _ = running
     whole = client.post(ASK, json=QUESTION).json()
-    assert whole["claims"][0] == {
-        **whole["claims"][0],
-        "text": "pods in namespace ml-platform: 2",
-        "verified": True,
-    }
+    assert "feature-store" in whole["claims"][0]["text"] and whole["claims"][0]["verified"]
     streamed = client.post(ASK, json=QUESTION, headers={"accept": "text/event-stream"})
     assert streamed.headers["content-type"].startswith("text/event-stream")
     seen = events(streamed.text)

@@ -52,5 +52,5 @@ def test_a_listener_that_died_is_started_again(served: Served) -> None:
     os.kill(before, signal.SIGKILL)
     served.slack.until(lambda: listeners_of(os.getpid()) not in ([], [before]), 60)
     served.slack.until(lambda: served.slack.app and served.slack.app.sockets, 60)
-    asked = served.slack.say("UANA", "COPS", "<@U0BOT> how many pods are there in checkout?")
-    assert "Pods" in shown(served.answer("COPS", asked))
+    asked = served.slack.say("UANA", "COPS", "<@U0BOT> what is wrong in checkout?")
+    assert "checkout-api fails" in shown(served.answer("COPS", asked))

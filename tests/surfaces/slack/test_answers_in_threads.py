@@ -18,14 +18,14 @@ from tests.surfaces.slack.conftest import Served, Serving
 
 pytestmark = [pytest.mark.system, pytest.mark.xdist_group("slack-answers-in-threads")]
 
-COUNT = "how many pods are there in checkout?"
+QUESTION = "what is wrong in checkout?"
 
 
 def test_a_mention_is_answered_in_its_thread_and_short_enough_for_a_phone(served: Served) -> None:
     asked = served.slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")
     text = shown(served.answer("COPS", asked))
     assert "feature-store" in text
-    assert "Since" in text
+    assert "since 02:49 UTC" in text
     assert "Next:" in text
     assert len(text.split("\n")) <= 10
     assert len(text) <= 900
@@ -48,7 +48,7 @@ def test_what_the_answer_rests_on_is_one_tap_away_and_shown_to_who_taps(served: 
 def test_another_person_goes_on_in_the_thread_as_themselves_and_both_count_as_requesters(
     served: Served,
 ) -> None:
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
     first = served.answer("COPS", asked)
     served.slack.say("UBO", "COPS", "and in ml-platform?", thread=asked)
     served.slack.until(lambda: served.answer("COPS", asked)["ts"] != first["ts"])
@@ -63,7 +63,7 @@ def test_another_person_goes_on_in_the_thread_as_themselves_and_both_count_as_re
 
 
 def test_what_people_say_to_each_other_in_a_thread_is_no_question(served: Served) -> None:
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
     first = served.answer("COPS", asked)
     served.slack.say("UBO", "COPS", "I will have a look", thread=asked)
     served.slack.say("UBO", "COPS", "<@UANA> are you on it?", thread=asked)
@@ -75,7 +75,7 @@ def test_what_people_say_to_each_other_in_a_thread_is_no_question(served: Served
 def test_a_question_mark_in_a_thread_that_is_none_of_ours_is_left_alone(served: Served) -> None:
     root = served.slack.say("UANA", "COPS", "lunch")
     served.slack.say("UBO", "COPS", "pizza?", thread=root)
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
     served.answer("COPS", asked)
     served.slack.until(lambda: served.service.workers.inbox.count_unfinished_deliveries() == 0)
     assert served.slack.thread("COPS", root) == []
@@ -83,8 +83,8 @@ def test_a_question_mark_in_a_thread_that_is_none_of_ours_is_left_alone(served: 
 
 def test_a_direct_message_is_answered_there(served: Served) -> None:
     served.slack.add_channel("DANA", "UANA", "U0BOT", kind="im")
-    asked = served.slack.say("UANA", "DANA", COUNT)
-    assert "Pods" in shown(served.answer("DANA", asked))
+    asked = served.slack.say("UANA", "DANA", QUESTION)
+    assert "checkout-api fails" in shown(served.answer("DANA", asked))
 
 
 def test_a_slash_command_is_said_in_the_channel_and_answered_under_it(served: Served) -> None:

@@ -90,8 +90,8 @@ def test_an_answer_has_at_most_three_buttons_and_its_evidence_has_the_cited_line
 
 
 @pytest.mark.system
-def test_a_request_for_a_plot_gets_a_chart(served):
-    root = served.slack.say("UANA", "COPS", "<@U0BOT> plot the errors of checkout-api")
+def test_a_report_has_a_chart_of_its_symptom(served):
+    root = served.slack.say("UANA", "COPS", "<@U0BOT> why does checkout-api fail?")
     answer = served.answer("COPS", root)
     assert "data_visualization" in [block["type"] for block in checked_blocks(answer["blocks"])]
 

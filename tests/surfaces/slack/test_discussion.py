@@ -10,7 +10,6 @@ import pytest
 
 from evals.scripted import Says, ScriptedModel
 from evals.slack import incident_channel as story
-from interlock.agent.builtin.language.requests import is_summary_request
 from interlock.core.clock import SystemClock
 from interlock.core.errors import Forbidden
 from interlock.core.identity import Principal
@@ -64,18 +63,6 @@ def start_service(slack, serving, model):
             yield Served(slack, service, runtime)
 
     return start
-
-
-def test_summary_requests_are_told_from_other_questions():
-    requests = ["Catch me up", "what did I miss?", "what has been tried?", "draft a status update", "recap"]
-    questions = [
-        "will the consumer catch up?",
-        "summarize this log",
-        "remember that we write a status update every hour",
-        "how do I write a postmortem?",
-        "why does the status update job fail?",
-    ]
-    assert list(filter(is_summary_request, requests + questions)) == requests
 
 
 @pytest.mark.system

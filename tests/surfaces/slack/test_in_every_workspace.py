@@ -19,7 +19,7 @@ from tests.surfaces.slack.conftest import Served, Serving, settings_for
 
 pytestmark = pytest.mark.xdist_group("slack-in-every-workspace")
 
-COUNT = "how many pods are in checkout?"
+QUESTION = "what is wrong in checkout?"
 
 
 def people_of(slack: Slack, now: list[float]) -> SlackPeople:
@@ -35,7 +35,7 @@ def look_ups(slack: Slack) -> int:
 def test_what_is_said_to_one_person_under_a_message_without_replies_is_seen(served: Served) -> None:
     slack = served.slack
     slack.add_channel("DNEW", slack.add_user("UNEW"), "U0BOT", kind="im")
-    slack.say("UNEW", "DNEW", COUNT)
+    slack.say("UNEW", "DNEW", QUESTION)
     slack.say("UANA", "COPS", "<@U0BOT>")
     served.settled()
     assert slack.unseen == []
@@ -49,8 +49,8 @@ def test_a_guest_and_who_asks_in_a_shared_channel_see_their_refusal(served: Serv
     slack = served.slack
     slack.add_channel("CGUEST", slack.add_user("UGUEST", is_restricted=True), "U0BOT")
     slack.add_channel("CSHARED", "UANA", "U0BOT", is_ext_shared=True)
-    slack.say("UGUEST", "CGUEST", f"<@U0BOT> {COUNT}")
-    slack.say("UANA", "CSHARED", f"<@U0BOT> {COUNT}")
+    slack.say("UGUEST", "CGUEST", f"<@U0BOT> {QUESTION}")
+    slack.say("UANA", "CSHARED", f"<@U0BOT> {QUESTION}")
     served.settled()
     told = {each["channel"]: shown(each) for each in slack.answers}
     assert "guest" in told.get("CGUEST", "") and "another company" in told.get("CSHARED", "")
@@ -60,7 +60,7 @@ def test_a_guest_and_who_asks_in_a_shared_channel_see_their_refusal(served: Serv
 def test_the_buttons_of_a_private_answer_work(served: Served) -> None:
     slack = served.slack
     slack.add_channel("CMIXED", "UBO", slack.add_user("UTEMP", is_restricted=True), "U0BOT")
-    served.ask(COUNT, user="UBO", channel="CMIXED")
+    served.ask(QUESTION, user="UBO", channel="CMIXED")
     slack.press("UBO", next(each for each in slack.messages if each["channel"] == "DUBO"), "Evidence")
     served.settled()
     assert [each["text"] for each in slack.answers if each["channel"] == "DUBO"] == ["Evidence"]
@@ -70,7 +70,7 @@ def test_the_buttons_of_a_private_answer_work(served: Served) -> None:
 def test_a_refusal_that_slack_cannot_show_in_the_channel_comes_as_a_direct_message(served: Served) -> None:
     slack = served.slack
     slack.add_channel("CAWAY", slack.add_user("UOUT"))
-    slack.command("UOUT", "CAWAY", "/interlock", COUNT)
+    slack.command("UOUT", "CAWAY", "/interlock", QUESTION)
     served.settled()
     assert "I do not know you yet" in shown(
         next(each for each in slack.messages if each["channel"] == "DUOUT")
@@ -86,9 +86,9 @@ def test_a_member_in_enterprise_grid_is_one_whatever_their_team_id(served: Serve
     )
     channel = served.slack.add_channel(f"C{user}", "UANA", user, "U0BOT")
     for who in (user, "UANA"):  # as the asker, and as a reader of somebody else's answer
-        asked = served.slack.say(who, channel, f"<@U0BOT> {COUNT}")
+        asked = served.slack.say(who, channel, f"<@U0BOT> {QUESTION}")
         served.settled()
-        assert ["Pods" in shown(each) for each in served.slack.thread(channel, asked)] == [True]
+        assert ["checkout-api fails" in shown(each) for each in served.slack.thread(channel, asked)] == [True]
 
 
 def test_a_member_of_another_workspace_of_the_organisation_is_no_reader_of_ours(slack: Slack) -> None:
@@ -119,9 +119,9 @@ def test_above_5000_accounts_answers_and_the_causes_of_alerts_reach_the_channel(
         slack.add_user(f"U{number:06d}", deleted=number >= 800)
     with serving(alerts={"channel": "COPS"}) as (service, runtime):
         served = Served(slack, service, runtime)
-        assert "Pods" in served.ask(COUNT)
+        assert "checkout-api fails" in served.ask(QUESTION)
         before = look_ups(slack)
-        assert "Pods" in served.ask(COUNT)
+        assert "checkout-api fails" in served.ask(QUESTION)
         assert look_ups(slack) - before <= 3
         post_alerts(runtime, alert())
     assert "killed for memory" in shown(slack.messages[-1])
@@ -136,19 +136,19 @@ def test_a_small_workspace_is_listed_in_one_call(slack: Slack) -> None:
 @pytest.mark.system
 def test_a_command_in_a_conversation_between_people_is_answered_as_a_direct_message(served: Served) -> None:
     slack = served.slack
-    slack.command("UANA", slack.add_channel("DTWO", "UANA", "UBO", kind="im"), "/interlock", COUNT)
+    slack.command("UANA", slack.add_channel("DTWO", "UANA", "UBO", kind="im"), "/interlock", QUESTION)
     served.settled()
     alone = [shown(each) for each in slack.messages if each["channel"] == "DUANA"]
-    assert alone and "Pods" in alone[-1], [shown(each) for each in slack.answers[-1:]]
+    assert alone and "checkout-api fails" in alone[-1], [shown(each) for each in slack.answers[-1:]]
 
 
 @pytest.mark.system
 def test_a_group_message_is_answered_there(served: Served) -> None:
     group = served.slack.add_channel("GTHREE", "UANA", "UBO", "U0BOT", kind="mpim")
-    asked = served.slack.say("UANA", group, f"<@U0BOT> {COUNT}")
+    asked = served.slack.say("UANA", group, f"<@U0BOT> {QUESTION}")
     served.settled()
-    assert ["Pods" in shown(each) for each in served.slack.thread(group, asked)] == [True]
-    served.slack.say("UANA", group, "and how many pods are in settlement?", thread=asked)
+    assert ["checkout-api fails" in shown(each) for each in served.slack.thread(group, asked)] == [True]
+    served.slack.say("UANA", group, "and in settlement?", thread=asked)
     served.settled()
     assert "settlement" in shown(served.slack.thread(group, asked)[-1])
 
@@ -159,5 +159,5 @@ def test_an_unreachable_slack_leaves_a_line_in_the_log(
 ) -> None:
     with serving():
         slack.broken["conversations.info"] = lambda: None
-        slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+        slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
         slack.until(lambda: "is begun again: Slack did not answer" in caplog.text)

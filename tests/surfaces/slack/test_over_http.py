@@ -91,11 +91,11 @@ def event(**more: Any) -> bytes:
 
 
 def test_a_mention_that_comes_over_http_is_answered(site: Site) -> None:
-    asked = site.slack.say("UANA", "COPS", "<@U0BOT> how many pods are there in checkout?")
+    asked = site.slack.say("UANA", "COPS", "<@U0BOT> what is wrong in checkout?")
     said = site.slack.until(
         lambda: [m for m in site.slack.thread("COPS", asked) if "[Stop]" not in shown(m)], 60
     )
-    assert "Pods" in shown(said[0])
+    assert "checkout-api fails" in shown(said[0])
 
 
 @pytest.mark.parametrize(

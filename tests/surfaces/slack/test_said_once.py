@@ -22,7 +22,7 @@ from tests.surfaces.slack.conftest import Served, Serving, program
 
 pytestmark = pytest.mark.xdist_group("slack-said-once")
 
-COUNT = "how many pods are there in checkout?"
+QUESTION = "what is wrong in checkout?"
 
 
 @pytest.mark.system
@@ -33,7 +33,7 @@ def test_an_event_that_is_delivered_again_is_answered_once(served: Served) -> No
         "user": "UANA",
         "channel": "COPS",
         "ts": asked,
-        "text": f"<@U0BOT> {COUNT}",
+        "text": f"<@U0BOT> {QUESTION}",
     }
     for _ in range(3):
         served.slack.deliver(event, key="Ev-again")
@@ -46,7 +46,7 @@ def test_an_event_that_is_delivered_again_is_answered_once(served: Served) -> No
 @pytest.mark.system
 def test_a_message_whose_answer_was_lost_is_found_again_and_not_repeated(served: Served) -> None:
     served.slack.broken["chat.postMessage"] = lambda: None
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
     served.answer("COPS", asked)
     served.slack.until(lambda: served.service.workers.inbox.count_unfinished_deliveries() == 0)
     assert [m for m, _ in served.slack.calls].count("conversations.replies") >= 1
@@ -56,8 +56,8 @@ def test_a_message_whose_answer_was_lost_is_found_again_and_not_repeated(served:
 @pytest.mark.system
 def test_a_rate_limit_is_waited_for(served: Served) -> None:
     served.slack.limit("chat.postMessage", 1, 1)
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
-    assert "Pods" in shown(served.answer("COPS", asked))
+    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
+    assert "checkout-api fails" in shown(served.answer("COPS", asked))
     assert [m for m, _ in served.slack.calls].count("chat.postMessage 429") == 2
 
 
@@ -136,12 +136,12 @@ def test_sigterm_lets_a_running_question_finish(slack: Slack, tmp_path: Path, co
     with program(slack, tmp_path, *command.split()) as process:
         slack.until(lambda: slack.app and slack.app.sockets, 60)
         slack.limit("chat.postMessage", 2)  # The question cannot end before the signal arrives.
-        root = slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+        root = slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
         slack.until(lambda: any(method == "chat.postMessage 429" for method, _ in slack.calls), 60)
         process.terminate()
         process.wait(120)
     [answer] = slack.thread("COPS", root)
-    assert "Pods" in shown(answer)
+    assert "checkout-api fails" in shown(answer)
 
 
 def test_of_two_services_on_one_database_the_other_finishes_what_a_killed_one_began(

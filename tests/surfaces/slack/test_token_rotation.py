@@ -38,7 +38,7 @@ def test_questions_are_answered_day_after_day_and_after_a_restart(slack: Slack, 
     for _ in range(2):
         with serving(slack=tokens) as started:
             slack.rotation.expire()
-            assert "Pods" in Served(slack, *started).ask("how many pods are in checkout?")
+            assert "checkout-api fails" in Served(slack, *started).ask("what is wrong in checkout?")
     assert renewals(slack) == 2
 
 

@@ -19,7 +19,7 @@ from tests.surfaces.slack.conftest import Served, Serving
 
 pytestmark = [pytest.mark.system, pytest.mark.xdist_group("slack-what-the-person-sees")]
 
-COUNT = "how many pods are in checkout?"
+QUESTION = "what is wrong in checkout?"
 CARD = {
     "fallback": "[FIRING:1] KubeJobFailed",
     "title": "[FIRING:1] KubeJobFailed settlement",
@@ -94,7 +94,7 @@ def test_a_snippet_is_read_beyond_its_preview(served: Served) -> None:
     )
     turn = served.runtime.conversations.find_latest_turn(conversation)
     assert turn
-    assert "From the chat:\n- " in str(turn.answer.answer)
+    assert "The first error in your text is “settlement-export: permission denied on /export”" in answer
     assert "unverified" not in str(turn.answer.answer)
 
 
@@ -105,17 +105,17 @@ def test_a_snippet_that_comes_without_an_address_is_read_by_its_preview(served: 
     assert is_about_the_export(answer), answer
 
 
-def test_a_screenshot_is_named_as_not_read_and_nothing_else_is_diagnosed(served: Served) -> None:
+def test_a_screenshot_is_named_as_not_read_and_the_report_names_its_own_subject(served: Served) -> None:
     picture = served.slack.upload("shot.png", b"\x89PNG", "image/png")
     answer = served.ask("what does this error mean?", files=[picture])
     assert "Not read: file shot.png (I read text only, unless agent.read_pictures is set)." in answer
-    assert "feature-store" not in answer
+    assert "this is a fixed report on the cluster" in answer
 
 
 def test_a_file_that_lies_elsewhere_is_not_fetched(served: Served) -> None:
     file = served.slack.upload("far.log", b"fetched")
     file["url_private"] = file["url_private"].replace("127.0.0.1", "localhost")
-    assert "Slack did not hand it out" in served.ask(COUNT, files=[file])
+    assert "Slack did not hand it out" in served.ask(QUESTION, files=[file])
 
 
 def test_an_app_without_the_new_scopes_answers_and_says_what_it_could_not_read(served: Served) -> None:
@@ -131,25 +131,25 @@ def test_an_app_without_the_new_scopes_answers_and_says_what_it_could_not_read(s
 
 def test_a_question_with_a_subject_of_its_own_is_not_about_the_alert_above(served: Served) -> None:
     alert = served.slack.post("COPS", attachments=[CARD])
-    assert "settlement" not in served.ask(COUNT, thread=alert)
+    assert "settlement" not in served.ask(QUESTION, thread=alert)
 
 
 def test_people_who_are_copied_in_are_no_part_of_the_question(served: Served) -> None:
-    assert served.ask(f"{COUNT} cc <@UBO> <!subteam^S012|@oncall>") == (answer := served.ask(COUNT))
-    assert "Pods in namespace checkout: 5" in answer
+    assert served.ask(f"{QUESTION} cc <@UBO> <!subteam^S012|@oncall>") == (answer := served.ask(QUESTION))
+    assert "checkout-api fails" in answer
 
 
 @pytest.mark.parametrize("added", ["", " Thanks"], ids=["same words", "other words"])
 def test_an_edit_is_no_second_question(served: Served, added: str) -> None:
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
     served.answer("COPS", asked)
-    served.slack.edit(asked, f"<@U0BOT> {COUNT}{added}")
+    served.slack.edit(asked, f"<@U0BOT> {QUESTION}{added}")
     served.settled()
     assert len(served.slack.thread("COPS", asked)) == 1
 
 
 def test_a_question_mark_in_a_link_is_no_question(served: Served) -> None:
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")
+    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
     served.answer("COPS", asked)
     served.slack.say(
         "UBO", "COPS", "dashboard: <https://grafana.example/d/a?orgId=1&amp;from=now-1h>", thread=asked
@@ -161,9 +161,9 @@ def test_a_question_mark_in_a_link_is_no_question(served: Served) -> None:
 def test_an_edit_that_adds_the_mention_asks_once(served: Served) -> None:
     root = served.slack.say("UBO", "COPS", "lunch")
     for _ in range(2):  # first in a thread that is none of ours, then in one that is
-        reply = served.slack.say("UANA", "COPS", COUNT, thread=root)
+        reply = served.slack.say("UANA", "COPS", QUESTION, thread=root)
         served.settled()
-        served.slack.edit(reply, f"<@U0BOT> {COUNT}")
+        served.slack.edit(reply, f"<@U0BOT> {QUESTION}")
         served.settled()
     assert len(served.slack.thread("COPS", root)) == 2
 
@@ -171,7 +171,7 @@ def test_an_edit_that_adds_the_mention_asks_once(served: Served) -> None:
 def test_whoever_wrote_in_the_thread_or_was_forwarded_has_fed_the_conversation(served: Served) -> None:
     served.slack.add_user("UCY")
     root = served.slack.say("UBO", "COPS", "somebody should restart it")
-    served.ask(COUNT, thread=root, attachments=[{"is_share": True, "author_id": "UCY", "text": "now"}])
+    served.ask(QUESTION, thread=root, attachments=[{"is_share": True, "author_id": "UCY", "text": "now"}])
     threads = ThreadStore(served.runtime.store, SystemClock())
     assert {"person:bo", "slack:T0LOCAL/UCY"} <= {
         *threads.list_speakers(threads.find_conversation_id(Thread("COPS", root)))

@@ -18,12 +18,12 @@ from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack
 from tests.surfaces.slack.conftest import Served, Serving
 
-COUNT = "how many pods are there in checkout?"
+QUESTION = "what is wrong in checkout?"
 
 
 def refusal(served: Served, user: str, channel: str = "COPS") -> str:
     """What somebody who asks is told, alone."""
-    asked = served.slack.say(user, channel, f"<@U0BOT> {COUNT}")
+    asked = served.slack.say(user, channel, f"<@U0BOT> {QUESTION}")
     told = served.slack.until(lambda: [a for a in served.slack.answers if a["channel"] == channel])
     assert [each["only_to"] for each in told] == [user]
     served.slack.until(lambda: served.service.workers.inbox.count_unfinished_deliveries() == 0)
@@ -65,11 +65,11 @@ def test_nobody_is_answered_where_another_company_reads_along(served: Served) ->
 def test_an_answer_that_a_guest_could_read_goes_to_who_asked_alone(served: Served) -> None:
     served.slack.add_user("UTEMP", is_restricted=True)
     served.slack.add_channel("CMIXED", "UANA", "UTEMP", "U0BOT")
-    asked = served.slack.say("UANA", "CMIXED", f"<@U0BOT> {COUNT}")
+    asked = served.slack.say("UANA", "CMIXED", f"<@U0BOT> {QUESTION}")
     said = shown(served.answer("CMIXED", asked))
     assert said == "The answer went to Ana alone: not everybody in this channel may see what it rests on."
     alone = next(m for m in served.slack.messages if m["channel"] == "DUANA" and m["user"] == "U0BOT")
-    assert "Pods" in shown(alone)
+    assert "checkout-api fails" in shown(alone)
     served.slack.say("UANA", "DUANA", "and in ml-platform?", thread=alone["ts"])
     assert "ml-platform" in shown(served.answer("DUANA", alone["ts"]))
 

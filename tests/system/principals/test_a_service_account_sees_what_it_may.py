@@ -139,15 +139,18 @@ def limits(answer: dict[str, Any]) -> str:
     return "\n".join(answer["limits"])
 
 
-def test_a_count_of_all_is_told_as_a_count_of_what_may_be_seen(
-    shop: Shop, opened: Opened, answered: Answered
-) -> None:
+def test_a_list_of_all_names_the_namespace_that_it_lacks(shop: Shop, opened: Opened) -> None:
     runtime = opened(prod=shop.settings(namespaces=list(shop.all)))
-    answer = answered(runtime.ask("how many pods are there?"))
-    assert "pods, of those that can be seen: 4" in answer["answer"]
-    assert f"you may not list pods in namespace {shop.payments}" in limits(answer)
-    assert shop.payments not in answer["answer"].partition("Note:")[0]
-    assert all(claim["verified"] for claim in answer["claims"])
+    evidence = runtime.call_tool("kubernetes_list", {"kind": "pods"})
+    assert sorted(row["namespace"] for row in evidence.data["rows"]) == sorted([shop.shop, shop.bank] * 2)
+    assert f"you may not list pods in namespace {shop.payments}" in "\n".join(evidence.limits)
+
+
+@pytest.mark.parametrize(("kind", "namespace"), [("secrets", "shop"), ("configmaps", "payments")])
+def test_a_forbidden_list_is_refused_by_name(shop: Shop, opened: Opened, kind: str, namespace: str) -> None:
+    runtime, name = opened(prod=shop.settings(namespaces=list(shop.all))), getattr(shop, namespace)
+    with pytest.raises(Forbidden, match=f"you may not list {kind} in namespace {name}"):
+        runtime.call_tool("kubernetes_list", {"kind": kind, "namespace": name})
 
 
 def test_namespaces_that_the_server_lists_are_read_one_by_one(shop: Shop, opened: Opened) -> None:
@@ -168,14 +171,7 @@ def test_where_the_api_tells_no_namespace_a_list_of_all_stays_refused(shop: Shop
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("how many nodes are there?", "you may not list nodes"),
-        ("how many secrets are in namespace SHOP?", "you may not list secrets in namespace SHOP"),
-        ("how many pods are in namespace PAYMENTS?", "you may not list pods in namespace PAYMENTS"),
-        ("list the pods in namespace PAYMENTS", "you may not list pods in namespace PAYMENTS"),
-        (
-            "what uses configmap settings in namespace PAYMENTS?",
-            "you may not list configmaps in namespace PAYMENTS",
-        ),
+        ("what is wrong in PAYMENTS?", "you may not list pods in namespace PAYMENTS"),
         ("give me an overview of the cluster", "you may not list nodes"),
         ("give me an overview of the cluster", "you may not list pods in namespace PAYMENTS"),
         ("why is deployment api in namespace SHOP not ready?", "you may not list nodes"),

@@ -57,7 +57,7 @@ def test_the_first_words_come_before_the_answer_and_the_address_leads_back_to_it
 
 def test_a_follow_up_knows_what_was_spoken_of(visit: Visit, conversation: str) -> None:
     tab = visit(conversation)
-    tab.tab_to("what changed in feature-store?")
+    tab.tab_to("what changed in feature-store?", most=80)
     tab.press("Enter")
     tab.until(f"document.querySelectorAll('.turn').length > 1 && {ANSWERED}")
     assert "512Mi" in tab.script("document.querySelector('#newest').innerText")
@@ -165,7 +165,7 @@ def test_everything_works_without_a_script(visit: Visit) -> None:
     tab.press("Enter")
     tab.browser.wait(lambda: tab.loads >= loads + 2)  # the page that grew, then the conversation
     assert "/conversations/" in tab.script("location.pathname")
-    assert "Since 02:49 UTC (22 minutes ago)" in tab.text()
+    assert "since 02:49 UTC (22 minutes ago)" in tab.text()
     tab.tab_to(tab.script("document.querySelector('.brief .cite').innerText"))
     tab.submit()
     assert "memory" in tab.script("document.querySelector('mark').innerText")
@@ -177,7 +177,7 @@ def test_everything_works_without_a_script(visit: Visit) -> None:
 
 
 def test_times_are_told_in_the_readers_zone_with_utc_beside(visit: Visit, conversation: str) -> None:
-    assert "Since 08:19 your time, 02:49 UTC (22 minutes ago)" in visit(conversation).text()
+    assert "since 08:19 your time, 02:49 UTC (22 minutes ago)" in visit(conversation).text()
 
 
 def test_the_incident_shows_how_it_came_about_and_what_it_was_not(visit: Visit, conversation: str) -> None:
