@@ -11,6 +11,7 @@ from interlock.agent.answers.parts import Part
 from interlock.agent.context.calls import CompletedCall
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import FileExcerpt, FileLine, parse_file_excerpts
+from interlock.agent.question.words import extract_content_words, select_topic_words
 from interlock.agent.report.procedure_layout import build_procedure_parts
 from interlock.agent.report.reply import Section
 from interlock.agent.report.runbook_markup import convert_lines_to_markdown
@@ -69,7 +70,7 @@ def find_runbook(reader: Reader, text: str, names: Collection[str]) -> FoundRunb
     terms = set(extract_query_terms(text[:_MAX_QUERY_CHARS])) - set(extract_search_terms(" ".join(names)))
     team_pages = [page for page in pages if not _is_shipped(page)]
     # A shipped page is general, and a further hit is doubtful, so their titles must fit.
-    titled_pages = [page for page in (*team_pages, *pages[:1]) if _has_title_term(page, terms)]
+    titled_pages = [page for page in (*team_pages, *pages[:1]) if _has_fitting_title(page, terms, text)]
     for page in (*titled_pages, *team_pages[:1]):
         if page.path in text or _matches_clearly(page, terms):
             is_cut = page is not pages[0] and bool(page.omission_facts)
@@ -79,8 +80,13 @@ def find_runbook(reader: Reader, text: str, names: Collection[str]) -> FoundRunb
     return next((FoundRunbook(page, is_clear=False) for page in team_pages[:1] if not page.weak), None)
 
 
-def _has_title_term(page: FileExcerpt, terms: set[str]) -> bool:
-    return not terms.isdisjoint(extract_search_terms(f"{page.path} {page.title}"))
+def _has_fitting_title(page: FileExcerpt, terms: set[str], text: str) -> bool:
+    """One common word of a question, such as "fail" or "down", is too little to choose a shipped page."""
+    shared_terms = terms.intersection(extract_search_terms(f"{page.path} {page.title}"))
+    if _is_shipped(page) and len(shared_terms) == 1:
+        topic_words = select_topic_words(extract_content_words(text[:_MAX_QUERY_CHARS]))
+        return shared_terms <= set(extract_search_terms(" ".join(topic_words)))
+    return bool(shared_terms)
 
 
 def _has_text(page: FileExcerpt) -> bool:

@@ -189,7 +189,7 @@ def _build_part_blocks(part: Part, max_characters: int) -> list[Block]:
         else []
     )
     if isinstance(part, Sentences):
-        text = shorten_with_ellipsis(escape_invisible_chars(" ".join(part.sentences)), max_characters)
+        text = shorten_with_ellipsis(escape_invisible_chars("\n".join(part.sentences)), max_characters)
         return [
             *title_blocks,
             _build_rich_text_block("rich_text_section", [_build_text_element(text or "…")]),

@@ -69,7 +69,7 @@ def test_the_error_at_the_end_of_a_long_log_is_cited_and_its_secret_is_not(
     pipe_to_stdin(("2026-11-19 INFO a request was served\n" * 1000 + LOG).encode())
     done = interlock("ask", "--json", "why?")
     answer = json.loads(done.out)
-    (evidence,) = answer["evidence"]
+    (evidence,) = (evidence for evidence in answer["evidence"] if evidence["tool"] == "chat_read")
     assert "disk quota exceeded on /data" in answer["brief"] and "unverified" not in answer["brief"]
     assert evidence["omitted"]["lines"] and evidence["handle"] and evidence["redactions"]["password"] == 1
     assert "hunter2" not in done.out and "u001b" not in done.out

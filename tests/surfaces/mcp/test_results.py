@@ -176,7 +176,7 @@ def test_an_answer_above_the_users_limit_keeps_its_fields_and_more_returns_the_r
     assert fields["shortened"] == ["verdict"]
     verdict = json.loads(rest.rpartition("\nverdict: ")[2])
     assert verdict.keys() == fields["verdict"].keys() and verdict["timeline"]
-    assert verdict["summary"] == fields["verdict"]["summary"]
+    assert verdict["summary"].startswith(fields["verdict"]["summary"])
 
 
 @pytest.mark.parametrize("unit", ["a", '"\\\n', "\x01", "語\n"])

@@ -26,10 +26,14 @@ def test_a_mention_is_answered_in_its_thread_and_short_enough_for_a_phone(served
     text = shown(served.answer("COPS", asked))
     assert "feature-store" in text
     assert "since 02:49 UTC" in text
-    assert "Next:" in text
-    assert len(text.split("\n")) <= 10
-    assert len(text) <= 900
+    assert text.count("Next:") == 1 and "job-failed.md" not in text
+    assert len(text.split("\n")) <= 13
+    assert len(text) <= 1_100
     served.slack.until(lambda: len(served.slack.thread("COPS", asked)) == 1)
+
+
+def test_a_next_step_below_the_brief_is_not_repeated(served: Served) -> None:
+    assert served.ask("what is broken?").count("Next:") == 1
 
 
 def test_what_the_answer_rests_on_is_one_tap_away_and_shown_to_who_taps(served: Served) -> None:

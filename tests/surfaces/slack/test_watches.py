@@ -96,13 +96,15 @@ def test_a_condition_that_does_not_come_is_given_up_aloud(watching: Any) -> None
 def test_a_check_speaks_only_of_news_and_can_be_listed_and_stopped(watching: Any, kube: ChangingKube) -> None:
     with watching() as chat:
         chat.slack.users["UANA"]["tz"] = "Asia/Tokyo"
-        begun = chat.ask("every day at 8: how many deployments are in shop?")
+        begun = chat.ask("every day at 8: what is wrong in shop?")
         assert "at 08:00 every day (Asia/Tokyo)" in begun and "unverified" not in begun
         (first,) = chat.after(days=1)
         assert chat.after(days=1) == []
         kube.add("shop", "api")
+        kube.objects["shop", "api"]["status"] = kube.objects.pop(("shop", "web"))["status"]
         (second,) = chat.after(days=1)
-        assert "shop: 1." in shown(first) and "shop: 2." in shown(second)
+        assert "web (shop)" in shown(first) and "api (shop)" not in shown(first)
+        assert "api (shop)" in shown(second)
         id = re.search(r"w[0-9a-f]{7}", begun)[0]
         assert id in chat.ask("my watches") and id not in chat.ask("my watches", user="UBO")
         assert "no watch" in chat.ask(f"stop {id}", user="UBO")
@@ -116,9 +118,9 @@ def test_a_watch_reports_in_a_channel_whose_group_may_read_it(watching: Any, tmp
     policy = {"bundle": str(bundle(tmp_path / "policy", extra=NOT_SHOP.format("person:bo")))}
     with watching(policy=policy, alerts={"audiences": {"COPS": {"group": "dev", "all_posts": True}}}) as chat:
         chat.slack.add_channel("COPS", "UANA", "UBO", "U0BOT", kind="groups")
-        assert "at 08:00" in chat.ask("every day at 8: how many deployments are in shop?")
+        assert "at 08:00" in chat.ask("every day at 8: what is wrong in shop?")
         (post,) = chat.after(days=1)
-        assert post["channel"] == "COPS" and "shop: 1." in shown(post)
+        assert post["channel"] == "COPS" and "web (shop)" in shown(post)
 
 
 def test_a_problem_that_goes_on_is_said_once(watching: Any) -> None:

@@ -223,7 +223,7 @@ def test_the_list_of_monitors_names_a_failing_rule(open_shop):
 def test_no_alert_fires_only_if_every_rule_was_evaluated(open_shop, health, is_all_clear):
     runtime = open_shop(build_prometheus(rules=build_rules({"query": "errors > 1", "health": health})))
     evidence = runtime.call_tool("monitors_list", {})
-    assert isinstance(conclude_good_news("none fires", evidence.gaps), GoodNews) == is_all_clear
+    assert isinstance(conclude_good_news("none found", evidence.gaps), GoodNews) == is_all_clear
 
 
 @pytest.mark.parametrize(

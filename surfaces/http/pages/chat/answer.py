@@ -197,7 +197,9 @@ def render_status_line(answer: Answer, *, is_fixed: bool = False) -> Html:
         state_badge = render_tag("b", "Fixed since this answer", class_="recovered")
     if not answer.is_built_in:
         labels.append(f"by {answer.mode}")
-    label_spans = [render_tag("span", label) for label in (*labels, *answer.notices) if label]
+    label_spans = [
+        render_tag("span", render_backticks_as_code(label)) for label in (*labels, *answer.notices) if label
+    ]
     return (
         render_tag("p", state_badge, *label_spans, class_="state")
         if state_badge.markup or label_spans

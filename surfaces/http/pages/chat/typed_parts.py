@@ -34,7 +34,7 @@ def _render_part_body(part: Part, turn_view: TurnView) -> Html:
     match part:
         case Sentences():
             return render_markdown_html(
-                " ".join(part.sentences), turn_view.build_text_renderer(), turn_view.hosts
+                "\n\n".join(part.sentences), turn_view.build_text_renderer(), turn_view.hosts
             )
         case Steps():
             return render_tag(
