@@ -144,6 +144,7 @@ def test_the_home_page_keeps_its_diagnosis_only_until_a_change(request_change, d
 
 
 def test_after_the_rollback_retried_calls_are_no_outage(interlock, fix_approval):
-    brief = json.loads(interlock("ask", "--demo", "--json", "is anything wrong in wisteria?").out)["brief"]
-    assert brief.startswith("No")
-    assert re.search(r"could not reach acquirer now and then .*; that may not be over", brief)
+    answer = json.loads(interlock("ask", "--demo", "--json", "is anything wrong in wisteria?").out)
+    checks = " ".join(answer["parts"][0]["sentences"])
+    assert checks.startswith("No check finds a fault")
+    assert re.search(r"could not reach acquirer now and then .*; that may not be over", checks)

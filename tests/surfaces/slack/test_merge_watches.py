@@ -63,7 +63,7 @@ class MergeChat:
             self.runtime,
             Question("follow it", ANA),
             Subscriber(user="UANA", channel="COPS", root=root),
-            turn=None,
+            reads=None,
         )
         for reference in (7, LINK):
             self.runtime.calls(ANA, "", more={"watch": tool}).call_tool(
