@@ -78,7 +78,8 @@ class FileExcerpt:
     weak: bool = False
     anchored_to: int | None = None
     """The last line number of the section, if a link pointed to a section."""
-    score: float = 0.0
+    missing_words: tuple[str, ...] = ()
+    """The words of the query that the excerpt lacks."""
     omission_facts: tuple[Fact, ...] = ()
     """Says which lines these are, if they are only a part of a runbook."""
 
@@ -138,7 +139,7 @@ def parse_file_excerpts(call: CompletedCall) -> list[FileExcerpt]:
             ),
             bool(node.get_bool("weak")),
             anchored_to=node.get_int("anchored_to"),
-            score=score if isinstance(score := node.get_value("score"), float) else 0.0,
+            missing_words=tuple(node.get_string_list("missing_words")),
             omission_facts=_list_omission_facts(call, node),
         )
         for node in call.data.get_children("pieces")

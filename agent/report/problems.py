@@ -118,12 +118,13 @@ def _describe_first_problem(findings: Findings, reader: Reader) -> tuple[Stateme
         state = wording.describe_problem(first, reader.now, near=victim.namespace, prefix=prefix)
     explanation = wording.explain_problem(first)
     other_subjects = [cited for cited in findings.problems if cited.problem.subject != problem.subject]
-    is_focused = findings.focus is not None and first.involves_object(findings.focus)
+    own_problems = [cited for cited in findings.problems[1:] if cited not in other_subjects]
     return drop_none_statements(
         state,
+        *map(wording.describe_problem, own_problems[:1]),
         explanation or (None if problem.is_explained else wording.UNKNOWN_CAUSE),
         wording.repeat_fact(findings.diagnosis.caveat),
-        None if is_focused else wording.name_failing_objects(other_subjects),
+        None if findings.focus else wording.name_failing_objects(other_subjects),
         provenance.describe_cause_origin(first, findings.diagnosis, reader),
         wording.UNKNOWN_CAUSE if explanation and not problem.is_explained else None,
         wording.describe_next_step(first),

@@ -29,7 +29,7 @@ from interlock.agent.report.runbooks import FoundRunbook, find_runbook, search_r
 from interlock.agent.report.subject import Subject
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import Unreachable
-from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
 from interlock.tools.analysis.diagnose.problem import Symptom
 
 _RUNBOOK_TITLE = "Runbook"
@@ -124,7 +124,12 @@ def complete_report(lead: Reply, text: str, subject: Subject, reader: Reader) ->
     if runbook and is_quoted:
         reply = _quote_procedure(lead, runbook, details, problem_page)
     else:
-        reply = _point_to_runbooks(replace(lead, parts=(*lead.parts, *details)), runbook, problem_page)
+        reply = _point_to_runbooks(
+            replace(lead, parts=(*lead.parts, *details)),
+            runbook,
+            problem_page,
+            was_searched=not search_runbooks(reader, text).error,
+        )
     return replace(reply, parts=(*reply.parts, *_list_gaps(reader, text)))
 
 
@@ -141,26 +146,27 @@ def _is_general_advice(runbook: FoundRunbook, problem_page: Section | None) -> b
 def _quote_procedure(
     lead: Reply, runbook: FoundRunbook, details: Sequence[Part | Paragraph], problem_page: Section | None
 ) -> Reply:
-    """Put the procedure directly below the brief. Only above the problem's own page do its other parts stay."""
+    """Put the procedure directly below the brief. Only the problem's own page keeps its commit and chart."""
     line = runbook.first_line
     extent = " Only a part of the page is quoted." if runbook.page.omission_facts else ""
-    text = f"{line.path}:{line.number} matches your words. Read all of it before you act.{extent}"
+    quoted_words = format_name_list([f"“{word}”" for word in runbook.missing_words])
+    difference = f", but does not mention {quoted_words}" if quoted_words else ""
+    text = f"{line.path}:{line.number} matches your words{difference}. Read all of it before you act.{extent}"
     facts = (line.fact, *runbook.page.omission_facts)
-    procedure = (Paragraph(_RUNBOOK_TITLE, (Statement(text, facts),)), *runbook.build_parts())
+    procedure = (
+        Paragraph(_RUNBOOK_TITLE, (Statement(text, facts, runbook.missing_words),)),
+        *runbook.build_parts(),
+    )
     if problem_page and problem_page.quoted_path == runbook.page.path:
         other_parts = [part for part in lead.parts if part.title != _RUNBOOK_TITLE]
         return replace(lead, parts=(*other_parts, *details, *procedure))
-    moved_sections = (
-        Section(part.title, tuple(fact for statement in part.statements for fact in statement.facts))
-        for part in lead.parts
-        if isinstance(part, Paragraph)
-    )
-    return replace(
-        lead, parts=(*procedure, *details), sections=(*lead.sections, *moved_sections), shows_charts=False
-    )
+    other_problems = [part for part in lead.parts if isinstance(part, Paragraph) and part.title]
+    return replace(lead, parts=(*procedure, *other_problems, *details), shows_charts=False)
 
 
-def _point_to_runbooks(reply: Reply, runbook: FoundRunbook | None, problem_page: Section | None) -> Reply:
+def _point_to_runbooks(
+    reply: Reply, runbook: FoundRunbook | None, problem_page: Section | None, *, was_searched: bool
+) -> Reply:
     parts = list(reply.parts)
     if problem_page and not any(part.title == _RUNBOOK_TITLE for part in parts):
         pointer = Statement(f"For this problem: {problem_page.quoted_path}.", problem_page.facts[:1])
@@ -169,6 +175,8 @@ def _point_to_runbooks(reply: Reply, runbook: FoundRunbook | None, problem_page:
         line = runbook.first_line
         parts.append(Paragraph(_CLOSEST_TITLE, (Statement(f"{line.path}:{line.number}", (line.fact,)),)))
         reply = replace(reply, sections=(*reply.sections, runbook.build_section(_CLOSEST_TITLE)))
+    elif not problem_page and was_searched:
+        parts.append(Paragraph(_RUNBOOK_TITLE, (Statement("No runbook matches your words clearly."),)))
     return replace(reply, parts=tuple(parts))
 
 

@@ -84,5 +84,6 @@ def prefix_reply_with_cluster(reply: Reply, cluster: str) -> Reply:
     text = first.text
     if text.startswith(("No ", "The ")):
         text = text[0].lower() + text[1:]
-    first = Statement(f"In cluster {cluster}, {text}", first.facts, (*first.derived_values, cluster))
+    text = f"In cluster {cluster}, {text.replace(' a fault in the cluster.', ' a fault.')}"
+    first = Statement(text, first.facts, (*first.derived_values, cluster))
     return replace(reply, statements=(first, *others))

@@ -94,7 +94,7 @@ def build_report(message: Message, reader: Reader, evidence: EvidenceList) -> tu
         find_source_workloads(output, reader) if output and message.has_cluster and not named_refs else []
     )
     if not message.has_cluster:
-        lead, subject = Reply((Statement("No cluster is connected that you can read."),)), Subject()
+        lead, subject = Reply(()), Subject()
     elif (
         refs := named_refs
         or source_refs
@@ -109,15 +109,28 @@ def build_report(message: Message, reader: Reader, evidence: EvidenceList) -> tu
         subject = message.context
         lead = report_problems(subject, reader)
     reply = complete_report(lead, f"{text} {error_line}".strip() or message.text, subject, reader)
-    if error_line and not message.has_cluster:
-        reply = replace(reply, statements=(_quote_error(error_line, attachment, evidence), *reply.statements))
-    elif error_line:
+    if not message.has_cluster:
+        reply = _lead_with_first_part(reply)
+    elif failed_call := reader.names.find_missing_namespace(text):
+        missing_namespace = Statement(f"There is {failed_call.error.rstrip('.')}.")
+        reply = replace(reply, statements=(missing_namespace, *reply.statements), diagnosis_id="")
+    if error_line:
+        is_unlinked = message.has_cluster and not (named_refs or source_refs)
         statements = (
             _quote_error(error_line, attachment, evidence),
-            *([] if named_refs or source_refs else [_UNLINKED_ERROR]),
+            *([_UNLINKED_ERROR] if is_unlinked else []),
         )
         reply = replace(reply, parts=(Paragraph("From your text", statements), *reply.parts))
     return reply, subject
+
+
+def _lead_with_first_part(reply: Reply) -> Reply:
+    """Without a cluster, the report is the result of the runbook search."""
+    no_cluster = Statement("No cluster is connected that you can read.")
+    match reply.parts:
+        case (Paragraph(title="Runbook") as pointer, *other_parts):
+            return replace(reply, statements=(*pointer.statements, no_cluster), parts=tuple(other_parts))
+    return replace(reply, statements=(no_cluster,))
 
 
 def _find_quoted_objects(message: Message, attached_text: str, reader: Reader) -> list[ObjectRef]:

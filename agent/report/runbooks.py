@@ -11,7 +11,7 @@ from interlock.agent.answers.parts import Part
 from interlock.agent.context.calls import CompletedCall
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import FileExcerpt, FileLine, parse_file_excerpts
-from interlock.agent.question.words import extract_content_words, select_topic_words
+from interlock.agent.question.words import select_topic_words, tokenize_text
 from interlock.agent.report.procedure_layout import build_procedure_parts
 from interlock.agent.report.reply import Section
 from interlock.agent.report.runbook_markup import convert_lines_to_markdown
@@ -37,6 +37,7 @@ class FoundRunbook:
 
     page: FileExcerpt
     is_clear: bool
+    missing_words: tuple[str, ...] = ()
 
     @property
     def is_shipped(self) -> bool:
@@ -69,24 +70,26 @@ def find_runbook(reader: Reader, text: str, names: Collection[str]) -> FoundRunb
     pages = [page for page in _parse_procedures(search_runbooks(reader, text)) if _has_text(page)]
     terms = set(extract_query_terms(text[:_MAX_QUERY_CHARS])) - set(extract_search_terms(" ".join(names)))
     team_pages = [page for page in pages if not _is_shipped(page)]
+    topic_terms = terms.intersection(extract_query_terms(" ".join(select_topic_words(tokenize_text(text)))))
     # A shipped page is general, and a further hit is doubtful, so their titles must fit.
-    titled_pages = [page for page in (*team_pages, *pages[:1]) if _has_fitting_title(page, terms, text)]
+    titled_pages = [page for page in (*team_pages, *pages[:1]) if _fits_title(page, terms, topic_terms)]
     for page in (*titled_pages, *team_pages[:1]):
         if page.path in text or _matches_clearly(page, terms):
             is_cut = page is not pages[0] and bool(page.omission_facts)
-            return FoundRunbook(
-                _search_whole_procedure(page, text, reader) if is_cut else page, is_clear=True
+            whole_page = _search_whole_procedure(page, text, reader) if is_cut else page
+            missing_words = (
+                word
+                for word in whole_page.missing_words
+                if topic_terms.intersection(extract_query_terms(word))
             )
+            return FoundRunbook(whole_page, is_clear=True, missing_words=tuple(missing_words))
     return next((FoundRunbook(page, is_clear=False) for page in team_pages[:1] if not page.weak), None)
 
 
-def _has_fitting_title(page: FileExcerpt, terms: set[str], text: str) -> bool:
-    """One common word of a question, such as "fail" or "down", is too little to choose a shipped page."""
+def _fits_title(page: FileExcerpt, terms: set[str], topic_terms: set[str]) -> bool:
+    """One common word, such as `fail`, is not enough."""
     shared_terms = terms.intersection(extract_search_terms(f"{page.path} {page.title}"))
-    if _is_shipped(page) and len(shared_terms) == 1:
-        topic_words = select_topic_words(extract_content_words(text[:_MAX_QUERY_CHARS]))
-        return shared_terms <= set(extract_search_terms(" ".join(topic_words)))
-    return bool(shared_terms)
+    return len(shared_terms) > 1 or not shared_terms.isdisjoint(topic_terms)
 
 
 def _has_text(page: FileExcerpt) -> bool:

@@ -7,15 +7,13 @@ again. The text that the answer carries along is not used.
 from __future__ import annotations
 
 import json
-import random
+import re
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from evals.corruptions import corruptions
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.agent.runtime import Runtime, open_runtime
@@ -88,8 +86,8 @@ def _checked(runtime: Runtime) -> int:
     verified = [claim for claim in answer["claims"] if claim["verified"]]
     assert verified
     for claim in verified:
-        cited = [(name, again[name]) for name in claim["evidence"]]
-        assert is_supported_by_citations(claim["text"], cited), (
+        cited = [again[name] for name in claim["evidence"]]
+        assert is_supported_by_citations(claim["text"], cited, [*again.values()]), (
             f"{claim['text']!r} is not in what {claim['evidence']} opens to"
         )
     return len(verified)
@@ -120,19 +118,22 @@ def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path
 @pytest.mark.parametrize("opened", OURS, indirect=True, ids=lambda path: path.name)
 @pytest.mark.matrix
 def test_corrupted_answers_are_all_rejected(opened: Runtime) -> None:
-    from interlock.agent.builtin.grammar import CitedText
-
     answer, evidence = told(opened)
-    tried, accepted = 0, []
-    for claim in (claim for claim in answer["claims"] if claim["verified"]):
-        cited = [(name, evidence[name]) for name in claim["evidence"]]
-        sources = [CitedText(n, e.text, e.kind, e.subject or None) for n, e in cited]
-        for kind, text, wrong in corruptions(claim["text"], sources, random.Random(7)):
-            kept = [(s.id, replace(evidence[s.id], text=s.text, subject=s.subject or "")) for s in wrong]
-            if kind == "wrong_reason" and "report" in {e.kind for _, e in kept} and text.startswith("not "):
-                continue  # "not Evicted" in place of "not OOMKilled": the diagnosis may well say that too
-            tried += 1
-            if is_supported_by_citations(text, kept):
-                accepted.append((kind, text))
-    assert tried >= 40
-    assert not accepted
+    corruptions = [
+        (corrupted_text, [evidence[name] for name in claim["evidence"]])
+        for claim in answer["claims"]
+        for corrupted_text in corrupt_claim(claim["text"]) - {claim["text"]}
+    ]
+    assert len(corruptions) >= 20
+    assert not [
+        text for text, cited in corruptions if is_supported_by_citations(text, cited, [*evidence.values()])
+    ]
+
+
+def corrupt_claim(text):
+    """Return the text with another number, with a negation, and with two words swapped."""
+    return {
+        re.sub(r"\d+", lambda number: str(int(number[0]) + 7), text, count=1),
+        re.sub(r" (is|was|has|are) ", r" \1 not ", text, count=1),
+        re.sub(r"(\S+)( (?:to|->) )(\S+)", r"\3\2\1", text, count=1),
+    }

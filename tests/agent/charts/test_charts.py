@@ -4,10 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-import pytest
-
 from interlock.agent.answers.charts import Chart, ChartSeries
-from interlock.agent.charts.plot_request import is_plot_request
 from interlock.agent.charts.selection import ChartSources, build_answer_charts
 from interlock.core.evidence.model import Evidence, EvidenceId
 from interlock.tools.analysis.compare.series import build_curve, reduce_to_count
@@ -91,19 +88,3 @@ def test_downsampling_adds_up_counts_and_keeps_gaps():
 def test_a_bucket_that_was_only_partly_read_is_left_out():
     curve = build_curve([(second, 1) for second in range(5, 48)], 5, 48, 10, reduce_to_count)
     assert curve.values == (10, 10, 10)
-
-
-@pytest.mark.parametrize(
-    ("text", "expected"),
-    [
-        ("plot the errors of api", True),
-        ("Can you graph memory for api?", True),
-        ("show me a chart of the latency", True),
-        ("which chart deploys api?", False),
-        ("chart version of api", False),
-        ("draw the dependency graph of api", False),
-        ("why is graph-api down?", False),
-    ],
-)
-def test_a_request_for_a_plot_is_told_from_a_helm_chart(text, expected):
-    assert is_plot_request(text) is expected

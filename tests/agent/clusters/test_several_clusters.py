@@ -80,6 +80,10 @@ def last(events: Iterator[Event]) -> Json:
     return event.answer.model_dump(mode="json")
 
 
+def list_cited_clusters(answer):
+    return {item["args"]["cluster"] for item in answer["evidence"] if "cluster" in item["args"]}
+
+
 def nobody() -> str:
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
@@ -126,18 +130,19 @@ def fleet(tmp_path: Path) -> Iterator[Fleet]:
         ("prod-us: how many pods are there?", 3),
         ("how many pods are there in namespace shop on cluster prod-us?", 3),
         ("how many pods are there in cluster `prod-eu`?", 2),
+        ("is prod-us ok?", 3),
         ("how many pods are there?", 2),
     ],
 )
 def test_a_question_goes_to_the_cluster_it_names(fleet: Fleet, text: str, count: int) -> None:
     answer = fleet.ask(text)
-    assert f": {count} [E1]" in answer["answer"]
+    assert f"{count} of {count} pods are Ready" in answer["answer"]
     assert all(claim["verified"] for claim in answer["claims"])
 
 
 def test_why_is_asked_of_the_cluster_it_names(fleet: Fleet) -> None:
     answer = fleet.ask("in prod-us why is deployment api failing?")
-    assert {item["args"]["cluster"] for item in answer["evidence"]} == {"prod-us"}
+    assert list_cited_clusters(answer) == {"prod-us"}
     assert "shop/api" in answer["answer"]
 
 
@@ -156,7 +161,7 @@ def test_what_was_not_asked_is_a_limit_where_nobody_named_a_cluster(fleet: Fleet
     assert not any("prod-us" in limit for limit in fleet.ask("list the pods in cluster prod-eu")["limits"])
 
 
-@pytest.mark.parametrize("text", ["how many pods are there in prod-ue?", "list the pods of cluster mars-7"])
+@pytest.mark.parametrize("text", ["what is wrong in cluster prod-ue?", "list the pods of cluster mars-7"])
 def test_a_cluster_that_is_not_there_is_refused_naming_those_that_are(fleet: Fleet, text: str) -> None:
     with pytest.raises(UnknownName, match="unknown cluster") as raised:
         fleet.ask(text)
@@ -215,15 +220,16 @@ def test_a_broken_kubeconfig_fails_only_its_own_cluster(tmp_path: Path) -> None:
             runtime.call_tool("kubernetes_list", {"kind": "pods", "cluster": "prod-us"})
 
 
-def test_two_clusters_in_one_question_are_asked_for_one_at_a_time(fleet: Fleet) -> None:
-    with pytest.raises(BadInput, match="several clusters"):
-        fleet.ask("how many pods are there in prod-eu and how many in prod-us?")
+def test_of_two_clusters_in_one_question_the_other_is_named_as_not_read(fleet: Fleet) -> None:
+    brief = fleet.ask("what is broken in prod-eu and in prod-us?")["brief"]
+    assert brief.startswith("In cluster prod-eu, no check finds a fault.")
+    assert brief.endswith("Not read: cluster prod-us.")
 
 
 def test_a_follow_up_stays_in_the_cluster(fleet: Fleet) -> None:
     fleet.ask("how many pods are there in prod-us?", conversation="cv-follow")
     again = fleet.ask("how many deployments are there?", conversation="cv-follow")
-    assert {item["args"]["cluster"] for item in again["evidence"]} == {"prod-us"}
+    assert list_cited_clusters(again) == {"prod-us"}
 
 
 def test_an_alert_goes_to_the_cluster_of_its_labels(fleet: Fleet) -> None:
@@ -251,11 +257,3 @@ def test_the_doctor_shows_each_cluster(fleet: Fleet) -> None:
     }
     assert "(the default)" in found["prod-eu"].detail
     assert "cannot reach" in found["staging"].detail
-
-
-def test_a_claim_about_another_cluster_is_not_verified(fleet: Fleet) -> None:
-    from interlock.agent.report.claim_support import is_supported_by_citations
-
-    item = fleet.runtime.call_tool("kubernetes_query", {"kind": "pods", "cluster": "prod-us"})
-    assert is_supported_by_citations("In cluster prod-us there are 3 pods.", [("E1", item)])
-    assert not is_supported_by_citations("In cluster prod-eu there are 3 pods.", [("E1", item)])

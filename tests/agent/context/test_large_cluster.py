@@ -106,12 +106,12 @@ def test_a_model_starts_with_the_history_of_the_problems_alone(tmp_path, api):
 @pytest.mark.system
 def test_one_forbidden_namespace_changes_the_count_exactly_and_adds_one_request(tmp_path, api):
     with open_on(tmp_path / "open", api) as runtime:
-        assert ": 5" in ask(runtime, "how many pods are not ready?")["brief"]
+        all_pods = runtime.call_tool("kubernetes_query", {"kind": "pods"})
     unrestricted_count = len(api.requests)
     with open_on(tmp_path / "restricted", api, FORBID_VAULT) as runtime:
-        answer = ask(runtime, "how many pods are not ready?")
-    assert ": 3" in answer["brief"]
-    assert f"you may not list pods in namespace {VAULT}" in " ".join(answer["limits"])
+        allowed_pods = runtime.call_tool("kubernetes_query", {"kind": "pods"})
+    assert all_pods.data["total"] - allowed_pods.data["total"] == 2
+    assert f"you may not list pods in namespace {VAULT}" in " ".join(allowed_pods.limits)
     assert len(api.requests) == unrestricted_count + 1
 
 

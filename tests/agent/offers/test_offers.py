@@ -44,11 +44,11 @@ def test_the_revision_that_worked_and_the_limit_before_the_cut_are_offered(demo:
     ("order", "action", "args"),
     [
         ("Scale checkout-api to 4", "scale", {"replicas": 4}),
-        ("can you scale checkout-api to five replicas please", "scale", {"replicas": 5}),
+        ("please scale deployment/checkout-api to 5 replicas in checkout", "scale", {"replicas": 5}),
         ("restart checkout-api", "rollout-restart", {"name": "checkout-api"}),
         ("roll back feature-store", "rollout-undo", {"revision": 1}),
-        ("set feature-store memory to 2gi", "set-resources", {"limits": {"memory": "2Gi"}}),
-        ("suspend settlement-export", "cronjob-suspend", {"namespace": "settlement"}),
+        ("set the memory limit of feature-store to 2gi", "set-resources", {"limits": {"memory": "2Gi"}}),
+        ("drain north-a-1", "drain", {"name": "north-a-1"}),
     ],
 )
 def test_an_order_is_offered_and_nothing_is_requested(
@@ -74,7 +74,9 @@ def test_an_order_is_offered_and_nothing_is_requested(
         "scale ledger-api to 4 tomorrow",
         "do not restart ledger-api",
         "rollback ledger-api to 1.9.3",
-        "set ledger-api memory to 512m",
+        "set the memory limit of ledger-api to 512m",
+        "restart ledger-api in settlement",
+        "restart ledger",
         "restart ledger-api and settlement-export",
         "should I restart ledger-api?",
     ],

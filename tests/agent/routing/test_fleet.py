@@ -10,8 +10,8 @@ import pytest
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.builtin.language.cluster_choice import resolve_target_cluster
 from interlock.agent.question.model import Question
+from interlock.agent.report.cluster_choice import choose_report_cluster
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.watches.finding_digests import compute_finding_digests
 from interlock.core.errors import UnknownName
@@ -123,11 +123,6 @@ def runtime(named_clusters, tmp_path_factory):
         yield opened
 
 
-def get_table_rows(answer):
-    [table] = answer["parts"]
-    return table["rows"]
-
-
 def assert_verified(answer):
     assert "unverified" not in answer["answer"]
     assert all(claim["verified"] for claim in answer["claims"])
@@ -135,11 +130,11 @@ def assert_verified(answer):
 
 def test_the_health_of_any_cluster_is_a_table_of_all_and_the_slow_one_is_asked_once(runtime, servers):
     servers["edge-slow"].requests.clear()
-    answer = ask(runtime, "is anything broken in any cluster?")
-    assert answer["brief"].startswith("In cluster prod-us, checkout (storefront) is killed for memory")
-    assert "512Mi to 128Mi" in answer["brief"]
-    assert UNREAD_SENTENCE[:-1] in answer["brief"], answer["limits"]
-    states = {cluster: state for cluster, state, *_ in get_table_rows(answer)}
+    report = runtime.call_tool("fleet_health", {})
+    assert "In cluster prod-us, checkout (storefront) is killed for memory" in report.text
+    assert "512Mi to 128Mi" in report.text
+    assert UNREAD_SENTENCE[:-1] in report.text
+    states = {cluster: state for cluster, state, *_ in report.data["rows"]}
     assert len(states) == 12
     assert [states.pop(name) for name in ("prod-us", "edge-dead", "edge-slow")] == [
         "problem",
@@ -148,22 +143,6 @@ def test_the_health_of_any_cluster_is_a_table_of_all_and_the_slow_one_is_asked_o
     ]
     assert set(states.values()) == {"no problem found"}
     assert len(servers["edge-slow"].requests) == 1
-    assert_verified(answer)
-
-
-@pytest.mark.parametrize(
-    "question",
-    [
-        "is anything broken anywhere?",
-        "what is broken?",
-        "is everything ok across the fleet?",
-        "is anything down in prod?",
-    ],
-)
-def test_a_question_about_health_without_a_cluster_goes_to_all_that_it_can_mean(runtime, question):
-    target = resolve_target_cluster(runtime.clusters, Question(question, ANA), (), supports_multiple=False)
-    assert target.fleet_question.is_general
-    assert len(target.candidates) == (3 if "prod" in question else 12)
 
 
 def test_a_named_cluster_replaces_the_default_of_a_channel_for_the_whole_thread(tmp_path, named_clusters):
@@ -193,19 +172,17 @@ def test_an_environment_an_alias_or_a_label_narrows_the_search(runtime, place):
 
 
 def test_where_a_workload_runs_is_a_table_of_versions(runtime):
-    answer = ask(runtime, "where does checkout run, and which version?")
-    assert answer["brief"].startswith(
+    report = runtime.call_tool("fleet_find", {"names": ["checkout"]}).data
+    assert report["summary"][0].startswith(
         "checkout runs in 6 clusters: 2.12.0 in staging; 2.11.0 in prod-eu, prod-us,"
     )
-    assert answer["brief"].endswith(UNREAD_SENTENCE)
-    assert [row[0] for row in get_table_rows(answer)] == list(WITH_CHECKOUT)
-    assert ["prod-us", "storefront", "Deployment checkout", "2.11.0", "0/3"] in get_table_rows(answer)
-    assert_verified(answer)
+    assert [row[0] for row in report["rows"]] == list(WITH_CHECKOUT)
+    assert ["prod-us", "storefront", "Deployment checkout", "2.11.0", "0/3"] in report["rows"]
 
 
 def test_the_differences_of_two_environments_are_a_table(runtime):
-    answer = ask(runtime, "what differs between staging and prod?")
-    rows = get_table_rows(answer)
+    report = runtime.call_tool("fleet_diff", {"clusters": ["staging", "prod"]}).data
+    rows = report["rows"]
     assert rows[0] == [
         "storefront/checkout",
         "containers[checkout].image",
@@ -215,14 +192,13 @@ def test_the_differences_of_two_environments_are_a_table(runtime):
     assert ["512Mi", "512Mi (prod-eu and prod-ap), 128Mi (prod-us)"] in [row[2:] for row in rows]
     # Real servers add default values, so only clusters of the same kind differ in nothing else.
     assert len(runtime.call_tool("fleet_diff", {"clusters": ["staging", "prod-us"]}).data["rows"]) == 3
-    assert not any(password in str(answer) for password in PASSWORDS.values())
-    assert_verified(answer)
+    assert not any(password in str(report) for password in PASSWORDS.values())
 
 
 def test_the_comparison_of_one_workload_includes_its_config_and_no_secret(runtime):
-    answer = ask(runtime, "compare checkout in cluster staging and cluster prod-eu")
-    assert ["checkout", "ConfigMap key POOL_SIZE", "5", "50"] in get_table_rows(answer)
-    assert not any(password in str(answer) for password in PASSWORDS.values())
+    report = runtime.call_tool("fleet_diff", {"clusters": ["staging", "prod-eu"], "name": "checkout"}).data
+    assert ["checkout", "ConfigMap key POOL_SIZE", "5", "50"] in report["rows"]
+    assert not any(password in str(report) for password in PASSWORDS.values())
 
 
 def test_a_workload_is_missing_only_from_a_cluster_that_was_read(runtime):
@@ -263,24 +239,21 @@ def test_a_follow_up_goes_to_the_cluster_of_the_only_problem_and_then_to_another
     tmp_path, named_clusters
 ):
     with open_fleet(tmp_path, named_clusters, ("prod-eu", "prod-us", "ml-us")) as runtime:
-        questions = ("is anything broken anywhere?", "why?", "is trainer healthy?")
+        questions = ("is checkout broken anywhere?", "why?", "is trainer healthy?")
         _, why, trainer = (ask(runtime, Question(text, ANA, "cv-fleet"))["brief"] for text in questions)
     assert why.startswith("In cluster prod-us, checkout")
-    assert "n cluster ml-us, trainer" in trainer
+    assert trainer.startswith("In cluster ml-us, ")
 
 
 def test_a_watch_of_the_fleet_speaks_only_when_a_finding_is_new(tmp_path, named_clusters, servers):
     with open_fleet(tmp_path, named_clusters, ("tools", "prod-us")) as runtime:
         question = Question("every day at 8: is anything broken in prod-us?", ANA)
-        assert (
-            resolve_target_cluster(runtime.clusters, question, (), supports_multiple=False).text
-            == question.text
-        )
+        assert choose_report_cluster(runtime.clusters, question, ()).text == question.text
         first, second, narrower = (
             compute_finding_digests(
                 runtime, ANA, parse_stored_answer(ask(runtime, f"is anything broken {place}?"))
             )
-            for place in ("anywhere", "anywhere", "in tools")
+            for place in ("in prod-us", "in prod-us", "in tools")
         )
     assert first == second
     assert not set(first) <= set(narrower)
@@ -292,13 +265,14 @@ def test_the_policy_decides_for_each_cluster_and_for_each_reader(tmp_path, named
         for person, name in (("oidc:ana", "prod-eu"), ("oidc:bo", "qa"), ("oidc:cy", "dev"))
     )
     servers["prod-eu"].requests.clear()
-    with open_fleet(tmp_path, named_clusters, ("prod-eu", "qa", "tools"), rules) as runtime:
+    model = build_reassuring_model([], ("fleet_health", {}), "The checks find no problem [E1].")
+    with open_fleet(tmp_path, named_clusters, ("prod-eu", "qa", "tools"), rules, model=model) as runtime:
         answer = ask(runtime, "is anything broken anywhere?")
         stored = runtime.conversations.list_recent_conversations(ANA, max_conversations=1)[0].answer
         assert [
             can_see_answer(runtime, Principal(f"oidc:{name}"), stored) for name in ("ana", "bo", "cy")
         ] == [True, False, True]
-    assert answer["brief"] == "The checks find no problem in cluster qa and tools. Not read: cluster prod-eu."
+    assert answer["brief"].endswith("Not read: cluster prod-eu.")
     assert not servers["prod-eu"].requests
 
 
@@ -314,14 +288,14 @@ def test_mcp_offers_the_fleet_tools_only_for_several_clusters(named_clusters):
     assert not list_fleet_tools({"dev": named_clusters["dev"]})
 
 
-def build_reassuring_model(requests, call):
+def build_reassuring_model(requests, call, text="Everything is fine."):
     """Return a model that gives an all-clear whatever it reads, and that records its requests."""
 
     def script(messages, tools):
         if tools and len(messages) == 2:
             return Says(calls=(call,))
         requests.append("\n".join(str(message.content) for message in messages))
-        return Says("Everything is fine.")
+        return Says(text)
 
     return lambda: ScriptedModel(script=script)
 

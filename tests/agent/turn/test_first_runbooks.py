@@ -170,12 +170,11 @@ def test_a_withdrawn_step_is_no_step(open_team, model):
         assert "(WITHDRAWN) 2. Wipe it." in text
 
 
-def test_another_products_procedure_is_not_offered(open_team, model):
+def test_another_products_procedure_says_what_it_lacks(open_team, model):
     runtime = open_team({PATH: PAGE})
     question = "how do I restore the Cassandra ledger database?"
     answer = ask_question(runtime, question, model="built-in")
-    assert "“cassandra”" in answer["brief"]
-    assert not any("steps" in part for part in answer["parts"])
+    assert "does not mention “Cassandra”" in answer["brief"]
     assert "does not mention “Cassandra”" in read_first_request(model, runtime, question)
 
 

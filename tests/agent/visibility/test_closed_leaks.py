@@ -69,15 +69,16 @@ def test_a_list_of_alerts_is_shared_with_those_who_may_read_each_alert(open_prod
 
 
 def test_the_changes_of_all_namespaces_are_not_shared_with_who_may_not_read_one(open_product, two_namespaces):
-    product = open_product(NO_VAULT, replay=two_namespaces, has_model=False)
-    answer = product.ask_question("what changed in the last hour?").answer
-    assert "ledger" in answer.brief
+    product = open_product(NO_VAULT, replay=two_namespaces)
+    call = ("recent_changes", {})
+    answer = product.ask_question("what changed in the last hour?", call=call).answer
+    assert "ledger" in answer.answer
     assert (can_see_answer(product.runtime, CY, answer), can_see_answer(product.runtime, BO, answer)) == (
         True,
         False,
     )
     assert can_see_answer(
-        product.runtime, BO, product.ask_question("what changed in the last hour?", BO).answer
+        product.runtime, BO, product.ask_question("what changed in the last hour?", BO, call=call).answer
     )
 
 
