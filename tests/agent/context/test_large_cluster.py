@@ -173,7 +173,7 @@ def test_a_harmful_change_comes_before_a_newer_one(tmp_path, api):
 @pytest.mark.parametrize("place", ["in namespace wallet-sync", "in the wallet-sync namespace"])
 def test_a_namespace_that_does_not_exist_is_reported(tmp_path, api, place):
     with open_on(tmp_path, api) as runtime:
-        assert "there is no namespace 'wallet-sync'" in ask(runtime, f"why is api failing {place}?")["brief"]
+        assert "There is no namespace 'wallet-sync'" in ask(runtime, f"why is api failing {place}?")["brief"]
     assert not list_paths(api, "events")
 
 

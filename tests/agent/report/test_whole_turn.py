@@ -180,4 +180,4 @@ def test_no_change_is_reported_together_with_what_was_not_read(
     ) as runtime:
         answer = answered(runtime.ask(question))
     changes = next(part for part in answer["parts"] if part["title"].startswith("Changes"))
-    assert ("when Deployment books/ledger went back" in changes["sentences"][0]) == has_unknown_rollback
+    assert ("when Deployment books/ledger went back" in changes["sentences"][-1]) == has_unknown_rollback
