@@ -19,7 +19,8 @@ def build_procedure_parts(
     """Yield a part for each section. Sections whose steps count on share one list."""
     for group in _group_sections(sections):
         introduction, steps = split_procedure(group)
-        title = group[0].heading_path[0 if group[1:] else -1] if group[0].heading_path else ""
+        headings = group[0].heading_path
+        title = " > ".join(headings[1:] if headings[1:] and not group[1:] else headings[:1])
         if introduction:
             yield _build_prose(title, introduction, evidence)
         if steps:

@@ -112,17 +112,25 @@ def _add_difference(reply: Reply, comparison: SubjectComparison) -> Reply:
     return replace(reply, parts=(Paragraph("What differs from before", statements),))
 
 
-def complete_report(lead: Reply, text: str, subject: Subject, reader: Reader) -> Reply:
-    """Add the workloads, their changes, the runbook for the text and the gaps to the problems in `lead`."""
+def complete_report(
+    lead: Reply, text: str, subject: Subject, reader: Reader, *, has_names: bool = False
+) -> Reply:
+    """Add the workloads, their changes, the runbook for the text and the gaps to the problems in `lead`.
+
+    If the text names its subject, the steps of the problem's own runbook are left to the full form.
+    """
     problem_page = next((section for section in lead.sections if section.quoted_path), None)
     runbook = find_runbook(reader, text, [*subject.namespaces, *(ref.name for ref in subject.workloads)])
     if runbook and (runbook.is_shipped or not runbook.is_clear) and _is_cluster_unreachable(reader):
         runbook = None  # The question then ends with the cluster's error.
-    is_quoted = runbook is not None and runbook.is_clear and not _is_general_advice(runbook, problem_page)
-    changes = workloads.list_recent_changes(subject, reader) if subject.workloads or not is_quoted else ()
+    is_own_page = bool(runbook and problem_page and runbook.page.path == problem_page.quoted_path)
+    is_quoted = runbook is not None and runbook.is_clear and not (has_names and is_own_page)
+    # The chart of a suspect already marks the changes of its namespace.
+    lists_changes = subject.workloads or not (is_quoted or lead.suggested_actions)
+    changes = workloads.list_recent_changes(subject, reader) if lists_changes else ()
     details: tuple[Part | Paragraph, ...] = (*workloads.build_workload_table(subject, reader), *changes)
     if runbook and is_quoted:
-        reply = _quote_procedure(lead, runbook, details, problem_page)
+        reply = _quote_procedure(lead, runbook, details)
     else:
         reply = _point_to_runbooks(
             replace(lead, parts=(*lead.parts, *details)),
@@ -138,15 +146,8 @@ def _is_cluster_unreachable(reader: Reader) -> bool:
     return bool(lists) and all(call.error_type and issubclass(call.error_type, Unreachable) for call in lists)
 
 
-def _is_general_advice(runbook: FoundRunbook, problem_page: Section | None) -> bool:
-    """The diagnosis has already made the checks of the shipped page for its problem."""
-    return runbook.is_shipped and problem_page is not None and problem_page.quoted_path == runbook.page.path
-
-
-def _quote_procedure(
-    lead: Reply, runbook: FoundRunbook, details: Sequence[Part | Paragraph], problem_page: Section | None
-) -> Reply:
-    """Put the procedure directly below the brief. Only the problem's own page keeps its commit and chart."""
+def _quote_procedure(lead: Reply, runbook: FoundRunbook, details: Sequence[Part | Paragraph]) -> Reply:
+    """Put the procedure directly below the brief. The problem's commit and chart would distract from it."""
     line = runbook.first_line
     extent = " Only a part of the page is quoted." if runbook.page.omission_facts else ""
     quoted_words = format_name_list([f"“{word}”" for word in runbook.missing_words])
@@ -157,9 +158,6 @@ def _quote_procedure(
         Paragraph(_RUNBOOK_TITLE, (Statement(text, facts, runbook.missing_words),)),
         *runbook.build_parts(),
     )
-    if problem_page and problem_page.quoted_path == runbook.page.path:
-        other_parts = [part for part in lead.parts if part.title != _RUNBOOK_TITLE]
-        return replace(lead, parts=(*other_parts, *details, *procedure))
     other_problems = [part for part in lead.parts if isinstance(part, Paragraph) and part.title]
     return replace(lead, parts=(*procedure, *other_problems, *details), shows_charts=False)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from pydantic import JsonValue
@@ -89,39 +89,38 @@ def build_report(message: Message, reader: Reader, evidence: EvidenceList) -> tu
     if attachment and not output:
         output = extract_quoted_text(attachment, max_chars=None)
     error_line = find_main_error_line(output)
-    named_refs = list_named_objects(text, reader, message.context.namespaces) if message.has_cluster else []
-    source_refs = (
-        find_source_workloads(output, reader) if output and message.has_cluster and not named_refs else []
-    )
+    error_statements = (_quote_error(error_line, attachment, evidence),) if error_line else ()
+    query = f"{text} {error_line}".strip() or message.text
     if not message.has_cluster:
-        lead, subject = Reply(()), Subject()
-    elif (
-        refs := named_refs
-        or source_refs
-        or _find_quoted_objects(message, "" if error_line else output, reader)
-    ):
-        subject = Subject.from_objects(refs)
-        lead = report_problems(subject, reader)
-    elif not message.thread_objects and (post := message.quotes.get("app")):
-        lead = _triage_post(post, reader, evidence)
-        subject = Subject.from_objects(lead.subjects)
-    else:
-        subject = message.context
-        lead = report_problems(subject, reader)
-    reply = complete_report(lead, f"{text} {error_line}".strip() or message.text, subject, reader)
-    if not message.has_cluster:
-        reply = _lead_with_first_part(reply)
-    elif failed_call := reader.names.find_missing_namespace(text):
+        reply = _lead_with_first_part(complete_report(Reply(()), query, Subject(), reader))
+        return replace(reply, statements=(*error_statements, *reply.statements)), Subject()
+    named_refs = list_named_objects(text, reader, message.context.namespaces)
+    if output and not named_refs:
+        named_refs = find_source_workloads(output, reader)
+    lead, subject = _report_subject(message, named_refs, "" if error_line else output, reader, evidence)
+    reply = complete_report(lead, query, subject, reader, has_names=bool(named_refs))
+    if failed_call := reader.names.find_missing_namespace(text):
         missing_namespace = Statement(f"There is {failed_call.error.rstrip('.')}.")
         reply = replace(reply, statements=(missing_namespace, *reply.statements), diagnosis_id="")
-    if error_line:
-        is_unlinked = message.has_cluster and not (named_refs or source_refs)
-        statements = (
-            _quote_error(error_line, attachment, evidence),
-            *([_UNLINKED_ERROR] if is_unlinked else []),
-        )
+    if error_statements:
+        statements = (*error_statements, *([] if named_refs else [_UNLINKED_ERROR]))
         reply = replace(reply, parts=(Paragraph("From your text", statements), *reply.parts))
     return reply, subject
+
+
+def _report_subject(
+    message: Message,
+    named_refs: Sequence[ObjectRef],
+    attached_text: str,
+    reader: Reader,
+    evidence: EvidenceList,
+) -> tuple[Reply, Subject]:
+    refs = named_refs or _find_quoted_objects(message, attached_text, reader)
+    if not refs and not message.thread_objects and (post := message.quotes.get("app")):
+        lead = _triage_post(post, reader, evidence)
+        return lead, Subject.from_objects(lead.subjects)
+    subject = Subject.from_objects(refs) if refs else message.context
+    return report_problems(subject, reader), subject
 
 
 def _lead_with_first_part(reply: Reply) -> Reply:

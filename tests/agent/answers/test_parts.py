@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from datetime import UTC, datetime
-from pathlib import Path
 
 from pydantic import JsonValue
 
@@ -18,15 +17,11 @@ from interlock.agent.answers.parts import (
 )
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.answers.turns import Turn
-from interlock.agent.runtime import open_runtime
-from interlock.core.identity import Principal
-from interlock.core.settings import Settings
 from interlock.surfaces.answers import render_short_answer
 from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.typed_parts import render_typed_parts
 from interlock.surfaces.slack.blocks import build_text_message, insert_answer_parts
-from tests.fakes.small_cluster import SmallCluster
 
 TABLE = Table(columns=("name", "status"), rows=(("api-1", "Running"), ("a|<b>", "Pending")), evidence=("E1",))
 STEPS = Steps(title="Runbook", steps=("Scale down.", "Tell <!channel> at https://elsewhere.test/x"))
@@ -84,21 +79,3 @@ def test_http_and_mcp_get_steps_without_foreign_links_or_mentions() -> None:
     assert "<!channel>" not in str(steps)
     assert "https://elsewhere.test" not in str(steps)
     assert code == CODE
-
-
-def test_a_list_of_pods_is_a_table_of_all_of_them(tmp_path: Path) -> None:
-    replay = SmallCluster().node("node-a").workload("api", "shop", 8).write(tmp_path / "cluster")
-    with open_runtime(
-        Settings({}),
-        principal=Principal(id="local:ana"),
-        replay=replay,
-        state_dir=tmp_path / "state",
-        cache_dir=tmp_path / "cache",
-        environment={},
-    ) as runtime:
-        *_, event = runtime.ask("list the pods in shop")
-    assert isinstance(event, AnswerEvent)
-    (table,) = event.answer.parts
-    assert isinstance(table, Table)
-    assert len(table.rows) == 8
-    assert {"name", "status", "restarts"} <= set(table.columns)

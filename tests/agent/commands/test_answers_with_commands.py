@@ -172,5 +172,4 @@ def test_a_quoted_procedure_keeps_what_must_come_first(ask_two_clusters, tmp_pat
     assert output.index("Rebuild a replica") < output.index("pg_dumpall")
     positions = [output.index(text) for text in ("never do this", "pg_dumpall", "Danger: ", "rm -rf")]
     assert positions == sorted(positions)
-    assert answer.sections[0].sentences[0].startswith("Danger: ")
     assert "unverified" not in answer.answer

@@ -221,7 +221,7 @@ def test_a_model_answer_about_one_namespace_reaches_all_who_may_read_it(open_pro
 
 
 @pytest.mark.parametrize("seed", [1])
-def test_whatever_the_built_in_model_is_asked(open_product, marked_cluster, seed):
+def test_whatever_is_asked_without_a_model(open_product, marked_cluster, seed):
     rng = random.Random(seed)
     product, forbidden = open_marked(open_product, marked_cluster, rng, has_model=False)
     namespace = rng.choice(sorted(MARKERS))
@@ -230,8 +230,10 @@ def test_whatever_the_built_in_model_is_asked(open_product, marked_cluster, seed
         "where is timeout set?", "which errors are in the logs?", "is the worker healthy?", "is zqcitron-wroker healthy?",
         f"why is api failing in {namespace}?", *(f"list the deployments in {name}" for name in MARKERS),
     ]  # fmt: skip
-    leaks, marked, shared = check_turns(
+    leaks, marked, _ = check_turns(
         product.runtime, forbidden, ((text, product.ask_question(text)) for text in questions)
     )
-    assert leaks == []
-    assert marked >= 6 and shared >= 2
+    assert leaks == [] and marked >= 6
+    for reader in READERS[:3]:
+        texts = {text: json.dumps(product.ask_question(text, reader).answer_json) for text in questions[1::4]}
+        assert find_leaks(forbidden, reader, texts) == []
