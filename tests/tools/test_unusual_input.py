@@ -11,7 +11,6 @@ from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.cli.tool_arguments import parse_tool_arguments
 from interlock.tools.analysis.changes.recent import _build_changes_result
 from interlock.tools.analysis.relations.owners import _find_controller_reference
-from interlock.tools.sources.kubernetes.facts import _is_rolling_out
 from interlock.tools.sources.kubernetes.select import Condition
 from interlock.tools.sources.logs.kinds.victorialogs import VictoriaStore
 from interlock.tools.sources.logs.settings import LogSourceSettings
@@ -43,12 +42,6 @@ def test_an_argument_with_a_leading_zero_is_not_octal():
 def test_the_locator_of_recent_changes_has_the_whole_time():
     query = "changes of any kind since 2026-04-18T10:50:00Z"
     assert _build_changes_result(f"{query}: 0", [], [], []).locators[0].query == query
-
-
-@pytest.mark.parametrize("updated_count", [1, 3])
-def test_a_daemonset_rolls_out_until_all_its_pods_are_updated(updated_count):
-    status = {"currentNumberScheduled": 3, "updatedNumberScheduled": updated_count}
-    assert _is_rolling_out(KubeObject({"status": status}, resource="daemonsets.apps")) is (updated_count < 3)
 
 
 def test_the_controller_comes_before_a_custom_owner_that_is_listed_first():

@@ -95,7 +95,8 @@ def test_a_question_about_another_cluster_never_reaches_the_model(ask: Ask) -> N
         in limit
         for limit in answer["limits"]
     )
-    assert {item["args"]["cluster"] for item in answer["evidence"]} == {"prod"}
+    cluster_reads = [item for item in answer["evidence"] if item["tool"] != "runbook_search"]
+    assert {item["args"]["cluster"] for item in cluster_reads} == {"prod"}
 
 
 def test_what_a_model_reads_from_another_cluster_is_not_sent_back_to_it(ask: Ask) -> None:

@@ -68,7 +68,7 @@ def test_cited_lines_that_were_left_out_are_redacted_as_text(cut: Evidence) -> N
 
 def test_a_line_that_was_left_out_still_holds_its_claim(cut: Evidence) -> None:
     line = "ConfigMap shop/c400: COLOUR = green number 400"
-    assert line not in cut.text and is_supported_by_citations(line, [("E1", cut)])
+    assert line not in cut.text and is_supported_by_citations(line, [cut])
 
 
 def test_what_was_left_out_is_stored_once(runtime: Runtime, cut: Evidence) -> None:

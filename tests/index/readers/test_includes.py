@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from interlock.agent.answers.answer import DANGER_PREFIX
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
@@ -126,25 +127,23 @@ def test_a_cycle_and_a_long_include_are_cut_and_named(write):
 def test_the_steps_of_an_answer_come_from_the_included_files(ask_question, page):
     files = {**page, "p.sql": "SELECT pg_promote();", "z.txt": "Set the DNS record."}
     answer = ask_question("how do I fail over the ledger?", files)
-    command, closing_step = answer["parts"][0]["steps"]
+    command, closing_step = answer["parts"][1]["steps"]
     assert "\nSELECT pg_promote();\n```" in command
     assert closing_step == "Set the DNS record."
-    assert "p.sql:1" in answer["answer"] and "z.txt:1" in answer["answer"]
+    (evidence,) = answer["evidence"]
+    assert {"p.sql", "z.txt"} <= {locator["path"] for locator in evidence["locators"]}
 
 
-@pytest.mark.parametrize("account", ["AWS account", "account"])
-def test_good_passages_are_shown_when_no_value_answers(ask_question, account):
+def test_a_quoted_page_warns_of_its_command(ask_question):
     page = "# Sandbox account cleanup\n\nThe sandbox AWS account is wiped on Fridays:\n\n```\nkubectl delete ns sandbox\n```"
-    answer = ask_question(f"which day is the sandbox {account} wiped?", {"cleanup.md": page})
-    assert answer["brief"].startswith("The best passages are cleanup.md:3.")
-    warning, passage = answer["parts"]
-    assert "delete" in warning["sentences"][0]
-    assert "Fridays" in passage["text"]
+    answer = ask_question("which day is the sandbox account wiped?", {"cleanup.md": page})["answer"]
+    assert "cleanup.md:" in answer and "Fridays" in answer
+    assert answer.index(DANGER_PREFIX) < answer.index("kubectl delete ns sandbox")
 
 
 def test_a_question_about_a_cluster_says_that_there_is_none(ask_question):
     answer = ask_question("why is api down?", {"a.md": "# Holidays"})
-    assert "no cluster" in answer["brief"]
+    assert "No cluster" in answer["brief"]
     assert answer["needs_cluster"]
 
 

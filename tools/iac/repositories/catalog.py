@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from pydantic import JsonValue
-
-from interlock.tools.knowledge.code import MAX_STATEMENTS, CodeStatement, build_code_statements_result
+from interlock.tools.knowledge.code import CodeStatement, build_code_statements_result
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.sources.kubernetes.relevance import extract_word_stems
 from interlock.tools.tool import Result
@@ -51,10 +48,7 @@ def find_owning_teams(code: CodeSnapshot, objects: tuple[LiveObject, ...]) -> li
 def search_backstage_catalog(
     library: KnowledgeBase, code: CodeSnapshot, query: str, limits: tuple[str, ...]
 ) -> Result:
-    """Return the entries whose name or team contains a word of `query`, best match first.
-
-    `*` matches all entries.
-    """
+    """Return the entries whose name or team contains a word of `query`, best match first."""
     from interlock.index.code.backstage import list_backstage_entries, list_unreadable_descriptors
 
     unreadable = list_unreadable_descriptors(code.codebase)
@@ -63,8 +57,7 @@ def search_backstage_catalog(
         (
             catalog_entry
             for catalog_entry in all_entries
-            if query == "*"
-            or query_stems & _split_name_into_stems(f"{catalog_entry.name} {catalog_entry.owner}")
+            if query_stems & _split_name_into_stems(f"{catalog_entry.name} {catalog_entry.owner}")
         ),
         key=lambda catalog_entry: (
             catalog_entry.name != query,
@@ -80,20 +73,9 @@ def search_backstage_catalog(
     )
     if not statements:
         statements = [CodeStatement(reason, "unreadable") for reason in unreadable] or [no_match_statement]
-    result = build_code_statements_result(
+    return build_code_statements_result(
         library, code, f"who owns {query}", statements, (*limits, *unreadable)
     )
-    rows: list[JsonValue] = [
-        {
-            "kind": catalog_entry.kind,
-            "name": catalog_entry.name,
-            "owner": catalog_entry.owner,
-            "contacts": [*catalog_entry.contacts],
-        }
-        for catalog_entry in entries[:MAX_STATEMENTS]
-    ]
-    assert isinstance(result.data, dict)
-    return replace(result, data={**result.data, "entries": rows, "known": len(all_entries)})
 
 
 def _split_name_into_stems(name: str) -> frozenset[str]:

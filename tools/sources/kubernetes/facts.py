@@ -112,7 +112,6 @@ class KubernetesFacts(Tool[FactsArgs]):
             data={
                 "found": len(objects),
                 "objects": [str(kube_object) for kube_object in objects],
-                "rolling_out": any(map(_is_rolling_out, objects)),
                 "statements": statements,
             },
             locators=(
@@ -128,18 +127,6 @@ class KubernetesFacts(Tool[FactsArgs]):
         """Render one statement per line."""
         view = view_json(data)
         return "\n".join(statement.get_text("text") for statement in view.get_children("statements"))
-
-
-def _is_rolling_out(workload: KubeObject) -> bool:
-    """Return whether a workload still has pods of an earlier template."""
-    status = workload.get_child("status")
-    if workload.resource == "daemonsets.apps":
-        return (status.get_int("currentNumberScheduled") or 0) > (
-            status.get_int("updatedNumberScheduled") or 0
-        )
-    return workload.resource in WORKLOAD_RESOURCES and (status.get_int("replicas") or 0) > (
-        status.get_int("updatedReplicas") or 0
-    )
 
 
 def _describe_missing_object(

@@ -64,13 +64,15 @@ def test_harm_without_an_error_line_is_a_problem(open_cluster, change_request, s
 
 def test_steady_traffic_gets_a_plain_all_clear_with_its_coverage(open_cluster):
     brief = answered(open_cluster(build_busy_shop(keep_request)), "is anything wrong in shop?")["brief"]
-    assert brief.startswith("No: nothing is wrong in shop now. Behaviour was compared")
+    assert brief.startswith("No check finds a fault in namespace shop. Behaviour was compared")
     assert brief.endswith("of 1 of 2 workloads.")
 
 
 def test_a_change_that_may_be_harmless_qualifies_the_all_clear(open_cluster):
     brief = answered(open_cluster(build_busy_shop(drop_request)), "is anything wrong in shop?")["brief"]
-    assert brief.startswith("No check finds a fault in shop. api has logged no POST /v1/orders requests")
+    assert brief.startswith(
+        "No check finds a fault in namespace shop. api has logged no POST /v1/orders requests"
+    )
 
 
 def test_a_named_workload_whose_requests_fail_is_not_called_healthy(open_cluster):
@@ -290,13 +292,6 @@ def test_a_follow_up_names_the_harm(open_cluster, change_request, text):
     assert text in observe_symptom(open_cluster(build_busy_shop(change_request))).description
 
 
-def test_a_question_for_errors_in_a_log_without_levels_gets_what_is_known(open_cluster):
-    runtime = open_cluster(build_shop_with_periods(("Listening and serving", 55, 0)))
-    brief = answered(runtime, "any errors in the logs of api?")["brief"]
-    assert brief.startswith("I found no error line in what I can read of api")
-    assert "have no level" in brief
-
-
 @pytest.mark.parametrize("interval_seconds", [1, 8])
 def test_long_lines_are_left_out_whole_and_counted(open_cluster, interval_seconds):
     cluster = build_shop(1)
@@ -314,13 +309,8 @@ def test_a_workloads_own_harm_is_stated_once(open_cluster):
     assert answer.count("status 402") == 1
 
 
-def test_a_question_for_errors_names_the_replica_whose_log_was_not_read(open_cluster):
+def test_the_report_names_the_replica_whose_log_was_not_read(open_cluster):
     cluster = build_steady_shop([200], pods=2)
     del cluster.logs["shop", pod_name("api", 1)]
-    assert pod_name("api", 1) in answered(open_cluster(cluster), "any errors in the logs of api?")["brief"]
-
-
-def test_a_question_for_errors_finds_those_before_the_newest_lines(open_cluster):
-    cluster = build_steady_shop([200])
-    write_log(cluster, "shop", pod_name("api"), [(NOW - timedelta(minutes=30), "level=error msg=overflow")])
-    assert "overflow" in answered(open_cluster(cluster), "any errors in the logs of api?")["brief"]
+    answer = answered(open_cluster(cluster), "is api healthy?")["answer"]
+    assert any(line.startswith("Not read: ") and pod_name("api", 1) in line for line in answer.splitlines())

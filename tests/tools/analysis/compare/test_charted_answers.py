@@ -1,4 +1,4 @@
-"""An answer about the shipped incident carries the chart of its comparison, with either kind of model."""
+"""An answer about the shipped incident carries the chart of its comparison, with or without a model."""
 
 import re
 import tarfile
@@ -17,7 +17,7 @@ def list_marks(chart):
     return [(mark["kind"], mark["label"]) for mark in chart["marks"]]
 
 
-def test_the_built_in_answer_charts_the_difference_and_marks_the_nearest_change(open_cluster, repo_root):
+def test_the_report_charts_the_difference_and_marks_the_nearest_change(open_cluster, repo_root):
     answer = answered(open_cluster(repo_root / "replay/incidents/issuer_declines"), QUESTION)
     symptom, volume = answer["charts"]
     values = symptom["series"][0]["values"]
@@ -57,14 +57,6 @@ def test_a_language_model_chooses_the_suspect_but_none_of_the_numbers(open_clust
     (chart,) = answer["charts"]
     assert max(chart["series"][0]["values"]) == 1 and "12345" not in chart["summary"]
     assert ("suspect", "arcades-scoring rollout: image 3.4.0 → 3.4.1") in list_marks(chart)
-
-
-def test_a_request_for_a_plot_gets_the_log_volume_where_there_is_no_metric_store(open_cluster, repo_root):
-    runtime = open_cluster(repo_root / "replay/incidents/demo")
-    errors = answered(runtime, "plot the errors of checkout-api")["charts"][0]["series"][0]
-    assert errors["is_problem"] and not any(errors["values"][:8]) and sum(errors["values"]) > 50
-    refusal = answered(runtime, "plot the memory of checkout-api")
-    assert "charts" not in refusal and "no metric store" in refusal["brief"]
 
 
 @pytest.mark.matrix

@@ -105,14 +105,15 @@ def test_errors_of_the_last_replicas_prevent_the_all_clear(serve_cluster, replic
 
 def test_replicas_within_the_budget_get_a_plain_all_clear(serve_cluster):
     runtime = serve_cluster(build_shop(10), {})
-    assert answered(runtime, "is api healthy?")["brief"] == "api (shop) is healthy: 10 of 10 pods ready."
+    brief = answered(runtime, "is api healthy?")["brief"]
+    assert brief.startswith("No check finds a fault in namespace shop.") and "ready pods" not in brief
     assert observe_symptom(runtime).state == "gone"
 
 
 def test_replicas_beyond_the_budget_are_counted(serve_cluster):
     runtime = serve_cluster(build_shop(70), {})
     brief = answered(runtime, "is api healthy?")["brief"]
-    assert brief.startswith("No check finds a fault in api")
+    assert brief.startswith("No check finds a fault in namespace shop")
     assert "40 of 70 ready pods" in brief
     assert "59 of 71 ready pods" in answered(runtime, "is anything wrong in shop?")["brief"]
     observation = observe_symptom(runtime)

@@ -160,9 +160,6 @@ def test_a_claim_on_a_log_may_name_the_namespace_it_was_read_in(diagnose: Any, t
     logs: list[Evidence] = [item for item in told.evidence.values() if item.kind == "log"]
     assert logs
     item = logs[0]
-    assert is_supported_by_citations(
-        f'In namespace {NS} the pod {APP}-{H}-ddddd logged "panic: cannot reach ledger".', [("E1", item)]
-    )
-    assert not is_supported_by_citations(
-        f'In namespace bank the pod {APP}-{H}-ddddd logged "panic: cannot reach ledger".', [("E1", item)]
-    )
+    quote = f'{APP}-{H}-ddddd logged "panic: cannot reach ledger".'
+    assert is_supported_by_citations(f"{NS}/{quote}", [item])
+    assert not is_supported_by_citations(f"bank/{quote}", [item])

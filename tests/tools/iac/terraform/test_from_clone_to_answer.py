@@ -1,4 +1,4 @@
-"""A team's repository, from the clone to an answer in chat: real Terraform, Terragrunt and Git, and moto for S3 and its lock table."""
+"""A team's repository, from the clone to the review of its plan: real Terraform, Terragrunt and Git, and moto for S3 and its lock table."""
 
 from __future__ import annotations
 
@@ -166,19 +166,17 @@ def test_three_commands_lead_from_a_clone_to_a_right_answer_and_no_state_changes
         clone = tmp_path / "infra"
         run(tmp_path, team, "git", "clone", "--quiet", f"{url}/ops/infra.git")
         setup = run(clone, ours, interlock, "init", "--terraform", "--login", f"{url}/ops=GIT_TOKEN")
-        answer = run(clone, ours, interlock, "ask", "why is the database replaced in prod?")
+        answer = run(clone, ours, interlock, "review", "--workspace", "prod")
 
         staging = run(clone, ours, interlock, "review", "--workspace", "staging")
-        unit = run(clone, ours, interlock, "ask", "what would the plan of live-cache change?")
+        unit = run(clone, ours, interlock, "review", "--workspace", "live-cache")
         s3.list_objects_v2(Bucket="states", Prefix="to-here")
         assert stored(s3, dynamodb) == before
 
     assert f"workspace prod: app, state in s3 at {aws}, ../envs/prod.tfvars" in setup and "to do" not in setup
-    assert answer.startswith(
-        "module.orders.terraform_data.database is replaced because triggers_replace changes"
-    )
+    assert "module.orders.terraform_data.database" in answer and "triggers_replace" in answer
     assert "mysql" in answer and "postgres" in answer and "orders-default" not in answer
-    assert staging.startswith("[PASS] No changes") and unit.startswith("No changes")
+    assert staging.startswith("[PASS] No changes") and unit.startswith("[PASS] No changes")
     requests = (
         (tmp_path / "moto.log").read_text().partition("from-here")[2].partition("to-here")[0].splitlines()[1:]
     )

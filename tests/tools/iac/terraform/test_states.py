@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 
 from interlock.core.errors import BadInput, Forbidden, NotFound
-from interlock.surfaces.cli.main import run_cli
 from interlock.tools.iac.terraform.review.conditions import match_fail_conditions
 from interlock.tools.iac.terraform.review.model import Review
 from interlock.tools.iac.terraform.run.network import build_plan_network
@@ -219,36 +218,6 @@ def test_a_plan_without_its_state_says_so_first_and_never_passes(tmp_path: Path,
     assert "main.tf:2 stores it in s3" in evidence.text.splitlines()[0]
     assert isinstance(evidence.data, dict)
     assert match_fail_conditions(Review.model_validate(evidence.data["review"]), ["stop"]) == ("stop",)
-
-
-@pytest.mark.sandbox
-def test_chat_says_what_a_plan_lacked_whatever_is_asked(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    terraform()
-    for name, value in {
-        **ENVIRONMENT,
-        "INTERLOCK_STATE_DIR": str(tmp_path / "state"),
-        "KUBECONFIG": str(tmp_path / "none"),
-    }.items():
-        monkeypatch.setenv(name, value)
-    path, config = str(configuration(tmp_path / "w", IN_S3 + PLAIN)), tmp_path / "interlock.yaml"
-    answers = []
-    with kept(S3 | {"key": "other"}, "/b/other") as (_, settings):
-        config.write_text(
-            json.dumps(
-                {
-                    "terraform": {
-                        "workspaces": {"prod": {"path": path}, "dev": {"path": path, "backend": settings}}
-                    }
-                }
-            )
-        )
-        for name in ("prod", "dev"):
-            run_cli(["ask", "--config", str(config), f"what would the plan of {name} destroy?"])
-            answers.append(" ".join(capsys.readouterr().out.split()))
-    assert answers[0].startswith("This plan was made without its state")
-    assert answers[1].startswith("Nothing") and "But the back end in main.tf:2 has another key" in answers[1]
 
 
 def test_a_state_that_is_not_there_or_not_named_is_missed(tmp_path: Path) -> None:

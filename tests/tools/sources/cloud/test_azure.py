@@ -6,6 +6,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
+from interlock.agent.alerts.alert import parse_alert_document
 from interlock.core.errors import NotFound
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.replay.manifest import Replay
@@ -145,26 +146,13 @@ def test_only_the_listed_reads_are_sent(method, path):
         ResourceManagerClient("prod", settings, {"TOKEN": SECRET}).reader.fetch_body(method, path)
 
 
-def test_the_built_in_model_answers_about_a_group_or_a_resource_from_azure(
-    subscription, open_product, account, tmp_path
-):
+def test_the_triage_of_a_resource_names_its_last_change(subscription, open_product, account):
     subscription.add_operation(FIREWALL_RULE, DELETE_RULE, 20, azure.MARA)
-    with create_replay_server(Replay.load(build_cluster().write(tmp_path / "cluster"))) as cluster:
-        clusters = {"named": {"dev": {"url": cluster.url}}}
-        product = open_product(clusters=clusters, cloud={"sources": {"prod": account}}, has_model=False)
-        for question in (
-            "what changed in the resource group rg-shop in the last 2 hours?",
-            "who changed pg-orders?",
-        ):
-            brief = product.ask_question(question).answer.brief
-            assert (
-                "Mara Ito deleted the firewall rule allow-aks of pg-orders" in brief
-                and "unverified" not in brief
-            )
-        assert "no resource group that you may read is named 'billing'" in product.ask_question("is the billing resource group healthy?").answer.brief  # fmt: skip
-        unconnected = open_product(clusters=clusters, has_model=False)
-        brief = unconnected.ask_question("what changed in the resource group rg-shop?").answer.brief
-    assert "no cloud account that you may read is connected" in brief and "catalog" not in brief
+    product = open_product(cloud={"sources": {"prod": account}}, has_model=False)
+    alert = parse_alert_document({"labels": {"alertname": "DatabaseCpu", "cloud_resource": azure.DATABASE}})
+    answer = product.ask_question("", alert=alert).answer
+    assert "Mara Ito deleted the firewall rule allow-aks of pg-orders" in answer.brief
+    assert all(claim.verified for claim in answer.claims)
 
 
 def test_the_map_has_the_database_and_the_node_pool_with_their_code_and_a_recording_keeps_them(subscription, open_product, account, tmp_path):  # fmt: skip

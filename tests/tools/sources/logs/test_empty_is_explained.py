@@ -136,12 +136,6 @@ def test_a_store_without_a_known_time_field_is_refused_with_the_setting(
     assert code == 2 and "names: {time: written}" in said
 
 
-def test_the_built_in_model_does_not_call_a_cut_search_empty(serve: Serve, command: Command) -> None:
-    source = {**DATADOG, "url": serve(Datadog(meta={"status": "timeout"}))}
-    _, out, _ = command(source, "ask", 'search the logs for "refused"')
-    assert "the search was incomplete: prod timed out" in " ".join(out.split())
-
-
 def test_files_that_nobody_writes_to_any_more_are_named(tmp_path: Path, command: Command) -> None:
     source = files(tmp_path, "2026-03-02T10:15:30Z INFO up")
     os.utime(tmp_path / "api.log", (1, 1))

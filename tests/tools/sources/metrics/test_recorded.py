@@ -89,4 +89,7 @@ def test_a_replay_diagnoses_and_answers_by_its_metrics(recorded: Path, tmp_path:
         manifest.write("metrics: metrics.json\n")
     with opened(tmp_path, folder) as runtime:
         assert "fails 9 % of its requests" in str(answered(runtime, "why does checkout-api fail?")["brief"])
-        assert "9 % of the requests" in str(answered(runtime, "error rate of checkout-api?")["brief"])
+        assert (
+            "9 % of the requests"
+            in runtime.call_tool("metrics_measure", {"question": "error-rate", "name": "checkout-api"}).text
+        )

@@ -1,4 +1,4 @@
-"""A runtime with platforms, and the brief of a question."""
+"""A runtime with platforms."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def connect(tmp_path):
     """Opens a runtime with a stand-in, or an address, for each kind. `more` goes into the settings of each."""
     with ExitStack() as stack:
 
-        def opened(stand_ins, cluster_url=None, **more):
+        def opened(stand_ins, cluster_url=None, model=None, **more):
             sources = {
                 kind: {
                     "kind": kind,
@@ -53,6 +53,7 @@ def connect(tmp_path):
                     state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment=ENVIRONMENT,
+                    model=model,
                 )
             )
 

@@ -7,7 +7,6 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from evals.runner import answered
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.sources.platforms.model_links import find_model_alias_moves
@@ -21,6 +20,7 @@ from tests.fakes.http_service import Reply
 pytestmark = pytest.mark.system
 
 RUNS = ("platform_runs", {"name": "nightly training"})
+FAILURES_OF_A_DAY = ("platform_runs", {"minutes": 1_440, "state": "failed"})
 
 
 def is_minutes_ago(time_text, minutes):
@@ -31,17 +31,16 @@ def is_minutes_ago(time_text, minutes):
 @pytest.mark.parametrize("kind", ["github", "gitlab", "gitea"])
 def test_the_failure_on_main_is_found_behind_the_runs_of_feature_branches(connect, kind):
     stand_in = busy.build_forge(kind)
-    brief = answered(connect({kind: stand_in}), "why did the nightly training workflow fail on main?")[
-        "brief"
-    ]
-    assert "on main failed" in brief and fakes.ERROR in brief and "feature-" not in brief
+    arguments = {"name": "nightly training", "branch": "main"}
+    text = connect({kind: stand_in}).call_tool("platform_runs", arguments).full_text
+    assert "run 8 failed" in text and fakes.ERROR in text and "feature-" not in text
     assert stand_in.unknown == []
 
 
 @pytest.mark.parametrize("kind", ["github", "gitlab", "gitea"])
 def test_a_period_and_a_state_cost_few_requests(connect, kind):
     stand_in = busy.build_forge(kind)
-    evidence = connect({kind: stand_in}).call_tool("platform_runs", {"minutes": 1_440, "state": "failed"})
+    evidence = connect({kind: stand_in}).call_tool(*FAILURES_OF_A_DAY)
     assert evidence.full_text.startswith("failed runs since 20")
     assert [run["id"] for run in evidence.data["runs"]] == ["1012", "8"]
     assert (evidence.limits, stand_in.unknown) == ((), []) and len(stand_in.requests) <= 5
@@ -63,22 +62,20 @@ def test_the_newest_runs_of_a_workflow_say_how_far_back_they_reach(connect):
 @pytest.mark.parametrize(
     ("kind", "build_stand_in", "expected"),
     [
-        ("databricks", lambda: busy.build_databricks(5), "Failed: nightly training"),
-        ("airflow", busy.build_airflow, "Failed: nightly_training"),
+        ("databricks", lambda: busy.build_databricks(5), "nightly training"),
+        ("airflow", busy.build_airflow, "nightly_training"),
         ("sagemaker", busy.build_sagemaker, "MaxRuntimeInSeconds"),
     ],
 )
 def test_a_failure_of_the_last_day_is_found_beside_a_frequent_job(connect, kind, build_stand_in, expected):
     stand_in = build_stand_in()
-    brief = answered(connect({kind: stand_in}), f"what failed on {kind} in the last 24h?")["brief"]
-    assert expected in brief and "not read" not in brief and stand_in.unknown == []
+    text = connect({kind: stand_in}).call_tool(*FAILURES_OF_A_DAY).full_text
+    assert expected in text and "not read" not in text and stand_in.unknown == []
 
 
 def test_a_period_that_cannot_be_read_whole_is_not_reported_as_free_of_failures(connect):
-    brief = answered(
-        connect({"databricks": busy.build_databricks(0.5)}), "what failed on Databricks in the last 24h?"
-    )["brief"]
-    assert is_minutes_ago(re.search(r"not read: databricks: runs before (\S+Z)", brief)[1], 500)
+    text = connect({"databricks": busy.build_databricks(0.5)}).call_tool(*FAILURES_OF_A_DAY).text
+    assert is_minutes_ago(re.search(r"not read: databricks: runs before (\S+Z)", text)[1], 500)
 
 
 def test_a_scheduled_run_is_not_said_to_be_started_by_the_owner_of_its_job(connect):
@@ -86,9 +83,11 @@ def test_a_scheduled_run_is_not_said_to_be_started_by_the_owner_of_its_job(conne
     assert "a schedule started it" in text and "job-owner" not in text
 
 
-def test_a_dag_that_cannot_be_imported_is_the_answer(connect):
-    brief = answered(connect({"airflow": busy.build_airflow()}), "why did payout_daily not run?")["brief"]
-    assert brief.startswith("payout_daily cannot be imported: ModuleNotFoundError: No module named 'ledger'")
+def test_a_dag_that_cannot_be_imported_is_named_with_its_error(connect):
+    text = (
+        connect({"airflow": busy.build_airflow()}).call_tool("platform_runs", {"name": "payout_daily"}).text
+    )
+    assert "payout_daily cannot be imported: ModuleNotFoundError: No module named 'ledger'" in text
 
 
 def test_airflow_2_is_named_as_the_cause_of_a_missing_api(connect):

@@ -10,7 +10,6 @@ from datetime import datetime
 import pytest
 
 from evals.places import ROOT
-from evals.runner import answered
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
@@ -223,15 +222,3 @@ def test_the_chart_takes_every_kind():
     assert schema["properties"]["platforms"]["additionalProperties"]["properties"]["kind"]["enum"] == [
         *KINDS.built_in_kinds
     ]
-
-
-@EACH_KIND
-def test_an_expired_login_is_in_the_answer_to_a_question(connect, kind, call):
-    runtime = connect({kind: fakes.StandIn({}, Reply(401))})
-    title = runtime.platforms.readable[0].title
-    asked = (
-        f"what did we spend by team, says {title}?"
-        if call[0] == "platform_cost"
-        else f"is anything failing in {title}?"
-    )
-    assert answered(runtime, asked)["brief"].startswith(f"I cannot tell: not read: {kind}")

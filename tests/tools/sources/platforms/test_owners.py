@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evals.runner import answered, opened
+from evals.runner import opened
 from tests.support.database.migrated import migrated
 from tests.tools.sources.platforms import incidents
 
@@ -61,20 +61,16 @@ def test_an_object_has_the_team_of_its_entry_and_no_key(runtime):
 
 
 @pytest.mark.parametrize(
-    ("question", "said"),
+    ("name", "expected"),
     [
-        ("who owns scoring?", "belongs to risk-ml"),
-        (
-            "whose is churn_features, and where do I find them?",
-            "churn_features belongs to growth: Slack #growth-help",
-        ),
-        ("what does growth own?", "growth owns churn_features"),
-        ("who owns churn_labels?", "I cannot tell"),
+        ("scoring", "belongs to risk-ml"),
+        ("churn_features", "churn_features belongs to growth; Slack #growth-help"),
+        ("growth", "churn_features belongs to growth"),
+        ("billing", "none of the 3 entries"),
     ],
 )
-def test_a_question(runtime, question, said):
-    brief = answered(runtime, question)["brief"]
-    assert said in brief and "unverified" not in brief
+def test_the_catalog_is_searched_by_name_or_team(runtime, name, expected):
+    assert expected in runtime.call_tool("iac_owner", {"kind": "catalog", "name": name}).full_text
 
 
 @pytest.mark.parametrize(
@@ -86,6 +82,4 @@ def test_a_descriptor_with_a_mistake_is_named_as_unreadable(tmp_path, mistake, r
     migrated(tmp_path / "state")
     with opened(tmp_path, knowledge=[tmp_path / "code"]) as runtime:
         text = runtime.call_tool("iac_owner", {"kind": "catalog", "name": "scoring"}).full_text
-        brief = answered(runtime, "who owns scoring?")["brief"]
     assert "catalog-info.yaml is unreadable" in text and reason in text
-    assert brief.startswith("I cannot tell: catalog-info.yaml is unreadable")

@@ -1,4 +1,4 @@
-"""Questions about platforms, without a language model: the right record, or that it cannot be told."""
+"""Platforms in answers: who sees them, and what they add to a diagnosis."""
 
 from __future__ import annotations
 
@@ -11,16 +11,18 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from click.testing import CliRunner
+from langchain_core.messages import ToolMessage
 
 from evals.places import ROOT
 from evals.runner import answered, opened
+from evals.scripted import Says, ScriptedModel
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.backends.model_aliases import poll_model_aliases
 from interlock.agent.backends.platforms import build_connected_platforms_evidence
 from interlock.agent.llm.offered_tools import list_unavailable_tools
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.agent.visibility.data_origins import OriginTracker
-from interlock.core.clock import FixedClock
+from interlock.core.clock import FixedClock, format_time
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
@@ -48,86 +50,34 @@ def brief(runtime, question):
     return said
 
 
-@pytest.mark.parametrize(
-    ("kind", "question", "beginning", "more"),
-    [
-        (
-            "airflow",
-            "why did the nightly training fail?",
-            "The last run of nightly_training failed",
-            f"in fit: “{fakes.ERROR}”",
-        ),
-        ("databricks", "did the Databricks job finish?", "The last run of nightly training failed", ""),
-        (
-            "databricks",
-            "did the churn job on Databricks finish?",
-            "I cannot tell: I find no such name",
-            "export",
-        ),
-        ("airflow", "did the Databricks job finish?", "I cannot tell: Databricks is not connected", ""),
-        ("airflow", "did the churn training fail?", "I cannot tell", ""),
-        ("airflow", "is CI red?", "I cannot tell", ""),
-        ("github", "is CI red?", "The last run of acme/gitops nightly training on main failed", ""),
-        (
-            "databricks",
-            "what does the fraud-scorer endpoint serve?",
-            "In databricks, fraud-scorer is ready",
-            "version 3 (90%)",
-        ),
-        (
-            "feast",
-            "how fresh are the features?",
-            "card_velocity is materialized until",
-            "does not know how old",
-        ),
-        (
-            "opencost",
-            "what did the GPUs cost last week?",
-            "The total cost of GPUs in the 7 days",
-            "ml 500.00",
-        ),
-        ("costexplorer", "which team spends most on AWS?", "The highest cost in the 7 days", "ml 600.50 USD"),
-        (
-            "vertex",
-            "which version of fraud-scorer is champion, and since when?",
-            "Version 3 of fraud-scorer is champion",
-            "cannot tell since when",
-        ),
-        ("mlflow", "which version of churn is champion?", "churn has no alias champion", ""),
-    ],
-)
-def test_a_question(connect, kind, question, beginning, more):
-    said = brief(connect({kind: getattr(fakes, kind)(2)}), question)
-    assert said.startswith(beginning) and more in said
-
-
-def test_a_platform_that_refuses_is_no_answer(connect):
-    said = brief(connect({"airflow": fakes.StandIn({}, Reply(401))}), "did any DAG fail?")
-    assert said.startswith("I cannot tell: not read: airflow")
-
-
 def test_since_when_is_what_was_observed(connect):
     champion, now = ["3"], datetime.now(UTC).replace(hour=0, minute=0)
     runtime = connect({"mlflow": fakes.mlflow(2, lambda: champion[0])})
-    question, registry = "which version is champion, and since when?", runtime.platforms.readable[0]
-    poll_model_aliases(runtime.store, registry, now - timedelta(minutes=9))
-    poll_model_aliases(runtime.store, registry, now - timedelta(minutes=4))
-    assert "at least since 23:51 UTC" in brief(runtime, question)
+    registry = runtime.platforms.readable[0]
+    first_look, last_look, move = (now - timedelta(minutes=minutes) for minutes in (9, 4, 2))
+    poll_model_aliases(runtime.store, registry, first_look)
+    poll_model_aliases(runtime.store, registry, last_look)
+    text = runtime.call_tool("platform_versions", {}).text
+    assert f"is version 3 at least since {format_time(first_look)}" in text
     champion[0] = "4"
-    assert "It moved from version 3 since my last look" in brief(runtime, question)
-    poll_model_aliases(runtime.store, registry, now - timedelta(minutes=2))
+    poll_model_aliases(runtime.store, registry, move)
     poll_model_aliases(runtime.store, registry, now)
-    said = brief(runtime, question)
-    assert said.startswith("Version 4 of fraud-scorer is champion, from run run4, registered")
-    assert "It moved from version 3 between 23:56 UTC" in said
+    text = runtime.call_tool("platform_versions", {}).text
+    assert f"from version 3 to version 4 between {format_time(last_look)} and {format_time(move)}" in text
 
 
 def test_only_its_readers_see_a_platform_and_its_data_is_a_source(connect):
-    runtime = connect({"airflow": fakes.airflow(2)}, readers=["ml"])
-    answer, other = (
-        parse_stored_answer(answered(runtime, "why did the nightly training fail?")),
-        Principal("person:other", groups=("web",)),
+    def cite_runs(messages, _tools):
+        if not any(isinstance(message, ToolMessage) for message in messages):
+            return Says(calls=(("platform_runs", {"name": "nightly training"}),))
+        return Says(f"The run failed {str(messages[-1].content).split(' ')[0]}.")
+
+    runtime = connect(
+        {"airflow": fakes.airflow(2)}, model=lambda: ScriptedModel(script=cite_runs), readers=["ml"]
     )
+    answer = parse_stored_answer(answered(runtime, "why did the nightly training fail?"))
+    other = Principal("person:other", groups=("web",))
+    assert "platform_runs" in [item.tool for item in answer.evidence]
     assert can_see_answer(runtime, runtime.principal, answer) and not can_see_answer(runtime, other, answer)
     tools = {"platform_runs", "platform_versions", "platform_endpoints", "platform_cost"}
     assert tools - list_unavailable_tools(runtime.sources, runtime.calls(runtime.principal, "c")) == {
@@ -265,7 +215,7 @@ def test_the_timeline_names_the_plan_of_the_same_pull_request(gitops):
 
 
 def test_an_application_whose_path_is_gone_is_not_healthy(gitops):
-    assert "path does not exist" in brief(gitops, "is embedder synced in Argo CD?")
+    assert "path does not exist" in gitops.call_tool("platform_endpoints", {"name": "embedder"}).text
     assert "path does not exist" in gitops.call_tool("diagnose", {"namespace": "ml"}).full_text
 
 
@@ -293,22 +243,7 @@ def test_a_question_about_the_cluster_waits_for_no_platform(connect, tmp_path, q
 
 def test_an_overview_names_the_platform_that_was_not_read(connect):
     runtime = connect({"airflow": fakes.airflow(2), "jenkins": fakes.StandIn({}, Reply(401))})
-    assert "not read: jenkins" in brief(runtime, "which jobs failed?")
-
-
-def test_the_age_of_a_run_is_that_of_the_time_in_its_evidence(connect):
-    run = {"dag_id": "export", "dag_run_id": "r1", "state": "running", "start_date": "2026-01-05T02:00:00.9Z"}
-    stand_in = fakes.StandIn(
-        {
-            "GET /api/v2/(importErrors|dags(/~/dagRuns)?)": (
-                "limit order_by exclude_stale",
-                fakes.fixed({"dag_runs": [run]}),
-            )
-        }
-    )
-    clock = FixedClock(datetime(2026, 1, 5, 2, 0, 30, tzinfo=UTC))
-    with closing(replace(connect({"airflow": stand_in}), clock=clock)) as runtime:
-        assert "30 seconds ago" in brief(runtime, "is the export DAG done?")
+    assert "not read: jenkins" in runtime.call_tool("platform_runs", {"state": "failed"}).text
 
 
 def test_a_language_model_can_cite_that_a_platform_is_not_connected(connect):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from evals.runner import answered
 from tests.fakes import busy_platforms as busy
 from tests.fakes import platforms as fakes
 from tests.fakes.azure import Entra
@@ -25,10 +24,10 @@ def test_a_three_day_run_that_just_failed_is_found_beside_a_busy_job(connect):
         "state": {"result_state": "FAILED"},
     }
     stand_in = busy.build_databricks(5, [long_run])
-    brief = answered(connect({"databricks": stand_in}), "what failed on Databricks in the last 2 hours?")[
-        "brief"
-    ]
-    assert "Failed: nightly training" in brief and stand_in.unknown == []
+    evidence = connect({"databricks": stand_in}).call_tool(
+        "platform_runs", {"minutes": 120, "state": "failed"}
+    )
+    assert "nightly training run 9 failed" in evidence.text and stand_in.unknown == []
 
 
 def build_github_with_long_run(newer_conclusion):
