@@ -74,11 +74,6 @@ class MetricsMeasure(TypedTool[MeasureArgs, MeasurementReport]):
             unlabelled_name=str(subject),
         )
         latest_value = measurement.series[0].latest_value
-        is_near_limit = (
-            question.near_limit_threshold is not None
-            and unit == question.unit
-            and latest_value >= question.near_limit_threshold
-        )
         return TypedResult(
             kind="report",
             subject="",
@@ -87,7 +82,6 @@ class MetricsMeasure(TypedTool[MeasureArgs, MeasurementReport]):
                 question=question.name,
                 exporter=measurement.measure.exporter,
                 value=format_metric_value(latest_value, unit),
-                near_limit=is_near_limit if question.near_limit_threshold is not None else None,
                 statements=list(_describe_measurement(question, subject, measurement)),
             ),
             locators=(

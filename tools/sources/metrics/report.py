@@ -63,12 +63,11 @@ class MetricReport(ToolData):
 
 
 class MeasurementReport(MetricReport):
-    """The data of `metrics_measure`. `near_limit` is None if the question has no limit."""
+    """The data of `metrics_measure`."""
 
     question: str = ""
     exporter: str = ""
     value: str = ""
-    near_limit: bool | None = None
     statements: list[str] = Field(default_factory=list)
 
 

@@ -38,7 +38,6 @@ QUESTIONS = (
             ),
         ),
         breakdown_labels=_PER_CONTAINER_LABELS,
-        near_limit_threshold=0.8,
     ),
     MetricQuestion(
         "cpu",
@@ -60,7 +59,6 @@ QUESTIONS = (
             ),
         ),
         breakdown_labels=_PER_CONTAINER_LABELS,
-        near_limit_threshold=0.9,
     ),
     MetricQuestion(
         "throttling",
@@ -76,7 +74,6 @@ QUESTIONS = (
             ),
         ),
         breakdown_labels=_PER_CONTAINER_LABELS,
-        near_limit_threshold=0.25,
     ),
     MetricQuestion(
         "restarts",
@@ -107,6 +104,5 @@ QUESTIONS = (
             ),
         ),
         breakdown_labels=("persistentvolumeclaim",),
-        near_limit_threshold=0.85,
     ),
 )

@@ -60,7 +60,6 @@ QUESTIONS = (
             ),
         ),
         breakdown_labels=_PER_GPU_LABELS,
-        near_limit_threshold=0.95,
     ),
     MetricQuestion(
         "gpu-errors",

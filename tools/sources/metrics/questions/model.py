@@ -68,8 +68,7 @@ class MetricQuestion:
 
     In `sentence_template`, `$name` is the subject and `$value` is the answer. The query groups by
     `breakdown_labels`, and the highest group is the answer. Without those labels, a workload has one value.
-    If no workload is named, the query groups by `overview_labels` instead of by workload. A value at or above
-    `near_limit_threshold` is close to its limit.
+    If no workload is named, the query groups by `overview_labels` instead of by workload.
     """
 
     name: str
@@ -79,5 +78,4 @@ class MetricQuestion:
     measures: tuple[Measure, ...]
     breakdown_labels: tuple[str, ...] = ()
     overview_labels: tuple[str, ...] = ()
-    near_limit_threshold: float | None = None
     rate_window: str = "5m"
