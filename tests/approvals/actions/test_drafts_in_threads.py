@@ -6,7 +6,7 @@ import pytest
 
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
 from interlock.agent.incidents.record import IncidentRecord, list_conversation_changes
-from interlock.agent.offers.requests import submit_request
+from interlock.agent.offers.requests import _submit_request
 from interlock.core.settings import Settings
 from tests.support.gate.drafts import EDITABLE, build_draft
 from tests.support.gate.git_world import FILE, MANIFEST
@@ -24,7 +24,10 @@ def request_replicas(world, forge, name, count):
     draft = build_draft(forge.files(), {FILE: MANIFEST.replace("replicas: 3", f"replicas: {count}")})
     args = {"cluster": "prod", "title": "Tune the shop", "draft": draft.model_dump(mode="json")}
     offer = Offer(label="", action=PULL_REQUEST_DRAFT, args=args, reason="load")
-    return submit_request(services, record, offer, read_calls=(), symptom=None, co_requester_ids=()).change
+    change, _ = _submit_request(
+        services, record, offer, read_calls=(), symptom=None, alias_ids=(), change_id=""
+    )
+    return change
 
 
 def test_a_correction_joins_a_colleagues_draft_and_ends_only_own_drafts(world_with, forge):
