@@ -142,7 +142,7 @@ def header(**limits: int) -> str:
     return f'groups:\n  ml: ["oidc:ana"]\nbudgets:\n  - {{group: ml, {said}}}\n'
 
 
-def test_a_used_up_model_budget_leaves_the_built_in_model_which_says_so(opened: Open) -> None:
+def test_a_used_up_model_budget_leaves_the_report_which_says_so(opened: Open) -> None:
     with serving(lambda _: Reply("Nothing to say.")) as fake:
         settings = {"model": "openai:test", "base_url": fake.url, "repair": False}
         one = opened(POLICIES, header=header(model_tokens_per_day=1_000_000), agent=settings)

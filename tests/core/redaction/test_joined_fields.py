@@ -85,7 +85,7 @@ def test_a_first_look_is_redacted_as_text(runtime: Runtime) -> None:
     assert "ledger password" in look and SECRET not in look
 
 
-def test_the_built_in_model_redacts_what_it_puts_together(runtime: Runtime) -> None:
+def test_the_report_redacts_what_it_puts_together(runtime: Runtime) -> None:
     runner = runtime.calls(ASKER, "c", more={Apart.name: Apart()})
     evidence = EvidenceList()
     read = Reader(
