@@ -110,7 +110,7 @@ def test_one_forbidden_namespace_changes_the_count_exactly_and_adds_one_request(
     unrestricted_count = len(api.requests)
     with open_on(tmp_path / "restricted", api, FORBID_VAULT) as runtime:
         allowed_pods = runtime.call_tool("kubernetes_query", {"kind": "pods"})
-    assert int(all_pods.text.split()[1]) - int(allowed_pods.text.split()[1]) == 2
+    assert all_pods.data["count"] - allowed_pods.data["count"] == 2
     assert f"you may not list pods in namespace {VAULT}" in " ".join(allowed_pods.limits)
     assert len(api.requests) == unrestricted_count + 1
 
