@@ -57,7 +57,7 @@ def test_a_triage_is_about_the_alert(demo: Runtime, name: str, first: str) -> No
     brief = next(str(event.answer.brief) for event in events if isinstance(event, AnswerEvent))
     assert first in brief.partition(". ")[0]
     if "feature-store" not in first:
-        assert "Unrelated, as far as I can see: feature-store" in brief and "roll back" not in brief
+        assert "The checks find problems in feature-store" in brief and "roll back" not in brief
 
 
 def test_a_member_that_cannot_be_read_is_counted() -> None:

@@ -172,6 +172,9 @@ def two_troubles(tmp_path_factory):
     cluster = SmallCluster().workload("ledger", "core", **crashing())
     cluster.workload("search", "catalog", **crashing()).workload("search-web", "catalog")
     cluster.stateful("redis", "cache", 2, **crashing()).workload("redis", "cache")
+    # Parallel reads word a kind that is recorded in only some namespaces by which of them comes first.
+    for namespace in ("core", "catalog"):
+        cluster.objects[namespace, "statefulsets"] = []
     return cluster.write(tmp_path_factory.mktemp("troubles"))
 
 
