@@ -59,13 +59,9 @@ def render_short_answer(answer: Answer, more_hint: str = "") -> list[str]:
         # The last sentences name the clusters that were not read, so they share a line and are never cut.
         lines = [*sentences[:3], *filter(None, [" ".join(sentences[3:])])]
         available_lines = MAX_SHORT_ANSWER_LINES - len(lines) - len(requests) - len(answer.notices) - 3
-        body = [
-            *lines,
-            *requests,
-            *_format_answer_parts(answer),
-            "",
-            *references[: max(1, min(_MAX_REFERENCE_LINES, available_lines))],
-        ]
+        references = references[: max(1, min(_MAX_REFERENCE_LINES, available_lines))]
+        references += _list_links_of_parts(answer)
+        body = [*lines, *requests, *_format_answer_parts(answer), "", *dict.fromkeys(references)]
     else:
         body = [
             *_render_answer_text(answer),
@@ -73,6 +69,17 @@ def render_short_answer(answer: Answer, more_hint: str = "") -> list[str]:
             *(["", *references[:_MAX_REFERENCE_LINES]] if references else []),
         ]
     return [*body, *_format_note(answer), "", *format_answer_notices(answer), footer]
+
+
+def _list_links_of_parts(answer: Answer) -> list[str]:
+    """Return a reference and a URL for each linked page that a part cites, such as a runbook in a wiki."""
+    cited_ids = {display_id for part in answer.parts for display_id in part.evidence}
+    return [
+        line
+        for evidence in answer.evidence
+        if evidence.id in cited_ids and (url := find_cited_page_url(evidence, answer.answer))
+        for line in (_format_short_reference(answer, evidence), url)
+    ]
 
 
 def drop_evidence_named_in_text(answer: Answer, evidence_list: Iterable[Shown]) -> list[Shown]:

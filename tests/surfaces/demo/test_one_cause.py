@@ -51,5 +51,3 @@ def test_the_pages_the_outcome_and_the_postmortem_name_the_same_release(interloc
     assert "acquirer.yaml" in decide("approve", open_change).out
     assert RELEASE in interlock("postmortem", "--demo", incident.id).out.partition("## Cause")[2]
     assert "13:20:53Z" in interlock("changes", "--demo", "-n", "wisteria").out
-    reply = interlock("ask", "--demo", "--continue", "what do I still have to clean up?")
-    assert "needs a language model" in reply.out

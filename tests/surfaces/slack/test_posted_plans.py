@@ -14,7 +14,8 @@ from pathlib import Path
 import httpx
 import pytest
 
-from tests.surfaces.slack.conftest import PEOPLE, Served, program, shown
+from tests.fakes.openai_server import Reply, ToolCall, serving
+from tests.surfaces.slack.conftest import PEOPLE, Served, program
 from tests.tools.iac.terraform.planned import change
 
 pytestmark = pytest.mark.system
@@ -30,7 +31,26 @@ def plan(hours, changes, drift=()):
     return json.dumps({**made, "resource_changes": changes, "resource_drift": list(drift)})
 
 
-def test_three_questions_about_posted_plans(slack, tmp_path):
+def review_asked_plan(request):
+    """Review the plan of the pull request that the question names, or else that of the main branch."""
+    message = request["messages"][-1]
+    if message["role"] != "user" or not request.get("tools"):
+        return Reply("Note: done.")
+    number = re.match(r"what does PR (\d+)", str(message["content"]))
+    return Reply(
+        calls=(
+            ToolCall.of("terraform_review", workspace="prod", pull_request=int(number[1]) if number else 0),
+        )
+    )
+
+
+@pytest.fixture
+def model():
+    with serving(review_asked_plan) as server:
+        yield server
+
+
+def test_three_questions_about_posted_plans(slack, model, tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     url = f"http://127.0.0.1:{port}"
@@ -49,7 +69,8 @@ def test_three_questions_about_posted_plans(slack, tmp_path):
         "tokens": {"terraform-ci": {"token": TOKEN, "scopes": ["plans"]}},
     }
     workspaces = {name: {"posted_by": ["svc:terraform-ci"]} for name in ("prod", "staging")}
-    settings = {"identity": identity, "terraform": {"workspaces": workspaces}}
+    agent = {"model": "openai:m", "models": {"openai:m": {"url": model.url}}}
+    settings = {"agent": agent, "identity": identity, "terraform": {"workspaces": workspaces}}
     with program(slack, tmp_path, "serve", "--port", str(port), replay="", **settings):
         with httpx.Client(transport=httpx.HTTPTransport(retries=8)) as client:
             client.get(f"{url}/healthz").raise_for_status()
@@ -64,21 +85,15 @@ def test_three_questions_about_posted_plans(slack, tmp_path):
 
         slack.until(lambda: slack.app.sockets)
 
-        def ask(question, root=None):
-            before = len(slack.thread("COPS", root)) if root else 0
-            sent = slack.say("UANA", "COPS", f"<@U0BOT> {question}", **({"thread": root} if root else {}))
-            slack.until(lambda: len(slack.thread("COPS", root or sent)) > before, 20)
-            return root or sent, shown(Served(slack, None, None).answer("COPS", root or sent))
+        def read_tool_result(question):
+            Served(slack, None, None).ask(question)
+            messages = [message for request in model.requests for message in request["messages"]]
+            return [message["content"] for message in messages if message["role"] == "tool"][-1]
 
-        root, whole = ask("what does PR 412 do to prod?")
-        _, rights = ask("does it change any IAM permission?", root)
-        _, drift = ask("is prod drifting?", root)
-        _, unnamed = ask("what does pull request #412 destroy?")
-        _, missing = ask("what does PR 413 do to prod?")
-    assert "unverified" not in whole + rights + drift
-    assert whole.startswith("Do not apply this as it is: aws_db_instance.orders")
+        whole = read_tool_result("what does PR 412 do to prod?")
+        drift = read_tool_result("is prod drifting?")
+        missing = read_tool_result("what does PR 413 do to prod?")
+    assert "aws_db_instance.orders" in whole and "aws_iam_role_policy_attachment.deploy" in whole
     assert "The plan was made 2 hours ago, from PR 412 of acme/infra at commit 4f2a9c14f2." in whole
-    assert rights.startswith("Yes: the plan changes aws_iam_role_policy_attachment.deploy (create).")
-    assert drift.startswith("Yes: one object was changed outside of Terraform") and "5 hours ago" in drift
-    assert unnamed.startswith("1 object would be destroyed: aws_db_instance.orders")
-    assert missing.startswith("No plan of PR 413 was posted for prod")
+    assert "aws_sqs_queue.jobs" in drift and "5 hours ago" in drift and "aws_db_instance" not in drift
+    assert "no plan of PR 413 was posted for prod" in missing

@@ -84,6 +84,7 @@ def test_questions_at_the_same_time_do_not_meet(
         with ThreadPoolExecutor(8) as pool:
             found = list(pool.map(ask, range(16)))
     for person, answer in zip(people, found, strict=True):
+        assert user_of(person) in answer
         assert user_of(bo if person is ana else ana) not in answer
 
 

@@ -113,12 +113,12 @@ def test_the_chat_links_to_the_page_and_tells_nobody_of_one_they_may_not_read(
 
 
 def _linked(client: httpx.Client, question: str, conversation: str) -> str:
-    """The link of the first citation on the page of the chat, asked again while the wiki is read for the first time."""
+    """The link of the runbook on the chat page, asked again while the wiki is read for the first time."""
     for attempt in range(60):
         name = f"{conversation}_{attempt}"
         client.post("/ask", data={"question": question, "conversation": name})
         answer = client.get(f"/conversations/{name}").text
-        for cited in re.findall(r'href="(/conversations/[^"]+/evidence/[^"]+)"', answer)[:1]:
+        for cited in re.findall(r'Runbook.{0,80}?href="(/conversations/[^"]+/evidence/[^"]+)"', answer)[:1]:
             page = client.get(html.unescape(cited)).text
             if links := re.findall(r'href="([^"]+)"[^>]*>Open the page on', page):
                 return html.unescape(links[0])

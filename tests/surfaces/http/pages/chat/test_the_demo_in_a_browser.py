@@ -41,6 +41,7 @@ def test_from_the_chart_to_a_request_and_its_rehearsed_approval(visit, service):
     tab, change_client = visit(), service[1].approvals.change_client
     press(tab, "why are all payments in wisteria declined?")
     tab.until(ANSWERED.format(1))
+    tab.script("document.querySelector('.canvas').scrollIntoView({block: 'center', behavior: 'instant'})")
     move_mouse(tab, "mouseMoved", 0.1)
     assert "outcome=declined_issuer\n0 %" in tab.until("document.querySelector('.tip')?.innerText")
     for event_type, fraction in (("mousePressed", 0.25), ("mouseMoved", 0.5), ("mouseReleased", 0.5)):
@@ -82,14 +83,14 @@ def test_from_the_chart_to_a_request_and_its_rehearsed_approval(visit, service):
 
 
 def test_the_sidebar_appears_with_the_first_answer_and_opens_by_keyboard_on_a_phone(visit):
-    question = "what do the logs of acquirer say?"
+    question = "what changed in acquirer?"
     is_list_visible = "document.querySelector('#recent').checkVisibility()"
     desktop = visit(width=1024)
     desktop.script("document.querySelector('#question').focus()")
     desktop.type(question)
     desktop.press("Enter")
     desktop.until(ANSWERED.format(1))
-    assert "INFO request method=POST" in desktop.text()
+    assert "Revision 2 of acquirer" in desktop.text()
     assert desktop.script(is_list_visible)
     assert desktop.script("document.querySelector('#recent [aria-current]').innerText") == question
     sidebar_edge = desktop.script("document.querySelector('#recent').getBoundingClientRect().right")

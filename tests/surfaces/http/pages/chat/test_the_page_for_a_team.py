@@ -24,7 +24,7 @@ RULES = """
   unless { principal == Interlock::Person::"oidc:nobody" };
 @id("sre") permit(principal in Interlock::Group::"sre", action == Interlock::Action::"read", resource);
 """
-COUNT = "how many deployments are in shop?"
+QUESTION = "what is wrong in shop?"
 ANSWERED = "!!document.querySelector('#newest .brief') && !document.querySelector('.asking')"
 
 
@@ -88,7 +88,7 @@ def test_a_shared_link_shows_each_reader_what_they_could_have_read(team: Team) -
     ):
 
         def ask(cluster: str) -> None:
-            ana.post("/ask", data={"question": COUNT, "conversation": "cv_shared", "cluster": cluster})
+            ana.post("/ask", data={"question": QUESTION, "conversation": "cv_shared", "cluster": cluster})
 
         def answers(reader: httpx.Client) -> int:
             page = reader.get(path)
@@ -103,9 +103,11 @@ def test_a_shared_link_shows_each_reader_what_they_could_have_read(team: Team) -
         assert [answers(each) for each in (ana, bo, cy, nobody)] == [4, 3, 1, -403]
         assert "The rest is not shown to you" in cy.get(path).text and "<textarea" not in cy.get(path).text
         of_prod = re.findall(r'id="turn-(\d+)"', bo.get(path).text)[1]
-        assert [each.get(f"{path}/{of_prod}/evidence/E1").status_code for each in (bo, cy)] == [200, 404]
+        evidence_path = re.search(rf"{path}/{of_prod}/evidence/E\d+", bo.get(path).text)[0]
+        assert [each.get(evidence_path).status_code for each in (bo, cy)] == [200, 404]
         assert (
-            "another principal" in bo.post("/ask", data={"question": COUNT, "conversation": "cv_shared"}).text
+            "another principal"
+            in bo.post("/ask", data={"question": QUESTION, "conversation": "cv_shared"}).text
         )
         assert ['value="prod"' in each.get(path if each is ana else "/").text for each in (ana, cy)] == [
             True,
@@ -127,7 +129,7 @@ def test_a_question_for_a_chosen_cluster_is_answered_while_the_first_page_still_
         tab.script(
             "document.querySelector('#cluster').value = 'prod'; document.querySelector('#question').focus()"
         )
-        tab.type(COUNT)
+        tab.type(QUESTION)
         tab.press("Enter")
         tab.until(ANSWERED)
         assert tab.script("document.readyState") == "loading"
