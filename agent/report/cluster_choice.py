@@ -12,6 +12,7 @@ from interlock.agent.context.names import list_possible_names
 from interlock.agent.question.chat_marks import strip_chat_marks
 from interlock.agent.question.model import Question
 from interlock.agent.question.quotes import DEFAULT_QUESTION
+from interlock.agent.report.typed_fixes import parse_typed_fix
 from interlock.agent.report.watch_request import parse_watch_request
 from interlock.agent.routing.mentions import (
     OPTIONAL_QUOTE,
@@ -59,7 +60,7 @@ def choose_report_cluster(
     if named_clusters:
         cluster = target.cluster if target.cluster in named_clusters else named_clusters[0]
         return TargetCluster(text, cluster, False, possible_names, named_clusters)
-    if target.is_explicit and not target.is_follow_up:
+    if target.is_explicit and (not target.is_follow_up or parse_typed_fix(text)):
         return target
     if not target.is_follow_up and (quoted_cluster := find_cluster_in_quotes(question, clusters.names)):
         return TargetCluster(text, quoted_cluster, is_explicit=True)

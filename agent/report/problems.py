@@ -26,6 +26,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.analysis.diagnose.sentences import format_name_with_namespace
 
+READABLE_CLUSTER = "what I can read of the cluster"
 _MAX_DETAILED_PROBLEMS, _MAX_OTHER_PROBLEMS = 2, 3
 
 
@@ -49,7 +50,7 @@ def build_problem_reply(findings: Findings, reader: Reader) -> Reply:
     is_verdict_about_them = diagnosis.ongoing_problems[0].problem.subject in subjects
     statements = _describe_first_problem(findings, reader)
     next_step = wording.describe_next_step(problems[0])
-    parts = _list_other_problems(problems[1:], reader)
+    parts = list_other_problems(problems[1:], reader)
     if next_step and next_step not in select_brief(Reply(statements)):
         parts = (Paragraph("", (next_step,)), *parts)
     return Reply(
@@ -58,10 +59,11 @@ def build_problem_reply(findings: Findings, reader: Reader) -> Reply:
         sections=_fetch_background_sections(findings, reader),
         subjects=tuple(dict.fromkeys(filter(None, (findings.focus, *subjects)))),
         diagnosis_id=diagnosis.display_id if is_verdict_about_them else "",
+        has_problems=True,
     )
 
 
-def _list_other_problems(problems: Sequence[CitedProblem], reader: Reader) -> tuple[Paragraph, ...]:
+def list_other_problems(problems: Sequence[CitedProblem], reader: Reader) -> tuple[Paragraph, ...]:
     """Return a paragraph with the onset and the cause of the first problems, and the names of the others."""
     statements: list[Statement | None] = []
     for cited in problems[:_MAX_OTHER_PROBLEMS]:
@@ -74,7 +76,7 @@ def _list_other_problems(problems: Sequence[CitedProblem], reader: Reader) -> tu
 def build_calm_reply(diagnosis: Diagnosis, scope: str, focus: CitedObject | None = None) -> Reply:
     """Say that no check finds a fault, or that the checks reached no result."""
     if not diagnosis.state:
-        return Reply((Statement(f"The checks could not read {scope}: {diagnosis.error.rstrip('.')}."),))
+        return Reply((Statement(f"The checks could not run: {diagnosis.error.rstrip('.')}."),))
     paused_state = wording.describe_paused_state(focus) if focus else None
     statements: Sequence[Statement | None]
     if focus and paused_state:
@@ -106,7 +108,7 @@ def _describe_missing_result(diagnosis: Diagnosis, scope: str) -> tuple[Statemen
     for fact in diagnosis.claims.get("symptom", ())[:1]:
         symptom = Statement(f"{shorten_with_ellipsis(fact.text, 250)}.", (fact,))
         return (Statement(f"No check explains what can be seen in {scope}."), symptom)
-    return (Statement(f"The checks reached no result: too little of {scope} can be read."),)
+    return (Statement(f"The checks reached no result in {scope}: too little was read."),)
 
 
 def _describe_first_problem(findings: Findings, reader: Reader) -> tuple[Statement, ...]:

@@ -1,4 +1,4 @@
-"""Builds the one report that every question gets: problems, workloads, changes, a runbook, and what was not read."""
+"""Completes the report for a question: after the problems come workloads, changes, a runbook, and what was not read."""
 
 from __future__ import annotations
 
@@ -6,110 +6,23 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from interlock.agent.answers.parts import Part, Sentences
-from interlock.agent.context.comparison import SubjectComparison
-from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
 from interlock.agent.context.names import LIST_TOOL
 from interlock.agent.context.reader import Reader
-from interlock.agent.report import wording, workloads
-from interlock.agent.report.comparison import (
-    add_metric_candidates,
-    has_harm_ended,
-    lead_with_comparison,
-    name_suspect_change,
-)
-from interlock.agent.report.problems import Findings, build_calm_reply, build_problem_reply
+from interlock.agent.report import workloads
 from interlock.agent.report.reply import (
     Paragraph,
     Reply,
     Section,
     Statement,
-    drop_none_statements,
 )
 from interlock.agent.report.runbooks import FoundRunbook, find_runbook, search_runbooks
 from interlock.agent.report.subject import Subject
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import Unreachable
 from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
-from interlock.tools.analysis.diagnose.problem import Symptom
 
 _RUNBOOK_TITLE = "Runbook"
 _CLOSEST_TITLE = "The page closest to your words"
 _MAX_GAPS, _MAX_GAP_CHARS = 3, 160
-
-
-def report_problems(subject: Subject, reader: Reader) -> Reply:
-    """Report the problems of the subject's whole namespaces. Those of its workloads come first."""
-    workload_diagnoses = [reader.diagnose(ref) for ref in subject.workloads[: workloads.MAX_WORKLOADS]]
-    diagnosis_by_namespace = {name: reader.diagnose(namespace=name) for name in subject.namespaces or ("",)}
-    diagnoses = [*workload_diagnoses, *diagnosis_by_namespace.values()]
-    problems = _merge_problems([*diagnosis_by_namespace.values(), *workload_diagnoses], subject)
-    namespace = subject.namespaces[0] if len(subject.namespaces) == 1 else ""
-    diagnosis = _find_diagnosis_of(problems[0], diagnoses) if problems else diagnoses[-1]
-    focus = next((ref for ref in subject.workloads if problems and problems[0].involves_object(ref)), None)
-    findings = Findings(diagnosis, problems, subject.describe_scope(), focus, namespace)
-    if problems:
-        reply = name_suspect_change(build_problem_reply(findings, reader), findings, reader)
-        reply = replace(reply, diagnosis_id=diagnosis.display_id)
-    else:
-        reply = _report_calm_scope(diagnosis_by_namespace, workload_diagnoses)
-        if namespace and reply.diagnosis_id:
-            reply = _add_difference(reply, SubjectComparison(reader, namespace))
-    reply = add_metric_candidates(reply, findings, reader)
-    return replace(reply, subjects=tuple(dict.fromkeys((*subject.objects, *reply.subjects))))
-
-
-def _merge_problems(diagnoses: Sequence[Diagnosis], subject: Subject) -> tuple[CitedProblem, ...]:
-    problems: dict[tuple[ObjectRef, Symptom], CitedProblem] = {}
-    for diagnosis in diagnoses:
-        problems |= {
-            (cited.problem.subject, cited.problem.symptom): cited for cited in diagnosis.ongoing_problems
-        }
-    return tuple(
-        sorted(problems.values(), key=lambda cited: not any(map(cited.involves_object, subject.workloads)))
-    )
-
-
-def _find_diagnosis_of(cited: CitedProblem, diagnoses: Sequence[Diagnosis]) -> Diagnosis:
-    return next(diagnosis for diagnosis in diagnoses if cited in diagnosis.problems)
-
-
-def _report_calm_scope(
-    diagnosis_by_namespace: dict[str, Diagnosis], workload_diagnoses: Sequence[Diagnosis]
-) -> Reply:
-    """Lead with the namespace of which least is known, so that its verdict is the answer's."""
-    states = ("", "unknown", "recovered")
-    ranked = sorted(
-        diagnosis_by_namespace.items(),
-        key=lambda entry: states.index(entry[1].state) if entry[1].state in states else len(states),
-    )
-    replies = [
-        build_calm_reply(diagnosis, Subject((name,) if name else ()).describe_scope())
-        for name, diagnosis in ranked
-    ]
-    statements = drop_none_statements(
-        *(reply.statements[0] for reply in replies),
-        *(wording.repeat_fact(diagnosis.caveat) for diagnosis in workload_diagnoses),
-        *(
-            wording.describe_resolved_problem(cited)
-            for entry in workload_diagnoses
-            for cited in entry.recovered[:1]
-        ),
-        *(statement for reply in replies for statement in reply.statements[1:]),
-    )
-    distinct_statements = {statement.text: statement for statement in statements}
-    return replace(replies[0], statements=tuple(distinct_statements.values()))
-
-
-def _add_difference(reply: Reply, comparison: SubjectComparison) -> Reply:
-    """Add what differs from before. No check calls it a fault, so no fix is offered."""
-    difference_reply = lead_with_comparison(Reply(()), comparison)
-    if not difference_reply.statements:
-        return reply
-    reply = replace(reply, sections=(*difference_reply.sections, *reply.sections))
-    statements = difference_reply.statements[:3]
-    if has_harm_ended(comparison):
-        return replace(reply, statements=statements, parts=(Paragraph("The checks", reply.statements),))
-    return replace(reply, parts=(Paragraph("What differs from before", statements),))
 
 
 def complete_report(
@@ -166,14 +79,16 @@ def _point_to_runbooks(
     reply: Reply, runbook: FoundRunbook | None, problem_page: Section | None, *, was_searched: bool
 ) -> Reply:
     parts = list(reply.parts)
-    if problem_page and not any(part.title == _RUNBOOK_TITLE for part in parts):
-        pointer = Statement(f"For this problem: {problem_page.quoted_path}.", problem_page.facts[:1])
+    if problem_page and problem_page.is_team_page and not any(part.title == _RUNBOOK_TITLE for part in parts):
+        pointer = Statement(
+            f"A search for this problem finds {problem_page.quoted_path}.", problem_page.facts[:1]
+        )
         parts.append(Paragraph(_RUNBOOK_TITLE, (pointer,)))
     if runbook and not (problem_page and problem_page.quoted_path == runbook.page.path):
         line = runbook.first_line
         parts.append(Paragraph(_CLOSEST_TITLE, (Statement(f"{line.path}:{line.number}", (line.fact,)),)))
         reply = replace(reply, sections=(*reply.sections, runbook.build_section(_CLOSEST_TITLE)))
-    elif not problem_page and was_searched:
+    elif was_searched and not problem_page:
         parts.append(Paragraph(_RUNBOOK_TITLE, (Statement("No runbook matches your words clearly."),)))
     return replace(reply, parts=tuple(parts))
 

@@ -34,6 +34,7 @@ class Section:
     quoted_markdown: str = ""
     """The passage of a runbook that the facts quote. Its commands may need a warning."""
     quoted_path: str = ""
+    is_team_page: bool = False
 
 
 @dataclass(frozen=True)
@@ -60,6 +61,8 @@ class Reply:
     suggested_actions: tuple[Command, ...] = ()
     """The actions that would undo the suspect change."""
     shows_charts: bool = True
+    has_problems: bool = False
+    """Whether the subject has an ongoing problem. Only then are the fixes of a diagnosis offered."""
 
 
 def drop_none_statements(*statements: Statement | None) -> tuple[Statement, ...]:
@@ -84,6 +87,6 @@ def prefix_reply_with_cluster(reply: Reply, cluster: str) -> Reply:
     text = first.text
     if text.startswith(("No ", "The ")):
         text = text[0].lower() + text[1:]
-    text = f"In cluster {cluster}, {text.replace(' a fault in the cluster.', ' a fault.')}"
+    text = f"In cluster {cluster}, {text}"
     first = Statement(text, first.facts, (*first.derived_values, cluster))
     return replace(reply, statements=(first, *others))

@@ -95,6 +95,7 @@ def verify_and_render_reply(
         sections=sections,
         diagnosis_id=reply.diagnosis_id,
         commands=reply.commands,
+        rejects_diagnosis=not reply.has_problems,
         shows_charts=reply.shows_charts,
         suggested_actions=reply.suggested_actions,
         suggestion_reason="This rollout is the main suspect: the symptom began shortly after it.",
@@ -129,6 +130,7 @@ def build_partial_reply(evidence_list: EvidenceList, stop_reason: str) -> Reply:
                 (summary, stop_statement),
                 sections=(Section("What was found", facts),),
                 diagnosis_id=display_id,
+                has_problems=True,
             )
     sections = tuple(
         Section(

@@ -18,8 +18,9 @@ from interlock.agent.report.pasted_output import (
     find_source_workloads,
     split_pasted_output,
 )
-from interlock.agent.report.question import complete_report, report_problems
+from interlock.agent.report.question import complete_report
 from interlock.agent.report.reply import Paragraph, Reply, Section, Statement
+from interlock.agent.report.scope import add_problems_elsewhere, report_problems
 from interlock.agent.report.subject import Subject, list_named_objects
 from interlock.agent.report.triage import triage_alert
 from interlock.agent.report.typed_fixes import offer_typed_fix, parse_typed_fix
@@ -30,6 +31,7 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import shorten_with_ellipsis
 
 _MAX_LINE_LENGTH = 200
+_NO_NAME = Statement("Your message has no exact name of a namespace or workload that I can read.")
 _UNLINKED_ERROR = Statement(
     "I found it in no workload's newest log lines, so nothing ties it to this report."
 )
@@ -44,6 +46,8 @@ class Message:
     quotes: Mapping[Origin, Evidence] = field(default_factory=dict)
     is_triage: bool = False
     """Whether Interlock itself asks about another app's post of an alert."""
+    is_automatic: bool = False
+    """Whether Interlock asks it, as for a scheduled check, which reports only on its subject."""
     thread_objects: tuple[ObjectRef, ...] = ()
     """The objects that the thread's last answer was about."""
     channel_namespace: str = ""
@@ -78,6 +82,7 @@ def answer_fixed_input(message: Message, reader: Reader, evidence: EvidenceList)
             statements=(*reply.statements, *problems.statements[:2]),
             subjects=problems.subjects,
             suggested_actions=problems.suggested_actions,
+            has_problems=problems.has_problems,
         )
     return reply
 
@@ -120,7 +125,13 @@ def _report_subject(
         lead = _triage_post(post, reader, evidence)
         return lead, Subject.from_objects(lead.subjects)
     subject = Subject.from_objects(refs) if refs else message.context
-    return report_problems(subject, reader), subject
+    lead = report_problems(subject, reader)
+    if lead.has_problems or not lead.diagnosis_id or message.is_automatic:
+        return lead, subject
+    if not (refs or message.thread_objects):
+        return replace(lead, statements=(lead.statements[0], _NO_NAME, *lead.statements[1:])), subject
+    is_wider = subject.namespaces not in ((), (message.channel_namespace,))
+    return add_problems_elsewhere(lead, reader) if is_wider else lead, subject
 
 
 def _lead_with_first_part(reply: Reply) -> Reply:

@@ -126,7 +126,7 @@ def split_procedure(sections: Sequence[RunbookSection]) -> tuple[list[str], list
             elif steps:
                 steps[-1] += f"\n\n{heading}{join_lines(paragraph.lines)}"
             else:
-                introduction.append(heading + (join_lines(paragraph.lines) if number else paragraph.text))
+                introduction.append(heading + join_lines(paragraph.lines))
             heading = ""
     return introduction, steps
 

@@ -63,7 +63,7 @@ def search_runbooks(reader: Reader, text: str) -> CompletedCall:
 
 
 def find_runbook(reader: Reader, text: str, names: Collection[str]) -> FoundRunbook | None:
-    """Return the first page that clearly matches the text, or else the best page if it is the team's and not weak.
+    """Return the first page that clearly matches the text, or else a page that comes near.
 
     `names` are those of the question's subject. They alone make no match clear: many pages mention a workload.
     """
@@ -83,7 +83,8 @@ def find_runbook(reader: Reader, text: str, names: Collection[str]) -> FoundRunb
                 if topic_terms.intersection(extract_query_terms(word))
             )
             return FoundRunbook(whole_page, is_clear=True, missing_words=tuple(missing_words))
-    return next((FoundRunbook(page, is_clear=False) for page in team_pages[:1] if not page.weak), None)
+    near_pages = [*titled_pages, *(page for page in team_pages[:1] if not page.weak)]
+    return FoundRunbook(near_pages[0], is_clear=False) if near_pages else None
 
 
 def _fits_title(page: FileExcerpt, terms: set[str], topic_terms: set[str]) -> bool:
@@ -101,12 +102,12 @@ def _is_shipped(page: FileExcerpt) -> bool:
 
 
 def _matches_clearly(page: FileExcerpt, terms: set[str]) -> bool:
-    """The search rates every page as weak for a chatty question, so half of its words are enough for a team's page."""
-    if _is_shipped(page):
-        return not page.weak
+    """The search rates every page as weak for a chatty question, so half of its words are enough too."""
     page_text = " ".join((page.path, page.title, *(line.text for line in page.lines)))
     shared_count = len(terms.intersection(extract_search_terms(page_text)))
-    return shared_count >= (max(2, len(terms) / 2) if page.weak else max(1, len(terms) / 3))
+    if page.weak or _is_shipped(page):
+        return shared_count >= max(2 if page.weak else 1, len(terms) / 2)
+    return shared_count >= max(1, len(terms) / 3)
 
 
 def fetch_runbook_section(reader: Reader, query: str) -> Section:
@@ -144,7 +145,13 @@ def _list_section_lines(sections: Sequence[RunbookSection]) -> Sequence[FileLine
 def _build_quoted_section(title: str, lines: Sequence[FileLine], page: FileExcerpt) -> Section:
     unquoted_lines = set(drop_blank_and_fence_lines(page.lines)) - set(lines)
     markdown = join_lines([line for line in page.lines if line not in unquoted_lines])
-    return Section(title, (*page.omission_facts, *(line.fact for line in lines)), markdown, page.path)
+    return Section(
+        title,
+        (*page.omission_facts, *(line.fact for line in lines)),
+        markdown,
+        page.path,
+        is_team_page=not _is_shipped(page),
+    )
 
 
 def _truncate_between_steps(

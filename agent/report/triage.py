@@ -21,7 +21,7 @@ from interlock.agent.question.words import extract_content_words, select_topic_w
 from interlock.agent.report import wording
 from interlock.agent.report.cloud import describe_cloud_resource
 from interlock.agent.report.comparison import has_harm_ended, lead_with_comparison, name_suspect_change
-from interlock.agent.report.problems import Findings, build_calm_reply, build_problem_reply
+from interlock.agent.report.problems import READABLE_CLUSTER, Findings, build_calm_reply, build_problem_reply
 from interlock.agent.report.reply import Reply, Statement, drop_none_statements
 from interlock.agent.report.runbooks import fetch_runbook_section
 from interlock.agent.report.subject import Subject
@@ -69,7 +69,7 @@ def triage_alert(alert_fields: Mapping[str, JsonValue], reader: Reader) -> Reply
         reply = lead_with_comparison(Reply((), subjects=(subject,)), comparison)
         return replace(reply, statements=(_state_resolution(alert), *reply.statements[:2]))
     namespace = namespaces[0] if len(namespaces) == 1 else ""
-    findings = Findings(diagnosis, problems, namespace or "the cluster", subject, namespace)
+    findings = Findings(diagnosis, problems, namespace or READABLE_CLUSTER, subject, namespace)
     return _describe_self_test(alert, findings) or _report_findings(alert, findings, reader)
 
 

@@ -188,7 +188,8 @@ def _list_change_field_names_and_time(change: Change) -> tuple[datetime | str, .
 def _format_change_clause(change: Change) -> str:
     """Format a change as a clause, without its time."""
     name, fields = format_name_with_namespace(change.subject), change.fields
-    if change.kind in ("rollout", "rollback"):
+    # A revision whose predecessor was pruned counts as a creation.
+    if change.kind in ("rollout", "rollback") or (change.kind == "creation" and change.revision):
         clauses = list(
             dict.fromkeys(
                 describe_field_change(field)
@@ -204,7 +205,11 @@ def _format_change_clause(change: Change) -> str:
         revision = f"Revision {change.revision} of {name}" if change.revision else name
         return f"{revision} {rollback_prefix}{description or 'was rolled out'}"
     if change.kind == "scaling":
-        return f"{name} was scaled{_format_old_and_new_values(fields[0]) if fields else ''}"
+        # The event of a Deployment gives the size of one ReplicaSet, which during a rollout is not the whole.
+        holder = (
+            f"A ReplicaSet of {name}" if change.subject.kind == "Deployment" and not change.actor else name
+        )
+        return f"{holder} was scaled{_format_old_and_new_values(fields[0]) if fields else ''}"
     holder = f"{change.subject.kind} {name}"
     if change.kind == "node":
         return f"{fields[0].name} of {holder} became {fields[0].new}" if fields else f"{holder} changed"

@@ -15,7 +15,7 @@ from interlock.agent.report.reply import Paragraph, Statement
 from interlock.agent.report.subject import Subject
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.formats.image_names import shorten_image_name
-from interlock.core.text.wording import format_time_of_day, shorten_with_ellipsis
+from interlock.core.text.wording import format_name_list, format_time_of_day, shorten_with_ellipsis
 
 MAX_WORKLOADS = 4
 _MAX_CHANGES, _MAX_GAP_CHARS = 3, 200
@@ -38,7 +38,7 @@ def build_workload_table(subject: Subject, reader: Reader) -> tuple[Table, ...]:
         evidence += filter(None, (workload.display, *display_ids))
     table = Table(
         title="Workloads",
-        columns=("workload", "namespace", "state", "restarts", "image"),
+        columns=("workload", "namespace", "state", "restarts", "desired image"),
         rows=tuple(rows),
         omitted=len(subject.workloads) - len(rows),
         evidence=tuple(dict.fromkeys(evidence)),
@@ -55,6 +55,12 @@ def _read_state(workload: CitedObject, reader: Reader) -> tuple[str, str, list[s
         state = (
             "scaled to 0" if workload.is_paused else f"{workload.ready} of {workload.desired_replicas} ready"
         )
+        if (
+            (workload.fields.get_int("status", "replicas") or 0)
+            > (workload.fields.get_int("status", "updatedReplicas") or 0)
+            > 0
+        ):
+            state += ", rollout unfinished"
         restarts = str(sum(row.get_int("restarts") or 0 for row in pods.rows)) if pods.rows else "-"
         return state, restarts, [pods.display_id]
     states = ["suspended"] if workload.is_paused else []
@@ -80,7 +86,7 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
         for call in calls
         for cited in parse_cited_changes(call)
         if cited.change.subject in watched_refs or not workloads
-        if not cited.change.automatic and cited.change.kind != "creation"
+        if not cited.change.automatic
     ]
     changes.sort(key=lambda cited: cited.change.at or reader.now, reverse=True)
     statements = [
@@ -102,7 +108,11 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
                 tuple(facts),
             )
         )
-    return (Paragraph("Changes of the last 7 days", tuple(statements)),) if statements else ()
+    scope = (
+        format_name_list([workload.ref.name for workload in workloads], MAX_WORKLOADS)
+        or subject.describe_scope()
+    )
+    return (Paragraph(f"Changes of {scope} in the last 7 days", tuple(statements)),) if statements else ()
 
 
 def _describe_unread_changes(call: CompletedCall) -> Statement | None:

@@ -195,6 +195,7 @@ def _describe_message(inquiry: Inquiry, reads: TurnReads) -> Message:
         alert=inquiry.alert,
         quotes=reads.quoted_evidence,
         is_triage=inquiry.is_about_alert,
+        is_automatic=inquiry.question.is_automatic,
         thread_objects=tuple(filter(None, map(parse_object_ref, earlier_subjects))),
         channel_namespace=inquiry.question.namespace,
         has_cluster=bool(reads.tool_runner.cluster_names),

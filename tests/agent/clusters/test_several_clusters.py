@@ -222,7 +222,7 @@ def test_a_broken_kubeconfig_fails_only_its_own_cluster(tmp_path: Path) -> None:
 
 def test_of_two_clusters_in_one_question_the_other_is_named_as_not_read(fleet: Fleet) -> None:
     brief = fleet.ask("what is broken in prod-eu and in prod-us?")["brief"]
-    assert brief.startswith("In cluster prod-eu, no check finds a fault.")
+    assert brief.startswith("In cluster prod-eu, no check finds a fault in what I can read")
     assert brief.endswith("Not read: cluster prod-us.")
 
 

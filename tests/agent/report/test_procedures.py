@@ -60,6 +60,12 @@ def test_the_short_form_cuts_no_step():
     assert len(render_part_lines(steps, MAX_PART_LINES)) == len(STEPS)
 
 
+def test_a_list_of_warnings_never_becomes_steps():
+    text = "Never do any of these:\n\n- Purge it:\n  ```sh\n  purge\n  ```\n\n- Delete the queue."
+    (part,) = lay_out(f"## Limits\n{text}")
+    assert part.steps == (text,)
+
+
 def test_numbered_headings_are_the_steps():
     introduction, steps = lay_out(
         "# Ledger\n## Restore\nLog in:\n```sh\nlogin\n```\n### 1. Pick\nEither:\n1. List.\n2. Choose.\n"

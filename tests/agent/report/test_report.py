@@ -96,7 +96,22 @@ def test_a_providers_outage_gets_the_same_report(runtime, recording, tmp_path):
 
 def test_a_problem_in_another_namespace_changes_no_report(runtime, brief):
     cluster = build_harbour().workload("crane", "quay", 1, **crashing())
-    assert brief(cluster, "is berth-api ok?") == answered(runtime, "is berth-api ok?")["brief"]
+    assert brief(cluster, "is scheduler ok?") == answered(runtime, "is scheduler ok?")["brief"]
+
+
+def test_a_name_that_is_a_common_word_hides_no_outage(brief):
+    text = brief(build_harbour().workload("help", "harbour"), "help, everything is down")
+    assert text.startswith(
+        "No check finds a fault in namespace harbour. Elsewhere in the cluster, the checks find"
+    )
+    assert "tide-import (airflow)" in text
+
+
+def test_a_misspelled_name_gets_no_all_clear_of_its_own(brief):
+    text = brief(SmallCluster().node("node-a").workload("till", "quay"), "why is tilll crashing?")
+    assert text.startswith(
+        "No check finds a fault in what I can read of the cluster. Your message has no exact name"
+    )
 
 
 def test_a_workload_without_a_fault_gets_its_neighbours_problem_and_its_own_row(runtime):
@@ -109,6 +124,13 @@ def test_a_workload_without_a_fault_gets_its_neighbours_problem_and_its_own_row(
         "3",
     ]
     assert "interlock manual connect/models" in answer["notices"][0]
+
+
+def test_a_rollout_without_a_predecessor_is_a_change(tmp_path, recording):
+    cluster = SmallCluster().node("node-a").workload("till", "quay", age=30)
+    with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:
+        changes = find_part(answered(runtime, "how is till?"), "Changes of till in the last 7 days")
+    assert "(30 minutes ago)" in changes["sentences"][0]
 
 
 def test_a_calm_namespace_says_what_was_not_read(runtime):

@@ -245,6 +245,14 @@ def test_a_follow_up_goes_to_the_cluster_of_the_only_problem_and_then_to_another
     assert trainer.startswith("In cluster ml-us, ")
 
 
+def test_a_typed_fix_stays_in_the_threads_cluster(tmp_path, named_clusters):
+    with open_fleet(tmp_path, named_clusters, ("prod-eu", "tools")) as runtime:
+        ask(runtime, Question("what is broken in tools?", ANA, "cv-fix"))
+        turns = runtime.conversations.list_recent_conversations(ANA, max_conversations=1)
+        target = choose_report_cluster(runtime.clusters, Question("restart checkout", ANA, "cv-fix"), turns)
+    assert (target.cluster, target.possible_names) == ("tools", ())
+
+
 def test_a_watch_of_the_fleet_speaks_only_when_a_finding_is_new(tmp_path, named_clusters, servers):
     with open_fleet(tmp_path, named_clusters, ("tools", "prod-us")) as runtime:
         question = Question("every day at 8: is anything broken in prod-us?", ANA)
