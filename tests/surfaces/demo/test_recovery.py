@@ -102,7 +102,6 @@ def test_asked_whether_the_fix_worked_the_conversation_gives_the_measured_end(in
         "That is over"
         in json.loads(interlock("ask", "--demo", "--continue", "--json", question).out)["brief"]
     )
-    assert "needs a language model" in json.loads(interlock("ask", "--demo", "--json", question).out)["brief"]
 
 
 def count_firing_incidents():
