@@ -32,12 +32,13 @@ def build_missing_brief_sentences(evidence_store: EvidenceStore, turn: Turn) -> 
     if verdict is None or verdict.state != "active":
         return []
     brief, sentences = turn.answer.brief, []
-    shown_lines = [brief, *(line for part in turn.answer.parts for line in render_part_lines(part))]
     earliest_time = min((entry.at for entry in verdict.timeline if entry.at), default="")
     if earliest_time and not _SINCE_PATTERN.search(brief):
         sentences.append(f"First sign: {parse_time(earliest_time):%Y-%m-%d %H:%M} UTC.")
-    if not any(map(_NEXT_STEP_PATTERN.search, shown_lines)):
-        sentences += _format_next_step(evidence_store, turn)
+    if not _NEXT_STEP_PATTERN.search(brief):
+        part_lines = (line for part in turn.answer.parts for line in render_part_lines(part))
+        stated_steps = [line for line in part_lines if _NEXT_STEP_PATTERN.match(line)]
+        sentences += stated_steps[:1] or _format_next_step(evidence_store, turn)
     return sentences
 
 

@@ -18,6 +18,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, build_plain_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
+from interlock.agent.answers.parts import render_part_lines
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.question_context import add_incident_context
 from interlock.agent.question.discussion import ChannelContent
@@ -132,7 +133,12 @@ def build_answer_message(
         *format_answer_notices(answer),
         *build_missing_brief_sentences(runtime.evidence, turn),
     ]
-    content = insert_answer_parts(build_text_message(truncate_to_summary(lines), buttons), answer.parts)
+    summary = truncate_to_summary(lines)
+    # The summary ends with the next step, which may also be a part.
+    parts = [
+        part for part in answer.parts if part.title or render_part_lines(part) != summary.split("\n")[-1:]
+    ]
+    content = insert_answer_parts(build_text_message(summary, buttons), parts)
     return insert_before_buttons(content, closing_blocks)
 
 

@@ -18,7 +18,7 @@ FIRING = {"title": "[FIRING:1] KubeJobFailed settlement (settlement-export-17950
 CASES = (
     ("why is this firing?", "invoices", "No module named 'reportlab'"),
     ("triage this", "shipping", "it asks port 8080, and the container listens on 8000"),
-    ("is it fixed?", "catalog", "No: api (catalog) asks for 100 of cpu"),
+    ("is it fixed?", "catalog", "api (catalog) asks for 100 of cpu"),
 )
 
 
