@@ -92,11 +92,11 @@ def test_a_direct_message_is_answered_there(served: Served) -> None:
 
 
 def test_a_slash_command_is_said_in_the_channel_and_answered_under_it(served: Served) -> None:
-    served.slack.command("UBO", "COPS", "/interlock", "how many services are there?")
+    served.slack.command("UBO", "COPS", "/interlock", "what is wrong in checkout?")
     said = served.slack.until(
-        lambda: [m for m in served.slack.messages if "Bo asks: how many services" in m["text"]]
+        lambda: [m for m in served.slack.messages if "Bo asks: what is wrong" in m["text"]]
     )
-    assert "ervices" in shown(served.answer("COPS", said[0]["ts"]))
+    assert "checkout-api fails" in shown(served.answer("COPS", said[0]["ts"]))
 
 
 def test_an_alert_of_another_app_is_triaged_in_its_thread(served: Served) -> None:
