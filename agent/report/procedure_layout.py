@@ -44,8 +44,8 @@ def _group_sections(sections: Sequence[RunbookSection]) -> list[list[RunbookSect
 
 
 def _build_prose(title: str, paragraphs: Sequence[str], evidence: tuple[str, ...]) -> Sentences | Steps:
-    """Sentences cannot hold a code block, so prose with one is a single step. Numbers would turn a warning into an order."""
-    if any("```" in text or "~~~" in text or "\n    " in text for text in paragraphs):
+    """Sentences cannot hold a code block or a table, so prose with one is a single step. Numbers would turn a warning into an order."""
+    if any("```" in text or "~~~" in text or "\n    " in text or "\n|" in text for text in paragraphs):
         return Steps(title=title, steps=("\n\n".join(paragraphs),), evidence=evidence)
     return Sentences(
         title=title, sentences=tuple(" ".join(text.split()) for text in paragraphs), evidence=evidence

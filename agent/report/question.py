@@ -36,6 +36,8 @@ def complete_report(
     runbook = find_runbook(reader, text, [*subject.namespaces, *(ref.name for ref in subject.workloads)])
     if runbook and (runbook.is_shipped or not runbook.is_clear) and _is_cluster_unreachable(reader):
         runbook = None  # The question then ends with the cluster's error.
+    leading_workloads = sorted(subject.workloads, key=lambda ref: ref not in lead.subjects[:1])
+    subject = replace(subject, workloads=tuple(leading_workloads))
     is_own_page = bool(runbook and problem_page and runbook.page.path == problem_page.quoted_path)
     is_quoted = runbook is not None and runbook.is_clear and not (has_names and is_own_page)
     # The chart of a suspect already marks the changes of its namespace.

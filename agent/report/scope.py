@@ -50,7 +50,9 @@ def report_problems(subject: Subject, reader: Reader) -> Reply:
         if namespace and reply.diagnosis_id:
             reply = _add_difference(reply, SubjectComparison(reader, namespace))
     reply = add_metric_candidates(reply, findings, reader)
-    return replace(reply, subjects=tuple(dict.fromkeys((*subject.objects, *reply.subjects))))
+    return replace(
+        reply, subjects=tuple(dict.fromkeys(filter(None, (focus, *subject.objects, *reply.subjects))))
+    )
 
 
 def _merge_problems(diagnoses: Sequence[Diagnosis], subject: Subject) -> tuple[CitedProblem, ...]:

@@ -85,8 +85,15 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
         cited
         for call in calls
         for cited in parse_cited_changes(call)
-        if cited.change.subject in watched_refs or not workloads
         if not cited.change.automatic
+        if not workloads or (cited.change.subject in watched_refs and not cited.change.revision)
+    ]
+    # The list of a namespace has only a workload's newest rollout, and only if the revision before it is kept.
+    changes += [
+        cited
+        for workload in workloads
+        for cited in reader.list_rollout_revisions(workload.ref)
+        if cited.change.at and reader.now - cited.change.at <= _CHANGE_WINDOW
     ]
     changes.sort(key=lambda cited: cited.change.at or reader.now, reverse=True)
     statements = [
@@ -94,7 +101,7 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
         for cited in changes[:_MAX_CHANGES]
     ]
     if omitted_count := len(changes[_MAX_CHANGES:]):
-        statements.append(Statement(f"`interlock changes --since 7d` lists {omitted_count} more."))
+        statements.append(Statement(f"And {omitted_count} more; see `interlock changes`."))
     statements += filter(None, map(_describe_unread_changes, calls))
     if not statements and calls:
         facts = [
@@ -104,7 +111,7 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
         ]
         statements.append(
             Statement(
-                "I found no rollout, scaling or edit. A cluster forgets most scalings after an hour.",
+                "The cluster shows none. It forgets most scalings after an hour, and revisions that were pruned.",
                 tuple(facts),
             )
         )
