@@ -22,7 +22,7 @@ from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
 
 _RUNBOOK_TITLE = "Runbook"
 _CLOSEST_TITLE = "The page closest to your words"
-_MAX_GAPS, _MAX_GAP_CHARS = 3, 160
+_MAX_GAPS, _MAX_GAP_CHARS = 2, 130
 
 
 def complete_report(
@@ -33,7 +33,9 @@ def complete_report(
     If the text names its subject, the steps of the problem's own runbook are left to the full form.
     """
     problem_page = next((section for section in lead.sections if section.quoted_path), None)
-    runbook = find_runbook(reader, text, [*subject.namespaces, *(ref.name for ref in subject.workloads)])
+    runbook = find_runbook(
+        reader, text, ["runbook", *subject.namespaces, *(ref.name for ref in subject.workloads)]
+    )
     if runbook and (runbook.is_shipped or not runbook.is_clear) and _is_cluster_unreachable(reader):
         runbook = None  # The question then ends with the cluster's error.
     leading_workloads = sorted(subject.workloads, key=lambda ref: ref not in lead.subjects[:1])
@@ -53,7 +55,7 @@ def complete_report(
             problem_page,
             was_searched=not search_runbooks(reader, text).error,
         )
-    return replace(reply, parts=(*reply.parts, *_list_gaps(reader, text)))
+    return replace(reply, parts=(*reply.parts, *_list_gaps(reader, text, subject)))
 
 
 def _is_cluster_unreachable(reader: Reader) -> bool:
@@ -95,20 +97,20 @@ def _point_to_runbooks(
     return replace(reply, parts=tuple(parts))
 
 
-def _list_gaps(reader: Reader, text: str) -> tuple[Sentences, ...]:
+def _list_gaps(reader: Reader, text: str, subject: Subject) -> tuple[Sentences, ...]:
     """Name what the checks and the search could not read."""
     gaps = [
         gap
         for call in reader.calls
-        if call.evidence and call.call.tool == "diagnose"
+        if call.evidence and call.call.tool == "diagnose" and (call.call.args or not subject.namespaces)
         for gap in call.evidence.gaps
         if gap.is_needed
     ]
-    subjects = [gap.subject for gap in sorted(gaps, key=lambda gap: gap.reason in ("absent", "budget"))]
+    gap_texts = [gap.subject for gap in sorted(gaps, key=lambda gap: gap.reason in ("absent", "budget"))]
     if error := search_runbooks(reader, text).error:
-        subjects.insert(0, f"the runbooks ({error})")
-    subjects = [shorten_with_ellipsis(subject, _MAX_GAP_CHARS) for subject in dict.fromkeys(subjects)]
-    if not subjects:
+        gap_texts.insert(0, f"the runbooks ({error})")
+    gap_texts = [shorten_with_ellipsis(gap_text, _MAX_GAP_CHARS) for gap_text in dict.fromkeys(gap_texts)]
+    if not gap_texts:
         return ()
-    more = f"; and {len(subjects) - _MAX_GAPS} more" if subjects[_MAX_GAPS:] else ""
-    return (Sentences(sentences=(f"Not read: {'; '.join(subjects[:_MAX_GAPS])}{more}.",)),)
+    more = f"; and {len(gap_texts) - _MAX_GAPS} more" if gap_texts[_MAX_GAPS:] else ""
+    return (Sentences(sentences=(f"Not read: {'; '.join(gap_texts[:_MAX_GAPS])}{more}.",)),)

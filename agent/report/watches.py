@@ -7,14 +7,14 @@ from pydantic import JsonValue
 from interlock.agent.answers.parts import Sentences
 from interlock.agent.context.reader import Reader
 from interlock.agent.question.watches import MAX_QUESTIONS, WATCH_TOOL_NAME, Condition
-from interlock.agent.question.words import parse_word_set, tokenize_text
+from interlock.agent.question.words import KIND_WORDS, parse_word_set, tokenize_text
 from interlock.agent.report.reply import Reply, Statement
 from interlock.agent.report.subject import Subject, list_named_objects
 from interlock.agent.report.watch_request import WatchRequest
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import capitalize_sentence, format_name_list
 
-_BACK_REFERENCE_WORDS = parse_word_set("it this that the rollout deploy release job run")
+_FILLER_WORDS = KIND_WORDS | parse_word_set("it this that the of in rollout release run")
 _NEEDS_SLACK_MESSAGE = (
     "Watches and scheduled checks need Slack, where I can speak later."
     " In a terminal, `interlock watch until` waits for a rollout, a job or a recovery."
@@ -45,11 +45,11 @@ def answer_watch_request(
 
 
 def _start_object_watch(request: WatchRequest, reader: Reader, context: Subject) -> Reply:
-    workloads = Subject.from_objects(
-        list_named_objects(request.subject, reader, context.namespaces)
-    ).workloads
-    if not workloads and _BACK_REFERENCE_WORDS.issuperset(tokenize_text(request.subject)):
-        workloads = context.workloads[:1]
+    words = set(tokenize_text(request.subject)) - _FILLER_WORDS
+    named_refs = list_named_objects(request.subject, reader, context.namespaces)
+    subject = Subject.from_objects(named_refs if named_refs or words else context.workloads[:1])
+    # Any other word may be a namespace in which the workload was not found.
+    workloads = [ref for ref in subject.workloads if words <= {ref.name, ref.namespace}]
     if len(workloads) != 1:
         choices = f": {format_name_list([str(ref) for ref in workloads])}" if workloads else ""
         return Reply((Statement(f"Which workload or job do you mean{choices}? No watch was set up."),))

@@ -189,7 +189,9 @@ def build_budget_exhausted_reply(runtime: TurnServices, reads: TurnReads, spend:
 
 
 def _describe_message(inquiry: Inquiry, reads: TurnReads) -> Message:
-    earlier_subjects = inquiry.previous_turns[-1].answer.about if inquiry.previous_turns else []
+    earlier_subjects = next(
+        (turn.answer.about for turn in reversed(inquiry.previous_turns) if turn.answer.about), []
+    )
     return Message(
         reads.routed_text,
         alert=inquiry.alert,

@@ -77,6 +77,7 @@ def watching(slack: Slack, serving: Serving, kube: ChangingKube) -> Any:
 def test_the_thread_hears_once_that_the_rollout_is_done(watching: Any, kube: ChangingKube) -> None:
     with watching() as chat:
         assert "Which workload or job do you mean" in chat.ask("tell me when the rollout is done")
+        assert "No watch was set up" in chat.ask("tell me when web in staging is done")
         assert "1 of 2 updated" in chat.ask("tell me when the rollout of web is done")
         assert chat.after(minutes=1) == []
         kube.objects["shop", "web"]["status"] = DONE
