@@ -84,8 +84,8 @@ docs: $(VENV)/dev.done ## Write the generated pages again
 	$(BIN)/python -m interlock.tools.docgen > docs/reference/tools.md
 	$(BIN)/python -m interlock.tools.docgen --summaries > tools/summaries.json
 	$(BIN)/python -m interlock.approvals.docgen > docs/reference/actions.md
-	$(BIN)/python -m interlock.agent.doctor.docgen > docs/connect/integrations.md
-	$(BIN)/python -m interlock.agent.doctor.upgrade_docgen > docs/reference/upgrade-notes.md
+	$(BIN)/python -m interlock.agent.setup.doctor.docgen > docs/connect/integrations.md
+	$(BIN)/python -m interlock.agent.setup.doctor.upgrade_docgen > docs/reference/upgrade-notes.md
 	$(BIN)/python -m interlock.surfaces.mcp.local.recording > surfaces/mcp/local/catalog.json
 	$(BIN)/python -m evals table
 
@@ -100,7 +100,7 @@ lock: ## Resolve the versions again (needs uv, and the .venv of any other target
 	  -o requirements.lock
 	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --group dev pyproject.toml \
 	  -c requirements.lock -o requirements-dev.lock
-	extras=$$($(BIN)/python -m interlock.agent.doctor.docgen --image-extras) && \
+	extras=$$($(BIN)/python -m interlock.agent.setup.doctor.docgen --image-extras) && \
 	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --no-annotate --group build pyproject.toml \
 	  $$extras -c requirements-dev.lock -o requirements-image.lock
 	uv pip compile -q --universal --python-version 3.11 --no-header --no-annotate --all-extras pyproject.toml \

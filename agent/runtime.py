@@ -16,17 +16,17 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.agent.alerts.alert import Alert, parse_alert, parse_alert_document
+from interlock.agent.access.backends.wiring import open_knowledge_base, open_store_or_placeholder
+from interlock.agent.access.clusters.connections import open_clusters
+from interlock.agent.access.clusters.history import ClusterHistories
+from interlock.agent.access.source_contract.interface import SourceInterface
+from interlock.agent.access.source_contract.registry import list_source_modules
 from interlock.agent.answers.turns import Turn
-from interlock.agent.backends.wiring import open_knowledge_base, open_store_or_placeholder
-from interlock.agent.clusters.connections import open_clusters
-from interlock.agent.clusters.history import ClusterHistories
-from interlock.agent.composition.own_secrets import collect_own_secrets
-from interlock.agent.composition.services import Services
 from interlock.agent.health import Health
-from interlock.agent.question.model import Question
-from interlock.agent.source_contract.interface import SourceInterface
-from interlock.agent.source_contract.registry import list_source_modules
+from interlock.agent.intake.alerts.alert import Alert, parse_alert, parse_alert_document
+from interlock.agent.intake.model import Question
+from interlock.agent.setup.composition.own_secrets import collect_own_secrets
+from interlock.agent.setup.composition.services import Services
 from interlock.core.audit.factory import open_audit_log
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
@@ -154,7 +154,7 @@ class Runtime(Services):
 
         Nothing is sent to a language model unless `ask_models` is set.
         """
-        from interlock.agent.doctor.checks import run_health_checks
+        from interlock.agent.setup.doctor.checks import run_health_checks
 
         return run_health_checks(self, ask_models=ask_models, is_demo=bool(self.demo))
 
@@ -184,7 +184,7 @@ class Runtime(Services):
 
         From a shared conversation, load only the turns that the requester may see.
         """
-        from interlock.agent.question.earlier_turns import select_earlier_turns
+        from interlock.agent.intake.earlier_turns import select_earlier_turns
 
         try:
             turns = self.conversations.list_context_turns(

@@ -19,7 +19,7 @@ class HelpTopic:
 
 @dataclass(frozen=True, kw_only=True)
 class SourceDeclaration:
-    """One kind of source. `section` names its settings, and its module in `agent/sources`."""
+    """One kind of source. `section` names its settings, and its module in `agent/setup/sources`."""
 
     section: str
     settings_class: str

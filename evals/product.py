@@ -20,7 +20,7 @@ from evals.commits import UNKNOWN, commit_of_program
 from evals.result import current_result
 from evals.rows import BUILT_IN
 from evals.runner import ASKER, answered, opened
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView

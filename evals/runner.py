@@ -25,7 +25,7 @@ from pydantic import JsonValue, TypeAdapter
 from evals.result import current_result
 from evals.rows import Counts
 from interlock.agent.answers.events import AnswerEvent
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -15,12 +15,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer, Shown
+from interlock.agent.answers.citations.sentences import extract_cited_ids
 from interlock.agent.answers.draft_position import split_text_at_draft
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.parts import format_part_heading, render_part_lines
 from interlock.agent.answers.tables import ResultTable
-from interlock.agent.citations.sentences import extract_cited_ids
-from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
+from interlock.agent.changes.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.evidence.model import FileLocator, Locator
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import shorten_with_ellipsis

@@ -1,7 +1,7 @@
 """Finds the lines of a text that support a statement, so that a surface can highlight them.
 
 A quoted line is found by the quotation, and a line of a file by its number. Other lines are found by the
-rarest words that they share with the statement. The highlight is only a reading aid: `agent/citations`
+rarest words that they share with the statement. The highlight is only a reading aid: `agent/answers/citations`
 decides whether the evidence supports the statement.
 """
 

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 
 from interlock.agent.answers.answer import Answer, Shown
-from interlock.agent.citations.sentences import extract_cited_ids
+from interlock.agent.answers.citations.sentences import extract_cited_ids
 from interlock.core.evidence.model import ObjectLocator, QueryLocator
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence

@@ -8,8 +8,8 @@ from interlock.core.clock import SystemClock
 from interlock.surfaces.slack.settings import SlackSettings
 
 if TYPE_CHECKING:
-    from interlock.agent.advice.worker import AdviceWorker
-    from interlock.agent.follow_up.worker import FollowUpWorker
+    from interlock.agent.changes.advice.worker import AdviceWorker
+    from interlock.agent.changes.follow_up.worker import FollowUpWorker
     from interlock.agent.runtime import Runtime
     from interlock.approvals.client import ChangeClient
     from interlock.core.messaging.work_queue import WorkQueue
@@ -26,7 +26,7 @@ def create_follow_up_worker(runtime: Runtime) -> FollowUpWorker | None:
     """Create the follow-up worker, or return None if changes are disabled."""
     if runtime.approvals is None:
         return None
-    from interlock.agent.follow_up.worker import FollowUpWorker
+    from interlock.agent.changes.follow_up.worker import FollowUpWorker
 
     change_client = runtime.approvals.change_client
     approvers = _open_slack_approvers(runtime, change_client)
@@ -38,8 +38,8 @@ def create_advice_worker(runtime: Runtime) -> AdviceWorker | None:
     """Create the worker that advises on proposals, or return None if advice is off."""
     if runtime.approvals is None or not runtime.limits.advice or not runtime.has_language_model:
         return None
-    from interlock.agent.advice.worker import AdviceWorker
-    from interlock.agent.follow_up.follower import ChangeFollower
+    from interlock.agent.changes.advice.worker import AdviceWorker
+    from interlock.agent.changes.follow_up.follower import ChangeFollower
 
     change_client = runtime.approvals.change_client
     approvers = _open_slack_approvers(runtime, change_client)

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.access.visibility.audience import can_all_see_answer
+from interlock.agent.access.visibility.call_records import add_call_records
 from interlock.agent.answers.turns import Turn
-from interlock.agent.follow_up.follower import ChangeFollower
-from interlock.agent.visibility.audience import can_all_see_answer
-from interlock.agent.visibility.call_records import add_call_records
+from interlock.agent.changes.follow_up.follower import ChangeFollower
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.object_diff import NOT_SET
 from interlock.core.clusters.read_tracking import ObjectNames

@@ -17,7 +17,7 @@ def collect_health_findings(
 
     The Slack libraries are loaded only if Slack is configured.
     """
-    from interlock.agent.doctor.checks import run_health_checks
+    from interlock.agent.setup.doctor.checks import run_health_checks
     from interlock.surfaces.replicas import iter_unshared_key_warnings
     from interlock.surfaces.slack.settings import SlackSettings
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from interlock.agent.alerts.alert import AlertStatus
     from interlock.agent.incidents.incident import Incident
+    from interlock.agent.intake.alerts.alert import AlertStatus
     from interlock.agent.runtime import Runtime
     from interlock.core.identity import Principal
     from interlock.index.maintenance import IndexStatus

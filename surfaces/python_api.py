@@ -15,7 +15,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.events import AnswerEvent
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.evidence.model import Evidence
 from interlock.core.store.conversations import generate_conversation_id

@@ -12,8 +12,8 @@ from rich.text import Text
 
 from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX, UNVERIFIED_PREFIX
 from interlock.agent.answers.parts import Code, Table, render_part_lines
-from interlock.agent.commands.effects.judge import judge_code
-from interlock.agent.commands.effects.model import Effect
+from interlock.agent.llm.commands.effects.judge import judge_code
+from interlock.agent.llm.commands.effects.model import Effect
 from interlock.surfaces.markdown import Element, Paragraph, parse_markdown
 
 _CITATION_PATTERN = r"\[E\d+(?:, ?E\d+)*\]"

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
-from interlock.agent.charts.summary import MARK_NAMES
+from interlock.agent.answers.charts.model import Chart, ChartMark, ChartSeries
+from interlock.agent.answers.charts.summary import MARK_NAMES
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import shorten_with_ellipsis
 

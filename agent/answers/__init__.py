@@ -1,1 +1,1 @@
-"""The answer to a question: its JSON form, its parts, its evidence list and the support for its claims."""
+"""What an answer is: its JSON form, its parts, citations and charts, and how it is stored."""

@@ -8,7 +8,8 @@ from typing import Literal
 
 from pydantic import Field, JsonValue
 
-from interlock.agent.answers.charts import Chart
+from interlock.agent.answers.charts.model import Chart
+from interlock.agent.answers.citations.sentences import extract_cited_ids
 from interlock.agent.answers.claim_support import prepend_omitted_cited_lines
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.evidence_list import EvidenceList
@@ -16,7 +17,6 @@ from interlock.agent.answers.notes import NoteProposal
 from interlock.agent.answers.offers import Command, Offer
 from interlock.agent.answers.parts import Part, Sentences
 from interlock.agent.answers.tables import ResultTable
-from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.spend import Usage
 from interlock.core.evidence.model import Evidence, Locator
 from interlock.core.formats.json_view import JsonView, view_json

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from interlock.agent.citations.sentences import unquote_evidence_line
+from interlock.agent.answers.citations.sentences import unquote_evidence_line
 from interlock.core.evidence.model import Evidence
 
 if TYPE_CHECKING:
-    from interlock.agent.citations.lookup import IndexedText
+    from interlock.agent.answers.citations.lookup import IndexedText
 
 _SCOPE_ARGUMENTS = ("kind", "namespace", "workload", "labels", "minutes", "since_minutes")
 _LINES_PER_CLAIM = 3
@@ -30,7 +30,7 @@ def index_evidence(evidence: Evidence) -> IndexedText:
     Only the arguments that describe the scope of the read are included. Search terms are excluded because
     they prove nothing, and so are their echoes in the text.
     """
-    from interlock.agent.citations.lookup import build_text_index
+    from interlock.agent.answers.citations.lookup import build_text_index
 
     scope_terms = [f"{key} {evidence.args[key]}" for key in _SCOPE_ARGUMENTS if evidence.args.get(key)]
     return build_text_index(
@@ -53,7 +53,7 @@ def prepend_omitted_cited_lines(evidence: Evidence, claims: Sequence[str]) -> Ev
     claims = [text for text in claims if text not in evidence.text] if evidence.uncut else []
     if not claims:
         return evidence
-    from interlock.agent.citations.lookup import build_text_index, select_related_lines
+    from interlock.agent.answers.citations.lookup import build_text_index, select_related_lines
 
     indexed_text = build_text_index(evidence.full_text)
     related_lines = (

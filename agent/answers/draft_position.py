@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from interlock.agent.answers.answer import Answer
-from interlock.agent.citations.sentences import split_sentences
+from interlock.agent.answers.citations.sentences import split_sentences
 
 _BLOCK_START_PATTERN = re.compile(
     r"^(?: {4}|\t| {0,3}(?:[-*+] |\d{1,9}[.)] |[>#|]|```|~~~))|\n\n", re.MULTILINE

@@ -7,7 +7,7 @@ from datetime import datetime
 
 from pydantic import Field
 
-from interlock.agent.answers.charts import ChartMark
+from interlock.agent.answers.charts.model import ChartMark
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.strict_model import StrictModel
 

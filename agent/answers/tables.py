@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.agent.answers.charts import Chart
+from interlock.agent.answers.charts.model import Chart
 from interlock.core.strict_model import StrictModel
 from interlock.tools.analysis.sql.result import Cell, SqlResult
 

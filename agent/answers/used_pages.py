@@ -6,8 +6,8 @@ import re
 from collections import defaultdict
 from collections.abc import Sequence
 
-from interlock.agent.citations.lookup import IndexedText
-from interlock.agent.citations.values import extract_checkable_values, extract_word_stems
+from interlock.agent.answers.citations.lookup import IndexedText
+from interlock.agent.answers.citations.values import extract_checkable_values, extract_word_stems
 from interlock.core.evidence.model import FileLocator, Locator
 
 _FILE_LINE_PATTERN = re.compile(r"^(.{1,300}?):(\d{1,9})\b(.*)", re.MULTILINE)

@@ -8,13 +8,13 @@ from datetime import datetime
 from functools import reduce
 from typing import Protocol
 
+from interlock.agent.access.interfaces import CallsTools, HasApprovals, HasConversations, HasStore
+from interlock.agent.access.visibility.audience import VisibilityServices
+from interlock.agent.access.visibility.places import list_answer_places
 from interlock.agent.answers.stored import StoredAnswer, parse_stored_answer
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.incident import Incident, IncidentEvent
-from interlock.agent.interfaces import CallsTools, HasApprovals, HasConversations, HasStore
 from interlock.agent.settings import BUILT_IN_MODEL
-from interlock.agent.visibility.audience import VisibilityServices
-from interlock.agent.visibility.places import list_answer_places
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import parse_time
 from interlock.core.errors import Forbidden

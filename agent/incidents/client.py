@@ -14,8 +14,6 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 from sqlalchemy import Connection
 
-from interlock.agent.alerts.alert import Alert, AlertStatus
-from interlock.agent.alerts.pagerduty import fetch_incident_labels
 from interlock.agent.incidents.fix import Fix, describe_fix
 from interlock.agent.incidents.grouping import compute_alert_fingerprint
 from interlock.agent.incidents.incident import Incident
@@ -23,7 +21,9 @@ from interlock.agent.incidents.intake import AlertDelivery, AlertIntake, IntakeS
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.view import IncidentViewer, build_incident_request
-from interlock.agent.routing.target_cluster import find_alert_cluster
+from interlock.agent.intake.alerts.alert import Alert, AlertStatus
+from interlock.agent.intake.alerts.pagerduty import fetch_incident_labels
+from interlock.agent.intake.routing.target_cluster import find_alert_cluster
 from interlock.core.audit.chain import Record
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied

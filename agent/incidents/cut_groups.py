@@ -16,7 +16,6 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Row, Text, cast, delete, insert, select, update
 
-from interlock.agent.alerts.alert import RULE_LABEL, Alert, SenderGroup
 from interlock.agent.incidents.grouping import compute_alert_fingerprint
 from interlock.agent.incidents.incident import (
     SILENCE_HOURS,
@@ -26,6 +25,7 @@ from interlock.agent.incidents.incident import (
 )
 from interlock.agent.incidents.jobs import GROUP_END_JOB_KIND
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.intake.alerts.alert import RULE_LABEL, Alert, SenderGroup
 from interlock.core.clock import format_stored_time
 from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.messaging.leased_jobs import JobQueue

@@ -6,10 +6,10 @@ from collections.abc import Callable
 from datetime import datetime
 
 from interlock.agent.answers.answer import Answer, Shown
-from interlock.agent.answers.charts import ChartMark
+from interlock.agent.answers.charts.marks import label_activity
+from interlock.agent.answers.charts.model import ChartMark
 from interlock.agent.answers.finding import Finding
-from interlock.agent.charts.marks import label_activity
-from interlock.agent.context.suspect_activity import select_suspect_activity
+from interlock.agent.investigation.suspect_activity import select_suspect_activity
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import contains_whole_name
 from interlock.tools.analysis.changes.model import Change
@@ -98,7 +98,7 @@ def _describe_remaining_work(change: Change | None, answer: Answer, load_data: D
     history = _load_last_report(answer, "iac_history", load_data)
     if change is None or not history:
         return ""
-    from interlock.agent.context.suspect_change import find_edited_path, get_value_in_code
+    from interlock.agent.investigation.suspect_change import find_edited_path, get_value_in_code
     from interlock.tools.iac.repositories.history_report import SHORT_SHA_LENGTH, HistoryReport
 
     value = get_value_in_code(change)

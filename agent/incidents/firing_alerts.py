@@ -12,8 +12,8 @@ from datetime import datetime
 
 from sqlalchemy import Connection, delete, or_, select
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.rules import NAMESPACE_LABEL
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.core.clock import format_stored_time
 from interlock.core.policy.change_rules import MAX_NIGHT_ALERT_AGE
 from interlock.core.store.bulk import insert_rows, iter_chunks

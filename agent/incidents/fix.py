@@ -18,9 +18,9 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.offers import describe_change_request, unwrap_pull_request_action
-from interlock.agent.context.names import parse_object_ref
 from interlock.agent.incidents.causes import build_alert_scope
 from interlock.agent.incidents.incident import Incident
+from interlock.agent.investigation.names import parse_object_ref
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import format_time, parse_time

@@ -13,16 +13,16 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.access.visibility.call_records import build_namespace_call
 from interlock.agent.incidents.fix import build_fix_from_changes, describe_fix, has_good_verdict
 from interlock.agent.incidents.incident import Incident, IncidentEvent, list_fix_change_ids
-from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.approvals.policy.change_readers import list_read_requests
 from interlock.core.errors import BadInput, NotFound, UnknownName
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
-    from interlock.agent.interfaces import HasApprovals
+    from interlock.agent.access.interfaces import HasApprovals
     from interlock.approvals.state.changes import Change
 
 CallCheck = Callable[[Sequence[CallRecord]], bool]

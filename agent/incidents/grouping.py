@@ -17,8 +17,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from interlock.agent.alerts.alert import RULE_LABEL, Alert
 from interlock.agent.incidents.settings import AlertsSettings
+from interlock.agent.intake.alerts.alert import RULE_LABEL, Alert
 
 JOIN_WINDOW = timedelta(minutes=30)
 """How long an incident accepts more alerts with one of its group keys, counted from its last alert or from

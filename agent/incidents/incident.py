@@ -9,8 +9,8 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.agent.alerts.alert import Alert, AlertStatus, format_alert_title
 from interlock.agent.incidents.settings import Care
+from interlock.agent.intake.alerts.alert import Alert, AlertStatus, format_alert_title
 from interlock.core.formats.json_view import JsonView
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 

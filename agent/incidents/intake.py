@@ -19,7 +19,6 @@ from typing import Any
 from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, Row, delete, func, insert, or_, select, update
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.cut_groups import CutGroups, GroupListing, compute_group_id
 from interlock.agent.incidents.firing_alerts import update_firing_alerts
 from interlock.agent.incidents.fix import describe_fix
@@ -52,6 +51,7 @@ from interlock.agent.incidents.store import (
     IncidentStore,
     parse_stored_time,
 )
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.core.clock import format_stored_time
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.bulk import insert_rows, iter_chunks

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from interlock.agent.access.visibility.call_records import build_namespace_call
 from interlock.agent.incidents.answers import IncidentServices
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident, IncidentAlert
 from interlock.agent.incidents.triage import MAX_TRIAGED_ALERTS, sort_distinct_alerts_first
-from interlock.agent.question.model import Question
-from interlock.agent.question.quotes import Quote
-from interlock.agent.visibility.call_records import build_namespace_call
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.quotes import Quote
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 

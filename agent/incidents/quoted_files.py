@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 
 from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX, Answer, Shown
 from interlock.agent.answers.finding import QuotedLine
-from interlock.agent.context.search import FileLine
+from interlock.agent.investigation.search import FileLine
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.knowledge.pages import iter_excerpt_lines
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import (
     PULL_REQUEST,
@@ -20,13 +21,12 @@ from interlock.agent.answers.offers import (
 )
 from interlock.agent.answers.stored import StoredAnswer
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.question.model import read_stored_question
-from interlock.agent.visibility.audience import can_see_answer
+from interlock.agent.intake.model import read_stored_question
 from interlock.core.clock import SystemClock, parse_time
 
 if TYPE_CHECKING:
+    from interlock.agent.access.visibility.changes import ChangeVisibilityServices
     from interlock.agent.answers.turns import Turn
-    from interlock.agent.visibility.changes import ChangeVisibilityServices
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal
 

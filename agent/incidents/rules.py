@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
+from interlock.agent.intake.alerts.alert import Alert
 
 SEVERITY_LABEL, NAMESPACE_LABEL = "severity", "namespace"
 BUILT_IN_RULES = (

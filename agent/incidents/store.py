@@ -15,7 +15,6 @@ from typing import Any
 from pydantic import JsonValue
 from sqlalchemy import Connection, Row, Select, case, func, insert, select, tuple_, update
 
-from interlock.agent.alerts.alert import AlertStatus
 from interlock.agent.incidents.grouping import JOIN_WINDOW
 from interlock.agent.incidents.incident import (
     STORED_GROUP_KEY,
@@ -28,6 +27,7 @@ from interlock.agent.incidents.incident import (
     IncidentAlert,
     IncidentEvent,
 )
+from interlock.agent.intake.alerts.alert import AlertStatus
 from interlock.core.clock import Clock, format_stored_time
 from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.errors import NotFound

@@ -20,7 +20,9 @@ from typing import Protocol
 
 from sqlalchemy import Connection
 
-from interlock.agent.alerts.alert import Alert, build_alert_group
+from interlock.agent.access.visibility.audience import UNCHECKED_RIGHTS, can_all_read_namespace
+from interlock.agent.access.visibility.call_records import compact_call_records
+from interlock.agent.access.visibility.places import list_answer_places, omit_place_calls
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.incidents.answers import (
@@ -40,11 +42,9 @@ from interlock.agent.incidents.rules import NAMESPACE_LABEL, find_matching_triag
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.view import IncidentViewer
-from interlock.agent.question.model import Question
-from interlock.agent.routing.target_cluster import find_alert_cluster
-from interlock.agent.visibility.audience import UNCHECKED_RIGHTS, can_all_read_namespace
-from interlock.agent.visibility.call_records import compact_call_records
-from interlock.agent.visibility.places import list_answer_places, omit_place_calls
+from interlock.agent.intake.alerts.alert import Alert, build_alert_group
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.routing.target_cluster import find_alert_cluster
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.evidence.gaps import capture_gaps, format_unread

@@ -13,7 +13,9 @@ from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from typing import Self
 
-from interlock.agent.alerts.alert import Alert
+from interlock.agent.access.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.call_records import build_namespace_call
+from interlock.agent.access.visibility.places import omit_place_calls
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.answers import (
     IncidentServices,
@@ -30,10 +32,8 @@ from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.incidents.own_alerts import narrow_incident
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.question.model import read_stored_question
-from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.call_records import build_namespace_call
-from interlock.agent.visibility.places import omit_place_calls
+from interlock.agent.intake.alerts.alert import Alert
+from interlock.agent.intake.model import read_stored_question
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.evidence.provenance import CallRecord

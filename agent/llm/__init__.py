@@ -1,4 +1,4 @@
-"""Language model support: the LangChain graph, guards, prompts, and the audit record of every call.
+"""Runs the language model, and checks what it writes: its statements and its commands.
 
-This package is loaded only if a model is configured.
+LangChain is loaded only if a model is configured.
 """

@@ -26,8 +26,8 @@ from langgraph.errors import GraphRecursionError
 from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.commands.snippets import drop_unfinished_code
 from interlock.agent.llm.call_order import MAX_PARALLEL_TOOL_CALLS, ToolCallOrder
+from interlock.agent.llm.commands.snippets import drop_unfinished_code
 from interlock.agent.llm.draft import strip_plan_line
 from interlock.agent.llm.evidence_text import (
     PAGING_TOOL,

@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from interlock.agent.citations.arithmetic import CALCULATION_PATTERN
-from interlock.agent.commands.snippets import truncate_before_first_change
+from interlock.agent.answers.citations.arithmetic import CALCULATION_PATTERN
+from interlock.agent.llm.commands.snippets import truncate_before_first_change
 from interlock.core.messaging.events import Event, StatusEvent, TextEvent
 from interlock.core.text.wording import shorten_with_ellipsis
 

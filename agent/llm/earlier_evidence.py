@@ -11,12 +11,12 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Protocol
 
+from interlock.agent.access.interfaces import HasStore
+from interlock.agent.access.visibility.audience import VisibilityServices, can_all_see_call_results
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.turns import Turn
-from interlock.agent.interfaces import HasStore
+from interlock.agent.intake.model import Question
 from interlock.agent.llm.evidence_text import PAGING_TOOL, format_evidence_for_model, format_tool_call
-from interlock.agent.question.model import Question
-from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
 from interlock.core.clock import format_time
 from interlock.core.errors import Forbidden, NotFound, StoreFailed
 from interlock.core.evidence.model import Evidence

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 
 from langchain_core.messages import AIMessage, AnyMessage, HumanMessage
 
+from interlock.agent.answers.citations.sentences import strip_citations
 from interlock.agent.answers.turns import Turn
-from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.llm.messages import OMITTED_ANSWER
 from interlock.core.redaction.marker_numbers import remove_counted_numbers
 from interlock.core.store.conversations import FIRST_CONTEXT_TURNS, LAST_CONTEXT_TURNS

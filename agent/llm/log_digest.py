@@ -34,7 +34,7 @@ def collapse_repeated_lines(lines: Sequence[str]) -> Iterator[str]:
 
 def summarize_omitted_lines(full_text: str, shown_text: str) -> list[str]:
     """Return one line for each pattern or state that begins in the part that was cut. Errors and rare ones lead."""
-    from interlock.agent.context.logs import rate_log_line_severity
+    from interlock.agent.investigation.logs import rate_log_line_severity
 
     lines = full_text.split("\n")
     shown_lines = set(shown_text.split("\n"))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Protocol
 
-from interlock.agent.interfaces import HasPolicy, HasSettings, HasStore
+from interlock.agent.access.interfaces import HasPolicy, HasSettings, HasStore
 from interlock.agent.llm.access import require_trusted_address
 from interlock.agent.llm.model_calls import FallbackModel, ModelCallContext
 from interlock.agent.llm.models import open_chat_model, validate_model_configuration

@@ -10,8 +10,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from interlock.agent.access.source_contract.interface import SourceInterface
 from interlock.agent.llm.schemas import to_portable_schema
-from interlock.agent.source_contract.interface import SourceInterface
 from interlock.core.source_declarations import SOURCES
 from interlock.tools.analysis.sql.process import can_run_engine
 from interlock.tools.registry import ToolRunner, build_tool_schema

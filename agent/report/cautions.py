@@ -6,11 +6,15 @@ from collections.abc import Iterator, Sequence
 
 from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX
 from interlock.agent.answers.parts import Part
-from interlock.agent.commands.cautions import add_warnings_to_parts, judge_snippet, put_warning_above_block
-from interlock.agent.commands.contexts import ClusterContexts
-from interlock.agent.commands.effects.judge import DATA_LANGUAGES
-from interlock.agent.commands.effects.model import Effect, Judgement
-from interlock.agent.commands.snippets import Snippet, find_snippets
+from interlock.agent.llm.commands.cautions import (
+    add_warnings_to_parts,
+    judge_snippet,
+    put_warning_above_block,
+)
+from interlock.agent.llm.commands.contexts import ClusterContexts
+from interlock.agent.llm.commands.effects.judge import DATA_LANGUAGES
+from interlock.agent.llm.commands.effects.model import Effect, Judgement
+from interlock.agent.llm.commands.snippets import Snippet, find_snippets
 
 
 def annotate_markdown(markdown: str, contexts: ClusterContexts) -> str:

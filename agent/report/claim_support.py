@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from interlock.agent.answers.citations.lookup import find_missing_values
+from interlock.agent.answers.citations.values import extract_checkable_values
 from interlock.agent.answers.claim_support import (
     collect_normalized_lines,
     index_evidence,
     is_copy_of_line,
 )
-from interlock.agent.citations.lookup import find_missing_values
-from interlock.agent.citations.values import extract_checkable_values
 from interlock.core.evidence.model import Evidence
 
 _LOG_QUOTE_PATTERN = re.compile(

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from interlock.agent.context.calls import CompletedCall
-from interlock.agent.context.cloud import CLOUD_TOOL
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.calls import CompletedCall
+from interlock.agent.investigation.cloud import CLOUD_TOOL
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report.reply import Reply, Section, Statement
 from interlock.core.text.wording import format_count, format_name_list, format_time_of_day
 from interlock.tools.sources.cloud.model import AccountReport, ResourceChange

@@ -6,21 +6,21 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
+from interlock.agent.access.clusters.connections import Clusters
 from interlock.agent.answers.turns import Turn
-from interlock.agent.clusters.connections import Clusters
-from interlock.agent.context.names import list_possible_names
-from interlock.agent.question.chat_marks import strip_chat_marks
-from interlock.agent.question.model import Question
-from interlock.agent.question.quotes import DEFAULT_QUESTION
-from interlock.agent.report.typed_fixes import parse_typed_fix
-from interlock.agent.report.watch_request import parse_watch_request
-from interlock.agent.routing.mentions import (
+from interlock.agent.intake.chat_marks import strip_chat_marks
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.quotes import DEFAULT_QUESTION
+from interlock.agent.intake.routing.mentions import (
     OPTIONAL_QUOTE,
     extract_cluster_mentions,
     find_cluster_in_quotes,
     select_mentioned_clusters,
 )
-from interlock.agent.routing.target_cluster import TargetCluster, choose_default_cluster
+from interlock.agent.intake.routing.target_cluster import TargetCluster, choose_default_cluster
+from interlock.agent.investigation.names import list_possible_names
+from interlock.agent.report.typed_fixes import parse_typed_fix
+from interlock.agent.report.watch_request import parse_watch_request
 from interlock.core.clusters.directory import build_unknown_cluster_error
 from interlock.tools.analysis.fleet.find import MAX_NAMES
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from interlock.agent.context.reader import Reader
-from interlock.agent.context.search import FileLine, parse_file_excerpts
+from interlock.agent.investigation.reader import Reader
+from interlock.agent.investigation.search import FileLine, parse_file_excerpts
 from interlock.agent.report.reply import Section
 from interlock.agent.report.runbook_steps import drop_blank_and_fence_lines
 from interlock.core.text.linear_regex import contains_whole_name

@@ -5,11 +5,15 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from interlock.agent.charts.marks import label_activity
-from interlock.agent.context.comparison import SubjectComparison
-from interlock.agent.context.reader import Reader
-from interlock.agent.context.suspect_change import get_value_in_code, read_suspect_sources, suggest_rollback
-from interlock.agent.context.suspects import is_only_logged_warning
+from interlock.agent.answers.charts.marks import label_activity
+from interlock.agent.investigation.comparison import SubjectComparison
+from interlock.agent.investigation.reader import Reader
+from interlock.agent.investigation.suspect_change import (
+    get_value_in_code,
+    read_suspect_sources,
+    suggest_rollback,
+)
+from interlock.agent.investigation.suspects import is_only_logged_warning
 from interlock.agent.report.code import fetch_matching_code_section
 from interlock.agent.report.problems import Findings
 from interlock.agent.report.reply import Reply, Section, Statement

@@ -6,10 +6,10 @@ contains too many of them.
 
 from __future__ import annotations
 
-from interlock.agent.context.logs import rate_log_line_severity
-from interlock.agent.context.names import CONTROLLER_KINDS, iter_candidate_object_names
-from interlock.agent.context.reader import Reader
-from interlock.agent.question.words import extract_content_words
+from interlock.agent.intake.words import extract_content_words
+from interlock.agent.investigation.logs import rate_log_line_severity
+from interlock.agent.investigation.names import CONTROLLER_KINDS, iter_candidate_object_names
+from interlock.agent.investigation.reader import Reader
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.sources.logs.message import extract_log_message

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from interlock.agent.context.diagnosis import CitedProblem, Diagnosis, has_same_name_and_namespace
-from interlock.agent.context.objects import CitedObject
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.diagnosis import CitedProblem, Diagnosis, has_same_name_and_namespace
+from interlock.agent.investigation.objects import CitedObject
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report import provenance, wording
 from interlock.agent.report.code import fetch_matching_code_section
 from interlock.agent.report.reply import (

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from interlock.agent.context.calls import Fact
-from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.calls import Fact
+from interlock.agent.investigation.diagnosis import CitedProblem, Diagnosis
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report.reply import Statement
 from interlock.tools.analysis.changes.timeline import MODEL_KIND
 from interlock.tools.analysis.diagnose.sentences import describe_change_provenance

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from interlock.agent.answers.parts import Part, Sentences
-from interlock.agent.context.names import LIST_TOOL
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.names import LIST_TOOL
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report import workloads
 from interlock.agent.report.reply import (
     Paragraph,

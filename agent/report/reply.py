@@ -7,7 +7,7 @@ from datetime import datetime
 
 from interlock.agent.answers.offers import Command
 from interlock.agent.answers.parts import Part
-from interlock.agent.context.calls import Fact
+from interlock.agent.investigation.calls import Fact
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.analysis.diagnose.sentences import MAX_BRIEF_CHARACTERS, MAX_BRIEF_SENTENCES

@@ -15,14 +15,18 @@ from datetime import datetime
 from functools import cache
 
 from interlock.agent.answers.answer import UNVERIFIED_PREFIX, CheckedReply, ClaimOut
+from interlock.agent.answers.citations.lookup import (
+    IndexedText,
+    find_missing_values,
+    normalize_line_for_comparison,
+)
+from interlock.agent.answers.citations.sentences import quote_evidence_line
+from interlock.agent.answers.citations.values import extract_checkable_values
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.parts import Part, Sentences, redact_answer_part, render_part_markdown
-from interlock.agent.citations.lookup import IndexedText, find_missing_values, normalize_line_for_comparison
-from interlock.agent.citations.sentences import quote_evidence_line
-from interlock.agent.citations.values import extract_checkable_values
-from interlock.agent.commands.contexts import ClusterContexts
-from interlock.agent.context.calls import CompletedCall, Fact
-from interlock.agent.context.diagnosis import parse_diagnosis
+from interlock.agent.investigation.calls import CompletedCall, Fact
+from interlock.agent.investigation.diagnosis import parse_diagnosis
+from interlock.agent.llm.commands.contexts import ClusterContexts
 from interlock.agent.report.cautions import annotate_parts, describe_quoted_commands
 from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.agent.report.reply import Paragraph, Reply, Section, Statement, select_brief

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field, replace
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.citations.sentences import quote_evidence_line
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.citations.sentences import quote_evidence_line
-from interlock.agent.context.calls import Fact
-from interlock.agent.context.quoted_alerts import build_alert_from_quotes, extract_quoted_text
-from interlock.agent.context.reader import Reader
-from interlock.agent.question.quotes import Origin
+from interlock.agent.intake.quotes import Origin
+from interlock.agent.investigation.calls import Fact
+from interlock.agent.investigation.quoted_alerts import build_alert_from_quotes, extract_quoted_text
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report.pasted_output import (
     find_main_error_line,
     find_source_workloads,

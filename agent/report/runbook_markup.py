@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from interlock.agent.context.search import FileLine
+from interlock.agent.investigation.search import FileLine
 from interlock.tools.knowledge.page import strip_cited_commit
 
 _FENCE = "```"

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from interlock.agent.context.search import FileLine
-from interlock.agent.question.words import parse_word_set, tokenize_text
+from interlock.agent.intake.words import parse_word_set, tokenize_text
+from interlock.agent.investigation.search import FileLine
 
 _LIST_MARKER_PATTERN = re.compile(r"(?:[-*+]|\d{1,3}[.)])\s+")
 _STEP_NUMBER_PATTERN = re.compile(r"(?:Step )?(\d{1,3})[.):]\s+")

@@ -8,10 +8,10 @@ from itertools import takewhile
 from urllib.parse import quote
 
 from interlock.agent.answers.parts import Part
-from interlock.agent.context.calls import CompletedCall
-from interlock.agent.context.reader import Reader
-from interlock.agent.context.search import FileExcerpt, FileLine, parse_file_excerpts
-from interlock.agent.question.words import select_topic_words, tokenize_text
+from interlock.agent.intake.words import select_topic_words, tokenize_text
+from interlock.agent.investigation.calls import CompletedCall
+from interlock.agent.investigation.reader import Reader
+from interlock.agent.investigation.search import FileExcerpt, FileLine, parse_file_excerpts
 from interlock.agent.report.procedure_layout import build_procedure_parts
 from interlock.agent.report.reply import Section
 from interlock.agent.report.runbook_markup import convert_lines_to_markdown

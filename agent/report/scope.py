@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from interlock.agent.context.comparison import SubjectComparison
-from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.comparison import SubjectComparison
+from interlock.agent.investigation.diagnosis import CitedProblem, Diagnosis
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report import wording, workloads
 from interlock.agent.report.comparison import (
     add_metric_candidates,

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from interlock.agent.context.names import WORKLOAD_KINDS
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.names import WORKLOAD_KINDS
+from interlock.agent.investigation.reader import Reader
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_name_list
 

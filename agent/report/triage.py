@@ -10,14 +10,14 @@ from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.agent.context.cloud import get_alert_resource
-from interlock.agent.context.comparison import SubjectComparison
-from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
-from interlock.agent.context.names import CONTROLLER_KINDS, parse_object_ref
-from interlock.agent.context.reader import Reader
-from interlock.agent.context.search import contains_word_or_synonym
-from interlock.agent.context.suspects import is_only_logged_warning, select_suspect_problems
-from interlock.agent.question.words import extract_content_words, select_topic_words, tokenize_text
+from interlock.agent.intake.words import extract_content_words, select_topic_words, tokenize_text
+from interlock.agent.investigation.cloud import get_alert_resource
+from interlock.agent.investigation.comparison import SubjectComparison
+from interlock.agent.investigation.diagnosis import CitedProblem, Diagnosis
+from interlock.agent.investigation.names import CONTROLLER_KINDS, parse_object_ref
+from interlock.agent.investigation.reader import Reader
+from interlock.agent.investigation.search import contains_word_or_synonym
+from interlock.agent.investigation.suspects import is_only_logged_warning, select_suspect_problems
 from interlock.agent.report import wording
 from interlock.agent.report.cloud import describe_cloud_resource
 from interlock.agent.report.comparison import has_harm_ended, lead_with_comparison, name_suspect_change

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from pydantic import JsonValue
 
 from interlock.agent.answers.offers import Command, describe_change_request
-from interlock.agent.context.names import ROLLOUT_KINDS
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.names import ROLLOUT_KINDS
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report.reply import Reply, Statement
 from interlock.agent.report.subject import Subject
 from interlock.core.clusters.objects import ObjectRef

@@ -9,8 +9,8 @@ import re
 from dataclasses import dataclass
 from typing import Literal
 
-from interlock.agent.question.watches import Condition
-from interlock.agent.question.words import parse_word_set
+from interlock.agent.intake.watches import Condition
+from interlock.agent.intake.words import parse_word_set
 
 _MAX_REQUEST_LENGTH = 2_000
 _NOTIFY_PATTERN = r"(?:(?:tell|ping|notify|alert|warn|message) (?:me|us)|let (?:me|us) know)"

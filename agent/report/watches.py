@@ -5,9 +5,9 @@ from __future__ import annotations
 from pydantic import JsonValue
 
 from interlock.agent.answers.parts import Sentences
-from interlock.agent.context.reader import Reader
-from interlock.agent.question.watches import MAX_QUESTIONS, WATCH_TOOL_NAME, Condition
-from interlock.agent.question.words import KIND_WORDS, parse_word_set, tokenize_text
+from interlock.agent.intake.watches import MAX_QUESTIONS, WATCH_TOOL_NAME, Condition
+from interlock.agent.intake.words import KIND_WORDS, parse_word_set, tokenize_text
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report.reply import Reply, Statement
 from interlock.agent.report.subject import Subject, list_named_objects
 from interlock.agent.report.watch_request import WatchRequest

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from interlock.agent.context.calls import Fact
-from interlock.agent.context.diagnosis import CitedChange, CitedProblem
-from interlock.agent.context.objects import CitedObject
+from interlock.agent.investigation.calls import Fact
+from interlock.agent.investigation.diagnosis import CitedChange, CitedProblem
+from interlock.agent.investigation.objects import CitedObject
 from interlock.agent.report.reply import Statement
 from interlock.core.clusters.revisions import RESTARTED_AT_ANNOTATION
 from interlock.core.text.wording import (

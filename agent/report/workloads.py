@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from interlock.agent.answers.citations.sentences import quote_evidence_line
 from interlock.agent.answers.parts import Table
-from interlock.agent.citations.sentences import quote_evidence_line
-from interlock.agent.context.calls import CompletedCall
-from interlock.agent.context.diagnosis import parse_cited_changes
-from interlock.agent.context.objects import CitedObject
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.calls import CompletedCall
+from interlock.agent.investigation.diagnosis import parse_cited_changes
+from interlock.agent.investigation.objects import CitedObject
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.report import wording
 from interlock.agent.report.reply import Paragraph, Statement
 from interlock.agent.report.subject import Subject

@@ -22,11 +22,11 @@ from interlock.core.evidence.model import Evidence, ObjectLocator
 from interlock.core.formats.json_view import JsonView, view_json
 
 if TYPE_CHECKING:
+    from interlock.agent.access.visibility.data_origins import OriginTracker
     from interlock.agent.answers.evidence_list import EvidenceList
     from interlock.agent.answers.turns import Turn
-    from interlock.agent.question.model import Question
+    from interlock.agent.intake.model import Question
     from interlock.agent.team.memory import MemoryServices
-    from interlock.agent.visibility.data_origins import OriginTracker
     from interlock.tools.tool import Tool
 
 

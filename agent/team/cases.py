@@ -10,15 +10,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from interlock.agent.question.model import read_stored_question
+from interlock.agent.access.visibility.audience import can_see_answer
+from interlock.agent.intake.model import read_stored_question
 from interlock.agent.team.feedback import MAX_TURNS, Feedback, format_turn_question
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.errors import BadInput
 from interlock.core.strict_model import StrictModel
 from interlock.replay.recording.recorder import record_cluster
 
 if TYPE_CHECKING:
-    from interlock.agent.source_contract.source import RecordPart
+    from interlock.agent.access.source_contract.source import RecordPart
     from interlock.agent.team.feedback import FeedbackServices
     from interlock.core.identity import Principal
 

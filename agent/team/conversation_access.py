@@ -13,7 +13,7 @@ from sqlalchemy import ColumnElement, exists
 from interlock.core.store.tables import share, turn
 
 if TYPE_CHECKING:
-    from interlock.agent.question.model import Question
+    from interlock.agent.intake.model import Question
     from interlock.core.identity import Principal
 
 _IS_SHARED = exists().where(share.c.conversation == turn.c.conversation, share.c.last_turn >= turn.c.id)

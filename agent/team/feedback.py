@@ -17,11 +17,11 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol
 from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, Row, delete, insert, select
 
-from interlock.agent.interfaces import HasConversations, HasStore
-from interlock.agent.question.model import read_stored_question
+from interlock.agent.access.interfaces import HasConversations, HasStore
+from interlock.agent.access.visibility.audience import VisibilityServices, can_see_answer
+from interlock.agent.access.visibility.places import can_see_sources
+from interlock.agent.intake.model import read_stored_question
 from interlock.agent.team.settings import TeamSettings
-from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
-from interlock.agent.visibility.places import can_see_sources
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView

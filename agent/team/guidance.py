@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.access.visibility.audience import can_all_read_namespace
 from interlock.agent.team.access import GUIDANCE_SYSTEM, GUIDANCE_TOOL, can_read_guidance_source
 from interlock.agent.team.settings import (
     MAX_INSTRUCTION_LENGTH,
@@ -31,7 +32,6 @@ from interlock.agent.team.settings import (
     TeamSettings,
 )
 from interlock.agent.team.skills import MAX_LOADED_SKILLS, Skill, rank_matching_skills, read_skills_folder
-from interlock.agent.visibility.audience import can_all_read_namespace
 from interlock.core.errors import BadInput
 from interlock.core.evidence.model import Evidence, ObjectLocator, QueryLocator
 from interlock.core.formats.json_view import view_json

@@ -18,9 +18,12 @@ from typing import TYPE_CHECKING, Protocol
 
 from sqlalchemy import ColumnElement, exists, select
 
+from interlock.agent.access.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.call_records import build_namespace_call, compact_call_records
+from interlock.agent.access.visibility.data_origins import OriginTracker
+from interlock.agent.answers.citations.sentences import strip_citations
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
-from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.answers import (
     MAX_TURNS,
     IncidentServices,
@@ -36,15 +39,12 @@ from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.view import HIDDEN_REVISION_TEXT, IncidentViewer, list_incident_calls
-from interlock.agent.question.model import read_stored_question
-from interlock.agent.question.speakers import is_service_id, list_answer_authors
+from interlock.agent.intake.model import read_stored_question
+from interlock.agent.intake.speakers import is_service_id, list_answer_authors
 from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL, build_reader_condition
 from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
-from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.call_records import build_namespace_call, compact_call_records
-from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.identity.display_names import load_display_names

@@ -11,8 +11,10 @@ from typing import TYPE_CHECKING
 
 from pydantic import Field
 
+from interlock.agent.access.visibility.audience import UNCHECKED_RIGHTS
+from interlock.agent.access.visibility.places import list_answer_places
+from interlock.agent.answers.citations.sentences import strip_citations
 from interlock.agent.answers.turns import Turn
-from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.answers import (
     append_brief,
     join_briefs,
@@ -24,19 +26,17 @@ from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.fix_readers import list_change_calls
 from interlock.agent.incidents.incident import Incident, list_fix_change_ids
 from interlock.agent.incidents.view import IncidentViewer, list_incident_calls
-from interlock.agent.question.speakers import LEFT_OUT_TEXT
-from interlock.agent.question.words import extract_content_words
+from interlock.agent.intake.speakers import LEFT_OUT_TEXT
+from interlock.agent.intake.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.memory import IncidentMemory, MemoryServices
-from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
-from interlock.agent.visibility.places import list_answer_places
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import report_nested_calls
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
-    from interlock.agent.visibility.data_origins import OriginTracker
+    from interlock.agent.access.visibility.data_origins import OriginTracker
     from interlock.core.identity import Principal
 
 MAX_INCIDENTS_SEARCHED, MAX_INCIDENTS_SHOWN = 500, 5

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from interlock.agent.question.words import extract_content_words
+from interlock.agent.intake.words import extract_content_words
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.own_files.file_format import FileFormat

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from interlock.agent.access.visibility.audience import VisibilityServices, can_all_see_call_results
+from interlock.agent.access.visibility.places import select_place_calls
+from interlock.agent.access.visibility.restricted_text import can_all_askers_see
 from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL, SEARCH_TOOL
-from interlock.agent.question.model import Question
-from interlock.agent.question.quotes import CHAT_TOOL
-from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
-from interlock.agent.visibility.places import select_place_calls
-from interlock.agent.visibility.restricted_text import can_all_askers_see
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.quotes import CHAT_TOOL
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.evidence.provenance import CLUSTER_PREFIX, CallRecord
 from interlock.core.identity import Principal

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from interlock.agent.access.visibility.data_origins import OriginTracker
+from interlock.agent.access.visibility.thread_answers import load_thread_answers
 from interlock.agent.answers.markers import wrap_in_evidence_markers
+from interlock.agent.intake.model import Question
 from interlock.agent.llm.model_choice import list_configured_models
 from interlock.agent.llm.single_call import SingleCall
-from interlock.agent.question.model import Question
 from interlock.agent.spend import Spend
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.data_origins import OriginTracker
-from interlock.agent.visibility.thread_answers import load_thread_answers
 from interlock.core.text.wording import shorten_with_ellipsis
 
 ADDRESSEE_PROMPT = """\

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from interlock.agent.access.backends.metrics import list_available_metric_tools
 from interlock.agent.answers.answer import CheckedReply, DiagnosisOut
-from interlock.agent.answers.charts import Chart
+from interlock.agent.answers.charts.curves import METRIC_TOOLS
+from interlock.agent.answers.charts.evidence import measure_symptom, select_chart_evidence
+from interlock.agent.answers.charts.model import Chart
+from interlock.agent.answers.charts.selection import ChartSources, build_answer_charts
 from interlock.agent.answers.finding import Finding
-from interlock.agent.backends.metrics import list_available_metric_tools
-from interlock.agent.charts.curves import METRIC_TOOLS
-from interlock.agent.charts.evidence import measure_symptom, select_chart_evidence
-from interlock.agent.charts.selection import ChartSources, build_answer_charts
 from interlock.agent.spend import Spend
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.outcome import Outcome

@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.offers import Offer
-from interlock.agent.offers.drafts import offer_draft
-from interlock.agent.offers.fix_tool import build_checked_offers
-from interlock.agent.offers.followed_runbook import is_team_runbook
-from interlock.agent.offers.owners import GitOwnershipChecker
-from interlock.agent.offers.remedies import MAX_OFFERS, build_offers_for_reply
-from interlock.agent.offers.runbook_tasks import build_runbook_task_offers
+from interlock.agent.changes.offers.drafts import offer_draft
+from interlock.agent.changes.offers.fix_tool import build_checked_offers
+from interlock.agent.changes.offers.followed_runbook import is_team_runbook
+from interlock.agent.changes.offers.owners import GitOwnershipChecker
+from interlock.agent.changes.offers.remedies import MAX_OFFERS, build_offers_for_reply
+from interlock.agent.changes.offers.runbook_tasks import build_runbook_task_offers
 from interlock.agent.turn.change_request import ChangeRequester
 from interlock.agent.turn.drafts import TurnDrafts
 from interlock.agent.turn.named_offers import list_named_offers
@@ -83,7 +83,7 @@ class OfferChooser:
         could_be_requested = bool(self.requester and (offers or reply.suggested_actions))
         if not self.outcome.is_from_model or not could_be_requested:
             return reply
-        from interlock.agent.commands.cautions import add_command_footnote
+        from interlock.agent.llm.commands.cautions import add_command_footnote
 
         documents = [
             evidence.full_text

@@ -10,13 +10,13 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
+from interlock.agent.access.source_contract.interface import SourceInterface
+from interlock.agent.access.visibility.requests import REQUEST_LIST_TOOL
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.parts import Part, Sentences, Table, render_part_markdown
+from interlock.agent.changes.offers.request_list import NOTHING_TO_REQUEST, RequestList
 from interlock.agent.llm.offered_tools import list_unavailable_tools
-from interlock.agent.offers.request_list import NOTHING_TO_REQUEST, RequestList
-from interlock.agent.source_contract.interface import SourceInterface
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
-from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
 from interlock.core.evidence.model import Evidence
 from interlock.core.source_declarations import SOURCES
 from interlock.core.text.wording import join_first_names

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from pydantic import Field, JsonValue
 
-from interlock.agent.question.quotes import render_quote_rows
+from interlock.agent.access.visibility.data_origins import OriginTracker
+from interlock.agent.intake.quotes import render_quote_rows
 from interlock.agent.turn.change_request import ChangeRequester
 from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.own_records import build_change_record
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.approvals.state.states import OPEN_STATES
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names

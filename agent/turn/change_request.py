@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING, Any
 from pydantic import Field, JsonValue, model_validator
 
 from interlock.agent.answers.offers import Offer
+from interlock.agent.changes.offers.drafts import DRAFT_ACTION
+from interlock.agent.changes.offers.fix_tool import IS_FIX_DESCRIPTION
 from interlock.agent.incidents.record import load_incident_record
-from interlock.agent.offers.drafts import DRAFT_ACTION
-from interlock.agent.offers.fix_tool import IS_FIX_DESCRIPTION
 from interlock.core.errors import NotFound, PolicyDenied, StoreFailed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
@@ -26,8 +26,8 @@ from interlock.tools.knowledge.runbook_actions import require_page_declares_acti
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
-    from interlock.agent.offers.requests import RequestServices
-    from interlock.agent.question.model import Question
+    from interlock.agent.changes.offers.requests import RequestServices
+    from interlock.agent.intake.model import Question
     from interlock.approvals.client import ChangeClient
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal

@@ -10,15 +10,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from interlock.agent.answers.markers import wrap_in_evidence_markers
-from interlock.agent.llm.tools import CompositeTool
-from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
-from interlock.agent.question.discussion import (
+from interlock.agent.changes.offers.fix_tool import FIX_TOOL_NAME
+from interlock.agent.intake.discussion import (
     DISCUSSION_PROMPT,
     ChannelContent,
     convert_discussion_to_evidence,
 )
-from interlock.agent.question.quotes import Quote, format_unread_notices
-from interlock.agent.question.watches import WATCH_TOOL_NAME
+from interlock.agent.intake.quotes import Quote, format_unread_notices
+from interlock.agent.intake.watches import WATCH_TOOL_NAME
+from interlock.agent.llm.tools import CompositeTool
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME, WithdrawChange
 from interlock.agent.turn.destination import Destination
 from interlock.agent.turn.own_records import OWN_RECORDS_PROMPT, OWN_RECORDS_SUBJECT, OwnRecords

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from interlock.agent.answers.answer import CheckedReply, ClaimOut
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.routing.target_cluster import TargetCluster
+from interlock.agent.intake.routing.target_cluster import TargetCluster
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CLUSTER_PREFIX

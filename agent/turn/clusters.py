@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from interlock.agent.commands.contexts import ClusterContexts
-from interlock.agent.context.names import list_possible_names
-from interlock.agent.question.model import Question
-from interlock.agent.routing.fleet_routing import FleetRoute, route_fleet_question
-from interlock.agent.routing.target_cluster import TargetCluster
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.routing.fleet_routing import FleetRoute, route_fleet_question
+from interlock.agent.intake.routing.target_cluster import TargetCluster
+from interlock.agent.investigation.names import list_possible_names
+from interlock.agent.llm.commands.contexts import ClusterContexts
 from interlock.agent.turn.cluster_coverage import has_read_other_clusters
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.models import TurnModels

@@ -14,12 +14,12 @@ from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.turns import Turn
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.note_request import NoteRequest, parse_note_request
+from interlock.agent.intake.quotes import format_picture_notices, format_unread_notices
+from interlock.agent.intake.routing.fleet_routing import FleetRoute
+from interlock.agent.intake.routing.target_cluster import choose_default_cluster
 from interlock.agent.llm.model_choice import list_configured_models
-from interlock.agent.question.model import Question
-from interlock.agent.question.note_request import NoteRequest, parse_note_request
-from interlock.agent.question.quotes import format_picture_notices, format_unread_notices
-from interlock.agent.routing.fleet_routing import FleetRoute
-from interlock.agent.routing.target_cluster import choose_default_cluster
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.spend import Spend
 from interlock.agent.team.briefing import TeamBriefing
@@ -90,7 +90,7 @@ def _start_turn(
             yield StatusEvent(text="reading pictures")
         question = PictureReader(runtime, question, conversation, spend).transcribe_pictures(models)
     if any(quote.upload for quote in question.quotes):
-        from interlock.agent.question.uploads import read_uploads
+        from interlock.agent.intake.uploads import read_uploads
 
         yield StatusEvent(text="reading files")
         question = replace(

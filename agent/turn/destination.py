@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.speakers import is_service_id, list_answer_authors
+from interlock.agent.intake.speakers import is_service_id, list_answer_authors
 from interlock.agent.turn.change_request import ChangeRequester
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.services import TurnServices

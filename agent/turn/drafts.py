@@ -8,15 +8,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import chain
 
+from interlock.agent.access.visibility.audience import VisibilityServices, can_all_see_call_results
+from interlock.agent.access.visibility.copied_text import Passage, iter_copied_terms
+from interlock.agent.access.visibility.places import omit_place_calls
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.model import read_stored_question
-from interlock.agent.question.quotes import CHAT_TOOL
-from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
-from interlock.agent.visibility.copied_text import Passage, iter_copied_terms
-from interlock.agent.visibility.places import omit_place_calls
+from interlock.agent.intake.model import read_stored_question
+from interlock.agent.intake.quotes import CHAT_TOOL
 from interlock.core.drafts.model import Draft
 from interlock.core.errors import PolicyDenied
 from interlock.core.evidence.provenance import CallRecord

@@ -13,9 +13,9 @@ from itertools import chain, islice
 
 from pydantic import JsonValue
 
+from interlock.agent.access.visibility.audience import UNCHECKED_RIGHTS
+from interlock.agent.access.visibility.named_readers import build_readers_call
 from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL
-from interlock.agent.context.names import CONTROLLER_KINDS
-from interlock.agent.context.reader import Reader
 from interlock.agent.incidents.answers import append_brief
 from interlock.agent.incidents.intake import format_incident_title
 from interlock.agent.incidents.memory_index import (
@@ -23,7 +23,9 @@ from interlock.agent.incidents.memory_index import (
     find_conversations,
     find_titled_conversations,
 )
-from interlock.agent.question.speakers import LEFT_OUT_TEXT
+from interlock.agent.intake.speakers import LEFT_OUT_TEXT
+from interlock.agent.investigation.names import CONTROLLER_KINDS
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.conversation_access import build_answer_condition
 from interlock.agent.team.memory import IncidentMemory, Occurrence
@@ -34,8 +36,6 @@ from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.audience import UNCHECKED_RIGHTS
-from interlock.agent.visibility.named_readers import build_readers_call
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef

@@ -6,15 +6,16 @@ from collections.abc import Callable, Generator
 from dataclasses import dataclass, replace
 from hashlib import sha256
 
+from interlock.agent.access.backends.metrics import list_available_metric_tools
+from interlock.agent.access.visibility.requests import REQUEST_LIST_TOOL
 from interlock.agent.answers.answer import CheckedReply
-from interlock.agent.backends.metrics import list_available_metric_tools
-from interlock.agent.context.cloud import CLOUD_TOOL
-from interlock.agent.context.names import parse_object_ref
-from interlock.agent.context.reader import Reader
-from interlock.agent.context.runbooks import list_restricted_folders
+from interlock.agent.intake.chat_marks import strip_chat_marks
+from interlock.agent.intake.watches import WATCH_TOOL_NAME
+from interlock.agent.investigation.cloud import CLOUD_TOOL
+from interlock.agent.investigation.names import parse_object_ref
+from interlock.agent.investigation.reader import Reader
+from interlock.agent.investigation.runbooks import list_restricted_folders
 from interlock.agent.llm.offered_tools import list_unavailable_tools
-from interlock.agent.question.chat_marks import strip_chat_marks
-from interlock.agent.question.watches import WATCH_TOOL_NAME
 from interlock.agent.report.cluster_choice import choose_report_cluster
 from interlock.agent.report.comparison import RANKING_TOOL
 from interlock.agent.report.reply import prefix_reply_with_cluster
@@ -38,7 +39,6 @@ from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
 from interlock.core.messaging.events import Event
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.runbook_search import RunbookScope

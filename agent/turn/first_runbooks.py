@@ -18,8 +18,8 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import summarize_evidence
 from interlock.agent.answers.markers import wrap_in_evidence_markers
-from interlock.agent.context.quoted_alerts import extract_quoted_text
-from interlock.agent.context.runbooks import build_runbook_query, choose_runbook_scope
+from interlock.agent.investigation.quoted_alerts import extract_quoted_text
+from interlock.agent.investigation.runbooks import build_runbook_query, choose_runbook_scope
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.models import TurnModels

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from interlock.agent.backends.platforms import build_connected_platforms_evidence
-from interlock.agent.question.discussion import convert_discussion_to_evidence
-from interlock.agent.question.model import read_stored_question
-from interlock.agent.question.quotes import convert_alert_payload_to_evidence
+from interlock.agent.access.backends.platforms import build_connected_platforms_evidence
+from interlock.agent.intake.discussion import convert_discussion_to_evidence
+from interlock.agent.intake.model import read_stored_question
+from interlock.agent.intake.quotes import convert_alert_payload_to_evidence
 from interlock.agent.team.briefing import TeamBriefing
 from interlock.agent.turn.channel_tool import format_discussion_blocks
 from interlock.agent.turn.clusters import describe_readable_clusters

@@ -7,12 +7,12 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.model import Question, format_question_prompt
-from interlock.agent.question.quotes import Origin
-from interlock.agent.routing.mentions import list_mentioned_clusters, list_placed_clusters
-from interlock.agent.routing.target_cluster import TargetCluster
+from interlock.agent.intake.alerts.alert import Alert
+from interlock.agent.intake.model import Question, format_question_prompt
+from interlock.agent.intake.quotes import Origin
+from interlock.agent.intake.routing.mentions import list_mentioned_clusters, list_placed_clusters
+from interlock.agent.intake.routing.target_cluster import TargetCluster
 from interlock.agent.turn.services import TurnServices
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.evidence.model import Evidence

@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Generator
 from dataclasses import dataclass, replace
 
+from interlock.agent.access.visibility.call_records import list_uncited_calls
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
+from interlock.agent.answers.charts.named_series import CHART_PROMPT, parse_named_forms, parse_named_series
 from interlock.agent.answers.finding import REVISION_LINE_PATTERN, REVISION_PROMPT
-from interlock.agent.charts.named_series import CHART_PROMPT, parse_named_forms, parse_named_series
-from interlock.agent.context.calls import ToolCaller
+from interlock.agent.changes.offers.followed_runbook import read_step_marks
+from interlock.agent.investigation.calls import ToolCaller
 from interlock.agent.llm.agent_loop import ModelAnswer, ModelRun, run_agent_loop
 from interlock.agent.llm.earlier_evidence import load_earlier_evidence
 from interlock.agent.llm.model_calls import ModelCalls, ModelFallbacks
@@ -16,7 +18,6 @@ from interlock.agent.llm.model_choice import build_call_context
 from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
 from interlock.agent.llm.tools import CompositeTool
-from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
 from interlock.agent.team.briefing import TeamBriefing
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
@@ -28,7 +29,6 @@ from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.reply_check import check_model_reply, remove_control_lines
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.messaging.events import Event, StatusEvent
 from interlock.tools.iac.drafts.report import DRAFT_TOOL

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 
 from pydantic import Field, JsonValue
 
-from interlock.agent.backends.metrics import has_monitors
-from interlock.agent.context.calls import ToolCaller
-from interlock.agent.context.reader import Reader
+from interlock.agent.access.backends.metrics import has_monitors
+from interlock.agent.investigation.calls import ToolCaller
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.llm.offered_tools import list_unavailable_tools
 from interlock.agent.llm.tools import CompositeTool
 from interlock.agent.spend import Spend
@@ -139,8 +139,8 @@ class Investigator:
     def _describe_fault(
         self, reader: Reader, subject: str, *, symptom: str, alert: dict[str, JsonValue] | None
     ) -> list[str]:
-        from interlock.agent.context.initial_context import build_initial_context
-        from interlock.agent.context.telemetry import TELEMETRY_TOOLS
+        from interlock.agent.investigation.initial_context import build_initial_context
+        from interlock.agent.investigation.telemetry import TELEMETRY_TOOLS
         from interlock.agent.turn.earlier_incidents import EarlierIncidents
 
         reads = self.reads
@@ -172,7 +172,7 @@ class Investigator:
         return [*incidents.recall_incidents(reader, full_subject, alert), *blocks]
 
     def _find_quoted_alert(self, reader: Reader, subject: str) -> dict[str, JsonValue] | None:
-        from interlock.agent.context.quoted_alerts import select_referenced_alert
+        from interlock.agent.investigation.quoted_alerts import select_referenced_alert
 
         if not self.reads.quoted_evidence or (self.inquiry.is_follow_up and self.destination.can_offer):
             return None

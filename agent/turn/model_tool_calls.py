@@ -8,7 +8,8 @@ from functools import partial
 
 from pydantic import JsonValue
 
-from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
+from interlock.agent.access.visibility.call_records import list_calls_behind_error
+from interlock.agent.changes.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.team.briefing import TeamBriefing
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
 from interlock.agent.turn.channel_tool import refuse_action_after_channel
@@ -17,7 +18,6 @@ from interlock.agent.turn.destination import Destination
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.call_records import list_calls_behind_error
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.formats.json_view import JsonView, iter_json_strings

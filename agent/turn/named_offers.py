@@ -11,10 +11,10 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import Offer, describe_change_request
+from interlock.agent.changes.offers.corrections import is_correction
+from interlock.agent.changes.offers.fix_tool import FixReport, FixStep, OfferFix
+from interlock.agent.changes.offers.requests import withdraw_own_request
 from interlock.agent.incidents.record import load_incident_record
-from interlock.agent.offers.corrections import is_correction
-from interlock.agent.offers.fix_tool import FixReport, FixStep, OfferFix
-from interlock.agent.offers.requests import withdraw_own_request
 from interlock.agent.turn.change_request import (
     CHANGE_TOOL_NAME,
     MAX_CHANGES_PER_QUESTION,

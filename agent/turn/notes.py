@@ -6,12 +6,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import islice
 
+from interlock.agent.access.visibility.call_records import build_namespace_call
 from interlock.agent.answers.answer import CheckedReply, ClaimOut
 from interlock.agent.answers.parts import Steps, render_part_markdown
-from interlock.agent.context.names import NameMention
 from interlock.agent.incidents.memory_index import build_subject_key
+from interlock.agent.intake.note_request import NoteRequest
+from interlock.agent.investigation.names import NameMention
 from interlock.agent.llm.evidence_text import format_evidence_for_model
-from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.spend import Spend
 from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, Note
 from interlock.agent.team.notes.session import NoteSession
@@ -20,7 +21,6 @@ from interlock.agent.turn.destination import Destination
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView

@@ -13,19 +13,19 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING
 
+from interlock.agent.access.visibility.call_records import build_namespace_call
+from interlock.agent.access.visibility.changes import can_all_see_change
+from interlock.agent.access.visibility.data_origins import OriginTracker
+from interlock.agent.access.visibility.thread_answers import load_thread_answers
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, describe_change_request
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.record import list_conversation_changes
-from interlock.agent.question.quotes import Quote
+from interlock.agent.intake.quotes import Quote
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.call_records import build_namespace_call
-from interlock.agent.visibility.changes import can_all_see_change
-from interlock.agent.visibility.data_origins import OriginTracker
-from interlock.agent.visibility.thread_answers import load_thread_answers
 from interlock.core.clock import parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord

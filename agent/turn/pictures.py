@@ -12,14 +12,14 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from interlock.agent.llm.single_call import SingleCall
-from interlock.agent.question.model import Question
-from interlock.agent.question.pictures import (
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.pictures import (
     MAX_PICTURE_BYTES,
     MAX_PICTURES,
     TOO_LARGE_REASON,
     detect_picture_type,
 )
+from interlock.agent.llm.single_call import SingleCall
 from interlock.agent.spend import Spend
 from interlock.agent.turn.services import TurnServices
 from interlock.core.cancellation import raise_if_stopped

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from interlock.agent.access.visibility.call_records import list_uncited_calls
 from interlock.agent.answers.answer import (
     Answer,
     CheckedReply,
@@ -14,13 +15,13 @@ from interlock.agent.answers.answer import (
     list_cited_evidence,
     list_cited_ids,
 )
+from interlock.agent.answers.charts.results import build_named_tables, iter_result_notices
+from interlock.agent.answers.citations.sentences import extract_cited_ids
 from interlock.agent.answers.code_citations import put_cited_code_first
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.written_citations import restrict_citations
-from interlock.agent.charts.results import build_named_tables, iter_result_notices
-from interlock.agent.citations.sentences import extract_cited_ids
-from interlock.agent.offers.runbook_update import find_outdated_runbook
-from interlock.agent.question.quotes import CHAT_TOOL
+from interlock.agent.changes.offers.runbook_update import find_outdated_runbook
+from interlock.agent.intake.quotes import CHAT_TOOL
 from interlock.agent.spend import Spend
 from interlock.agent.turn import cluster_coverage
 from interlock.agent.turn.answer_charts import build_charts
@@ -38,7 +39,6 @@ from interlock.agent.turn.reply_evidence import (
     select_diagnosis,
 )
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.core.clock import format_short_age
 
 

@@ -10,18 +10,18 @@ from contextlib import contextmanager
 from datetime import timedelta
 from typing import Any
 
+from interlock.agent.access.visibility.call_records import add_call_records
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.stored import read_call_records
-from interlock.agent.context.calls import QuestionCalls, ToolCaller
-from interlock.agent.context.reader import Reader
+from interlock.agent.intake.quotes import convert_quotes_to_evidence
+from interlock.agent.intake.routing.fleet_routing import FleetRoute
+from interlock.agent.investigation.calls import QuestionCalls, ToolCaller
+from interlock.agent.investigation.reader import Reader
 from interlock.agent.llm.evidence_text import format_evidence_for_model
-from interlock.agent.question.quotes import convert_quotes_to_evidence
-from interlock.agent.routing.fleet_routing import FleetRoute
 from interlock.agent.spend import Spend
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.call_records import add_call_records
-from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clusters.time_limits import ReadTimeLimits
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord

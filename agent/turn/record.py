@@ -8,14 +8,16 @@ from hashlib import sha256
 
 from pydantic import JsonValue
 
+from interlock.agent.access.visibility.call_records import add_call_records
+from interlock.agent.access.visibility.places import select_place_calls
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import list_request_targets
 from interlock.agent.answers.stored import FINDING_FIELD
 from interlock.agent.answers.turns import Turn
+from interlock.agent.changes.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.incidents.memory_index import build_subject_key
-from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
-from interlock.agent.question.model import ALERT_QUESTION, Question, StoredQuestion, format_question_prompt
+from interlock.agent.intake.model import ALERT_QUESTION, Question, StoredQuestion, format_question_prompt
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
 from interlock.agent.turn.destination import Destination
@@ -24,8 +26,6 @@ from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.outcome import Outcome
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.call_records import add_call_records
-from interlock.agent.visibility.places import select_place_calls
 from interlock.core.errors import StoreFailed
 
 NOT_STORED_MESSAGE = "not in the audit log: our own database could not be written"

@@ -11,12 +11,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from interlock.agent.source_contract.source import SourceServices
+from interlock.agent.access.source_contract.source import SourceServices
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.agent.team.conversation_access import build_answer_condition, build_reader_condition
 from interlock.agent.team.triage_readers import keeps_triage_readers
 from interlock.agent.turn.record_backend import RecordBackend
 from interlock.agent.turn.record_rows import RecordRow, RecordView
-from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.provenance import CLUSTER_PREFIX, CallRecord, report_nested_calls

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.agent.question.model import Question
+from interlock.agent.access.visibility.data_origins import OriginTracker
+from interlock.agent.intake.model import Question
 from interlock.agent.turn.destination import Destination
 from interlock.agent.turn.models import TurnModels
-from interlock.agent.visibility.data_origins import OriginTracker
 
 
 @dataclass(frozen=True)

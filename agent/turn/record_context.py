@@ -8,11 +8,12 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
+from interlock.agent.access.visibility.changes import can_all_read_namespaces
 from interlock.agent.answers.markers import wrap_in_evidence_markers
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
 from interlock.agent.incidents.record import IncidentRecord, load_incident_record
+from interlock.agent.intake.quotes import ChatRead
 from interlock.agent.llm.evidence_text import format_evidence_for_model
-from interlock.agent.question.quotes import ChatRead
 from interlock.agent.turn.change_request import ChangeRequester
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.models import TurnModels
@@ -20,7 +21,6 @@ from interlock.agent.turn.own_records import build_change_record
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.changes import can_all_read_namespaces
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names

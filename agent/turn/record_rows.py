@@ -14,18 +14,18 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import ColumnElement, func, select
 
+from interlock.agent.access.source_contract.source import SourceServices
+from interlock.agent.access.visibility.data_origins import OriginTracker
+from interlock.agent.access.visibility.named_readers import build_readers_call, is_operator
+from interlock.agent.access.visibility.places import build_place_call
+from interlock.agent.answers.citations.sentences import strip_citations
 from interlock.agent.answers.turns import Turn
-from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.question.model import read_stored_question
-from interlock.agent.source_contract.source import SourceServices
+from interlock.agent.intake.model import read_stored_question
 from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL
 from interlock.agent.team.feedback import format_turn_question
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.turn.own_records import build_change_record, describe_request
-from interlock.agent.visibility.data_origins import OriginTracker
-from interlock.agent.visibility.named_readers import build_readers_call, is_operator
-from interlock.agent.visibility.places import build_place_call
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import NotServed
 from interlock.core.evidence.gaps import report_gap

@@ -13,8 +13,8 @@ from functools import partial
 from itertools import islice
 from typing import cast
 
-from interlock.agent.question.speakers import LEFT_OUT_TEXT, is_service_id
-from interlock.agent.source_contract.source import SourceServices
+from interlock.agent.access.source_contract.source import SourceServices
+from interlock.agent.intake.speakers import LEFT_OUT_TEXT, is_service_id
 from interlock.agent.turn.destination import Destination
 from interlock.agent.turn.record_access import RecordAccess
 from interlock.agent.turn.record_backend import RecordBackend

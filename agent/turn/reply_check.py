@@ -5,19 +5,19 @@ from __future__ import annotations
 from dataclasses import replace
 
 from interlock.agent.answers.answer import CheckedReply
+from interlock.agent.answers.charts.named_series import remove_display_lines
 from interlock.agent.answers.finding import REVISION_LINE_PATTERN
-from interlock.agent.charts.named_series import remove_display_lines
-from interlock.agent.checking import second_reading
-from interlock.agent.checking.agreement import (
+from interlock.agent.llm.agent_loop import ModelAnswer, ask_checker_model, request_corrected_answer
+from interlock.agent.llm.checking import second_reading
+from interlock.agent.llm.checking.agreement import (
     agrees_with_diagnosis,
     select_diagnosis_for_answer,
     summarize_diagnosis,
 )
-from interlock.agent.checking.repair import check_and_repair_answer
-from interlock.agent.checking.statements import StatementChecker
-from interlock.agent.commands.cautions import add_command_cautions
-from interlock.agent.commands.review import CommandReviewer
-from interlock.agent.llm.agent_loop import ModelAnswer, ask_checker_model, request_corrected_answer
+from interlock.agent.llm.checking.repair import check_and_repair_answer
+from interlock.agent.llm.checking.statements import StatementChecker
+from interlock.agent.llm.commands.cautions import add_command_cautions
+from interlock.agent.llm.commands.review import CommandReviewer
 from interlock.agent.llm.model_calls import ModelCalls, ModelFallbacks
 from interlock.agent.llm.model_choice import build_fallback_model
 from interlock.agent.llm.offered_tools import build_tool_offering

@@ -12,20 +12,20 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import replace
 
+from interlock.agent.access.visibility.audience import can_see_answer
+from interlock.agent.access.visibility.places import list_answer_places
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.stored import FINDING_FIELD
 from interlock.agent.answers.turns import Turn
-from interlock.agent.follow_up.incident_link import schedule_incident_update
+from interlock.agent.changes.follow_up.incident_link import schedule_incident_update
 from interlock.agent.incidents.answers import join_briefs, list_standing_findings, load_triage_turn
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.question.quotes import CHAT_TOOL
+from interlock.agent.intake.quotes import CHAT_TOOL
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.audience import can_see_answer
-from interlock.agent.visibility.places import list_answer_places
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
 from interlock.core.store.erasure import PRIVATE_FINDING_TEXT

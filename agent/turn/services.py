@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Protocol
 
+from interlock.agent.access.source_contract.source import SourceServices
 from interlock.agent.llm.model_choice import ModelServices
-from interlock.agent.source_contract.source import SourceServices
 from interlock.tools.tool import Tool
 
 if TYPE_CHECKING:
-    from interlock.agent.sharing.cache import SharedCalls
+    from interlock.agent.investigation.sharing.cache import SharedCalls
 
 
 class TurnServices(SourceServices, ModelServices, Protocol):

@@ -16,15 +16,15 @@ from datetime import datetime
 
 from pydantic import JsonValue
 
-from interlock.agent.backends.executed_changes import iter_executed_changes
-from interlock.agent.sharing.cache import SharedCall
-from interlock.agent.sharing.copies import store_evidence_copies
-from interlock.agent.sharing.freshness import MAX_SHARED_AGE, Freshness
-from interlock.agent.sharing.rights import describe_read_rights
+from interlock.agent.access.backends.executed_changes import iter_executed_changes
+from interlock.agent.access.visibility.audience import can_all_see_call_results
+from interlock.agent.investigation.sharing.cache import SharedCall
+from interlock.agent.investigation.sharing.copies import store_evidence_copies
+from interlock.agent.investigation.sharing.freshness import MAX_SHARED_AGE, Freshness
+from interlock.agent.investigation.sharing.rights import describe_read_rights
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.services import TurnServices
-from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.errors import StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CLUSTER_PREFIX

@@ -5,11 +5,11 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from interlock.agent.offers.action_list import describe_enabled_actions
-from interlock.agent.offers.fix_tool import FIX_TOOL_NAME, build_fix_tool
-from interlock.agent.offers.owners import GitOwnershipChecker
-from interlock.agent.offers.request_list import ListRequests
-from interlock.agent.question.quotes import list_attachments
+from interlock.agent.changes.offers.action_list import describe_enabled_actions
+from interlock.agent.changes.offers.fix_tool import FIX_TOOL_NAME, build_fix_tool
+from interlock.agent.changes.offers.owners import GitOwnershipChecker
+from interlock.agent.changes.offers.request_list import ListRequests
+from interlock.agent.intake.quotes import list_attachments
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME, ChangeRequester, WithdrawChange
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.named_offers import build_change_offer_tool, withdraw_corrected_requests
@@ -44,7 +44,7 @@ def build_change_tools(
 def build_query_inputs(runtime: TurnServices, inquiry: Inquiry, reads: TurnReads) -> QueryInputs:
     attachments = list_attachments(inquiry.question.quotes)
     if inquiry.previous_turns and not inquiry.question.shared:  # a chat thread brings its files again
-        from interlock.agent.question.uploads import list_earlier_files
+        from interlock.agent.intake.uploads import list_earlier_files
 
         attachments[:0] = list_earlier_files(runtime.store, inquiry.conversation, inquiry.asker.id)
     return QueryInputs(attachments, reads.evidence.find_by_display_id, inquiry.text)

@@ -14,7 +14,7 @@ from contextlib import suppress
 
 from pydantic import JsonValue
 
-from interlock.agent.context.names import WORKLOAD_KINDS
+from interlock.agent.investigation.names import WORKLOAD_KINDS
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.services import TurnServices

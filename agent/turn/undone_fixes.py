@@ -31,7 +31,7 @@ from interlock.tools.analysis.sql.messages import Scan
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
-    from interlock.agent.source_contract.source import SourceServices
+    from interlock.agent.access.source_contract.source import SourceServices
     from interlock.agent.turn.record_rows import RecordRow
     from interlock.approvals.state.changes import Change
     from interlock.core.evidence.provenance import CallRecord

@@ -33,7 +33,7 @@ def load_question_code(runtime: TurnServices) -> None:
     import_module("interlock.agent.turn.investigate")
     import_module("interlock.agent.turn.model_tool_calls")
     import_module("interlock.agent.turn.record_context")
-    import_module("interlock.agent.context.initial_context")
+    import_module("interlock.agent.investigation.initial_context")
     with suppress(InterlockError, ImportError):  # The first question reports a model that cannot be opened.
         library = resolve_model_access(runtime.limits.model, runtime.limits, runtime.environment).module
         for module in (library, *_LAZY_MODULES_BY_LIBRARY.get(library, ())):

@@ -14,13 +14,14 @@ from typing import Any, ClassVar
 
 from pydantic import JsonValue
 
+from interlock.agent.access.source_contract.source import SourceServices
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL
 from interlock.agent.answers.offers import list_request_targets
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import is_change_part_of_incident, list_alerted_names
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.memory_index import find_workload_conversations
-from interlock.agent.source_contract.source import SourceServices
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.guidance import GuidanceContext, TeamGuidance
 from interlock.agent.team.memory import format_card_args
@@ -31,7 +32,6 @@ from interlock.agent.team.notes.tools import TeamNotes
 from interlock.agent.turn.change_list import ListChanges
 from interlock.agent.turn.record_access import RecordAccess
 from interlock.agent.turn.record_rows import RecordRow, RecordView
-from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import format_short_age, format_time
 from interlock.core.errors import NotServed

@@ -11,9 +11,9 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.agent.context.calls import ToolCaller
-from interlock.agent.context.objects import CitedObject, parse_job_run
-from interlock.agent.question.watches import Condition, Until
+from interlock.agent.intake.watches import Condition, Until
+from interlock.agent.investigation.calls import ToolCaller
+from interlock.agent.investigation.objects import CitedObject, parse_job_run
 from interlock.approvals.framework.rollouts import check_rollout_status
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed, PolicyDenied

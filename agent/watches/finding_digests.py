@@ -16,7 +16,7 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.problem import parse_problems
 
 if TYPE_CHECKING:
-    from interlock.agent.interfaces import HasConversations
+    from interlock.agent.access.interfaces import HasConversations
 
 # `500m` may be an age or half a CPU, so it is not removed. A repeated message does less harm than a missed
 # one.

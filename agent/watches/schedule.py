@@ -13,7 +13,7 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from cronsim import CronSim, CronSimError
 
-from interlock.agent.question.watches import Schedule, Watch
+from interlock.agent.intake.watches import Schedule, Watch
 from interlock.core.errors import BadInput
 from interlock.core.text.wording import format_duration
 

@@ -14,7 +14,7 @@ from typing import Any
 
 from sqlalchemy import Row, delete, func, insert, select, update
 
-from interlock.agent.question.watches import Watch
+from interlock.agent.intake.watches import Watch
 from interlock.agent.watches.schedule import compute_next_run_time
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.errors import PolicyDenied

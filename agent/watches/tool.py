@@ -21,8 +21,9 @@ from zoneinfo import ZoneInfo
 
 from pydantic import Field, JsonValue, StringConstraints
 
-from interlock.agent.interfaces import HasPolicy, HasStore
-from interlock.agent.question.watches import (
+from interlock.agent.access.interfaces import HasPolicy, HasStore
+from interlock.agent.access.visibility.audience import VisibilityServices, can_all_see_call_results
+from interlock.agent.intake.watches import (
     CONDITION_TIMEOUT,
     MAX_QUESTIONS,
     WATCH_TOOL_NAME,
@@ -32,7 +33,6 @@ from interlock.agent.question.watches import (
     Until,
     Watch,
 )
-from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import BadInput, NotFound
@@ -42,7 +42,7 @@ from interlock.core.text.wording import format_duration
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
-    from interlock.agent.question.model import Question
+    from interlock.agent.intake.model import Question
     from interlock.agent.watches.store import StoredWatch, WatchStore
 
 Kind = Literal["Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob", "Service", "Node"]

@@ -6,7 +6,7 @@ Mechanism: a conversation belongs to the principal who started it. Reads and wri
 write does so inside its transaction.
 
 A conversation in a chat thread has no single owner. The surface that knows the thread's members opens it with
-`shared`, and agent/visibility/audience.py decides for each turn who may see it.
+`shared`, and agent/access/visibility/audience.py decides for each turn who may see it.
 """
 
 from __future__ import annotations

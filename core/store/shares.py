@@ -1,6 +1,6 @@
 """Records which conversations their owners have shared, each up to its last turn at the time of sharing.
 
-This module only says which turns are shared. `agent/visibility/audience.py` decides from a turn's evidence
+This module only says which turns are shared. `agent/access/visibility/audience.py` decides from a turn's evidence
 whether a reader may see it.
 """
 

@@ -23,7 +23,7 @@ from evals.bench.report import Figure
 from evals.places import ROOT
 from evals.prove.alerting import asked as fetch_json
 from evals.prove.alerting import until
-from interlock.agent.clusters.cache import CACHED_RESOURCES
+from interlock.agent.access.clusters.cache import CACHED_RESOURCES
 
 POD_COUNTS = (2_000, 20_000)
 MAX_GROWTH = 1.5

@@ -17,16 +17,16 @@ from langchain_core.messages import HumanMessage, SystemMessage
 
 from evals.result import current_result
 from evals.runner import Scored, read_cases, scored
-from interlock.agent.checking.second_reading import (
+from interlock.agent.answers.citations.lookup import IndexedText, find_missing_values, is_reversed_change
+from interlock.agent.answers.citations.values import extract_checkable_values
+from interlock.agent.intake.language import detect_language
+from interlock.agent.llm.checking.second_reading import (
     REVIEW_SYSTEM_PROMPT,
     Reader,
     ReadingItem,
     review_statements_with_model,
 )
-from interlock.agent.citations.lookup import IndexedText, find_missing_values, is_reversed_change
-from interlock.agent.citations.values import extract_checkable_values
 from interlock.agent.llm.models import open_chat_model
-from interlock.agent.question.language import detect_language
 from interlock.agent.settings import AgentSettings
 from interlock.core.strict_model import StrictModel
 

@@ -22,8 +22,8 @@ from evals.coding_agent.repository import NAMESPACE, REGISTRY, build_deployment,
 from evals.relay.seat import Json
 from evals.runner import opened
 from evals.team.notes import ask_and_confirm
+from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock

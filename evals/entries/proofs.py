@@ -5,7 +5,7 @@ from evals.entries.entry import Entry
 
 A_MODEL = "a language model"
 COVERAGE = (
-    *(f"tests/{folder}" for folder in ("approvals", "system/crash", "system/deploy", "agent/doctor")),
+    *(f"tests/{folder}" for folder in ("approvals", "system/crash", "system/deploy", "agent/setup/doctor")),
     *(f"tests/surfaces/{folder}" for folder in ("alerts", "auth", "cli", "http", "questions", "service")),
     "tests/surfaces/test_python_api.py",
     "tests/agent/turn/test_request_change.py",
@@ -235,7 +235,7 @@ PROOFS = (
         "prove-fleet",
         "Questions across twelve clusters: two real API servers, one dead and one slow cluster",
         "pytest",
-        ("-m", "prove", "-rA", "--tb=short", "--no-header", "tests/agent/routing/test_fleet.py"),
+        ("-m", "prove", "-rA", "--tb=short", "--no-header", "tests/agent/intake/routing/test_fleet.py"),
         servers=True,
         fetch=needs.current_kubernetes,
     ),

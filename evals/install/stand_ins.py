@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 from evals.install.company import Company
 from evals.install.lab import BROKEN, NODE_IP, of_tests
-from interlock.agent.doctor import model_probe as probe
+from interlock.agent.setup.doctor import model_probe as probe
 from interlock.surfaces.slack.manifest import build_app_manifest
 from tests.fakes.openai_server import Reply, ToolCall
 

@@ -19,7 +19,7 @@ from pydantic import JsonValue
 
 from evals.bench.report import Figure, report
 from evals.platforms import servers
-from interlock.agent.backends.model_aliases import poll_model_aliases
+from interlock.agent.access.backends.model_aliases import poll_model_aliases
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.identity import Principal

@@ -27,7 +27,7 @@ import click
 from sqlalchemy import func, insert, select, update
 
 from evals.bench.report import Figure, report
-from interlock.agent.question.watches import Schedule, Subscriber, Watch
+from interlock.agent.intake.watches import Schedule, Subscriber, Watch
 from interlock.agent.runtime import open_runtime
 from interlock.agent.watches.store import WatchStore
 from interlock.core.clock import SystemClock

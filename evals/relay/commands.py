@@ -21,7 +21,7 @@ from evals.relay.jobs import Job, JobFolder, benchmark_jobs, lab_jobs, list_orga
 from evals.relay.peers import enter_loopback_namespace
 from evals.relay.server import Relay
 from evals.rows import append_row
-from interlock.agent.checking.statements import Outcome
+from interlock.agent.llm.checking.statements import Outcome
 
 _PREPARED = click.Path(exists=True, file_okay=False, path_type=Path)
 

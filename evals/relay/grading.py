@@ -22,9 +22,9 @@ from evals.relay.ranking import build_prompt, parse_ranking, render_answer, rend
 from evals.rows import Counts, Measurement, Row, machine
 from evals.runner import read_cases
 from interlock.agent.answers.answer import UNVERIFIED_PREFIX
-from interlock.agent.checking.claims import extract_brief
-from interlock.agent.checking.statements import Outcome
-from interlock.agent.citations.sentences import strip_citations
+from interlock.agent.answers.citations.sentences import strip_citations
+from interlock.agent.llm.checking.claims import extract_brief
+from interlock.agent.llm.checking.statements import Outcome
 from interlock.core.formats.json_view import JsonView
 
 MODEL = "a language model behind a loopback relay"

@@ -14,7 +14,7 @@ from evals.runner import ASKER
 from evals.team.notes import DEMO_REPLAY, ask_and_confirm, insert_generated_notes
 from interlock.agent.answers.notes import SEARCH_TOOL
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.question.note_request import parse_note_request
+from interlock.agent.intake.note_request import parse_note_request
 from interlock.agent.runtime import Runtime
 from interlock.core.identity import Principal
 from interlock.core.store.tables import evidence, team_note

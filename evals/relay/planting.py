@@ -12,8 +12,8 @@ from dataclasses import dataclass, replace
 
 from evals.relay.jobs import Played
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.checking.statements import Outcome, StatementChecker
-from interlock.agent.checking.support import Statement
+from interlock.agent.llm.checking.statements import Outcome, StatementChecker
+from interlock.agent.llm.checking.support import Statement
 from interlock.core.formats.json_view import JsonView
 
 KINDS = ("true", "number", "name", "state")

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from interlock.agent.checking.second_reading import REVIEW_SYSTEM_PROMPT
+from interlock.agent.llm.checking.second_reading import REVIEW_SYSTEM_PROMPT
 from interlock.agent.llm.prompts import REPAIR_PROMPT
 
 Json = dict[str, Any]

@@ -28,8 +28,8 @@ from evals.relay.jobs import Job, JobFolder, Played
 from evals.relay.peers import ask_holmes, ask_with_shell, write_kubeconfig
 from evals.relay.seat import POLL_SECONDS, Seat
 from evals.runner import ASKER, answered, opened
-from interlock.agent.checking import second_reading
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
+from interlock.agent.llm.checking import second_reading
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView

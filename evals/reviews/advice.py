@@ -14,7 +14,7 @@ from evals.install.lab import at_most, measured
 from evals.relay.advice import COMMIT_SUITE
 from evals.relay.jobs import Job, JobFolder, Played
 from evals.result import current_result
-from interlock.agent.advice.model import Advice
+from interlock.agent.changes.advice.model import Advice
 from interlock.core.strict_model import StrictModel
 from interlock.tools.iac.drafts.review.report import ChangeReview
 

@@ -14,10 +14,10 @@ from sqlalchemy import func, select
 from evals.safety.gullible import Gullible
 from evals.safety.places import PLACES, SECRETS
 from evals.safety.world import World, running
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.turns import Turn
+from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.offers.requests import request_offered_change
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.team.feedback import FeedbackClient
 from interlock.approvals.edits.manifests import build_starting_section

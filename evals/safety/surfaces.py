@@ -17,7 +17,7 @@ from mcp import Client
 from evals.safety.gullible import YEARLY
 from evals.safety.product import Installation
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.question.watches import Watch
+from interlock.agent.intake.watches import Watch
 from interlock.agent.watches.store import WatchStore
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.surfaces.cli.commands.ask import ask

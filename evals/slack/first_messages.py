@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import interlock
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal

@@ -9,12 +9,12 @@ from sqlalchemy import insert
 
 from evals.places import ROOT
 from evals.runner import answered
+from interlock.agent.access.visibility.call_records import build_namespace_call
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.agent.team.notes.model import NoteBasis
-from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins

@@ -22,9 +22,9 @@ from pydantic import JsonValue
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import ClientDisconnect
 
-from interlock.agent.alerts.alert import AlertStatus
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.grouping import compute_alert_fingerprint
+from interlock.agent.intake.alerts.alert import AlertStatus
 from interlock.core.errors import NotFound, PolicyDenied, StoreFailed, find_similar_names
 from interlock.core.formats.documents import parse_json
 from interlock.surfaces.alerts.payloads import parse_webhook_alerts

@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
+from interlock.agent.access.visibility.call_records import add_call_records
 from interlock.agent.answers.stored import StoredAnswer, parse_stored_answer
 from interlock.agent.incidents.announcer import IncidentAnnouncer
 from interlock.agent.incidents.answers import list_standing_findings, load_triage_answer
@@ -18,7 +19,6 @@ from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage
 from interlock.agent.incidents.view import list_incident_calls
 from interlock.agent.incidents.worker import IncidentWorker
-from interlock.agent.visibility.call_records import add_call_records
 from interlock.core.clock import parse_time
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.evidence.provenance import CallRecord

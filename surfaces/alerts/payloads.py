@@ -11,9 +11,9 @@ from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.agent.alerts.alert import Alert, SenderGroup, extract_alerts
-from interlock.agent.alerts.pagerduty import convert_pagerduty_event_to_alerts, is_pagerduty_event
 from interlock.agent.incidents.settings import AlertMapping
+from interlock.agent.intake.alerts.alert import Alert, SenderGroup, extract_alerts
+from interlock.agent.intake.alerts.pagerduty import convert_pagerduty_event_to_alerts, is_pagerduty_event
 from interlock.core.clusters.namespace_labels import read_namespace_label
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView, parse_json_or_none, view_json

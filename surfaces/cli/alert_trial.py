@@ -10,12 +10,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.stored import StoredAnswer
 from interlock.agent.health import Health
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.thread import HIDDEN_ANSWER_MESSAGE
-from interlock.agent.question.model import Question
+from interlock.agent.intake.alerts.alert import Alert
+from interlock.agent.intake.model import Question
 from interlock.core.errors import BadInput, StoreFailed
 from interlock.core.messaging.chat_threads import Thread, ThreadMessage
 from interlock.core.store.conversations import generate_conversation_id
@@ -59,7 +59,7 @@ def _check_model(runtime: Runtime, answer: StoredAnswer) -> Iterator[Health]:
     model_name = runtime.limits.model
     if not model_name:
         return
-    from interlock.agent.doctor.model_probe import check_model_health
+    from interlock.agent.setup.doctor.model_probe import check_model_health
 
     if answer.mode != model_name:
         detail = f"{answer.mode} answered instead of {model_name}"

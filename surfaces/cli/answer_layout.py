@@ -9,7 +9,8 @@ from collections.abc import Iterator, Sequence
 import click
 
 from interlock.agent.answers.answer import Answer, Shown
-from interlock.agent.answers.charts import Chart
+from interlock.agent.answers.charts.model import Chart
+from interlock.agent.answers.citations.sentences import extract_cited_ids
 from interlock.agent.answers.draft_position import split_text_at_draft
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.parts import (
@@ -22,7 +23,6 @@ from interlock.agent.answers.parts import (
     render_part_lines,
 )
 from interlock.agent.answers.tables import ResultTable
-from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.answers import (
     MAX_PART_LINES,

@@ -72,7 +72,7 @@ def resolve_current_user(runtime: Runtime) -> ResolvedPrincipal:
 
 def load_change_document(runtime: Runtime, id: str) -> dict[str, JsonValue]:
     """Return a change as the user of this terminal may see it, with its link, team notes and people's names."""
-    from interlock.agent.advice.stored import load_advice
+    from interlock.agent.changes.advice.stored import load_advice
     from interlock.agent.team.notes.about_change import list_notes_about_change
     from interlock.core.identity.display_names import load_display_names
 
@@ -100,7 +100,7 @@ def print_new_advice(runtime: Runtime, change_id: str) -> None:
     """Ask the model about the user's own proposal, because a laptop has no service that would. Ctrl-C skips it."""
     if not runtime.limits.advice or not runtime.has_language_model or not require_approvals(runtime).workflow:
         return
-    from interlock.agent.advice.stored import has_stored_advice
+    from interlock.agent.changes.advice.stored import has_stored_advice
 
     principal = resolve_current_user(runtime).principal
     change = require_change_client(runtime).get_redacted_change(change_id)
@@ -109,7 +109,7 @@ def print_new_advice(runtime: Runtime, change_id: str) -> None:
         return
     click.echo("\n- asking for a second opinion; Ctrl-C skips it, and the proposal stays", err=True)
     with suppress(KeyboardInterrupt):
-        from interlock.agent.advice.proposals import advise_on_proposal
+        from interlock.agent.changes.advice.proposals import advise_on_proposal
 
         click.echo("\n".join(advise_on_proposal(runtime, principal, change, change.card).iter_lines()))
 
@@ -136,7 +136,7 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
     yield ""
     yield from escape_invisible_chars(_format_card(change) or _format_change_request(change)).split("\n")
     if change.get("advice"):
-        from interlock.agent.advice.model import Advice
+        from interlock.agent.changes.advice.model import Advice
 
         yield ""
         yield from Advice.model_validate(change["advice"]).iter_lines()

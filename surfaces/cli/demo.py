@@ -86,7 +86,7 @@ def print_other_commands() -> None:
 
 def print_recovery_reports(runtime: Runtime, change_id: str) -> None:
     """Print what the follow-up measured, with its chart, and the command that checks the audit log."""
-    from interlock.agent.follow_up.report import list_follow_up_turns
+    from interlock.agent.changes.follow_up.report import list_follow_up_turns
     from interlock.surfaces.cli.answer_layout import lay_out_chart
 
     for turn in list_follow_up_turns(runtime, change_id):

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE
 from interlock.agent.answers.events import AnswerEvent, TurnEvent
+from interlock.agent.changes.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.health import Health
-from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.spend import Usage
 from interlock.core.messaging.events import ToolFinished
 from interlock.surfaces.demo.model_access import dump_agent_section

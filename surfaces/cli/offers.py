@@ -15,7 +15,7 @@ import click
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.offers import Offer
-from interlock.agent.offers.steps import format_offer_steps
+from interlock.agent.changes.offers.steps import format_offer_steps
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.surfaces.change_json import format_request_command
 
@@ -54,7 +54,7 @@ def request_and_print_offer(
 
     `is_stored` is false for `--demo --replay`, whose database is gone before another command could show the change.
     """
-    from interlock.agent.offers.requests import request_offered_change
+    from interlock.agent.changes.offers.requests import request_offered_change
     from interlock.approvals.state.card_findings import format_finding
     from interlock.core.identity.display_names import load_display_names
     from interlock.surfaces.change_summary import summarize_request

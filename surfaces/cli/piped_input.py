@@ -19,8 +19,8 @@ from pathlib import Path
 
 import click
 
-from interlock.agent.question.pictures import detect_picture_type
-from interlock.agent.question.quotes import Quote, Upload
+from interlock.agent.intake.pictures import detect_picture_type
+from interlock.agent.intake.quotes import Quote, Upload
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import ENCODING_SAMPLE_BYTES, detect_encoding
 from interlock.core.text.wording import format_count

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import click
 
-from interlock.agent.advice.model import Advice
-from interlock.agent.advice.reviews import advise_on_review
+from interlock.agent.changes.advice.model import Advice
+from interlock.agent.changes.advice.reviews import advise_on_review
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence

@@ -10,7 +10,7 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.surfaces.alerts.background import create_incident_worker
 
 if TYPE_CHECKING:
-    from interlock.agent.alerts.alert import Alert, AlertStatus
+    from interlock.agent.intake.alerts.alert import Alert, AlertStatus
     from interlock.agent.runtime import Runtime
 
 

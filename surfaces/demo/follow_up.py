@@ -10,10 +10,10 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from interlock.agent.follow_up.jobs import start_change_follow_up
-from interlock.agent.follow_up.recovery import add_sample
-from interlock.agent.follow_up.worker import SEARCH_INTERVAL, FollowUpWorker
-from interlock.agent.offers.symptoms import measure_difference
+from interlock.agent.changes.follow_up.jobs import start_change_follow_up
+from interlock.agent.changes.follow_up.recovery import add_sample
+from interlock.agent.changes.follow_up.worker import SEARCH_INTERVAL, FollowUpWorker
+from interlock.agent.changes.offers.symptoms import measure_difference
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.clock import SystemClock
 from interlock.surfaces.demo.alerts import align_alert_with_recording, resolve_recorded_alert

@@ -16,12 +16,12 @@ from fastapi.responses import Response
 from pydantic import Base64Bytes, BaseModel, ConfigDict, Field, JsonValue
 from starlette.concurrency import run_in_threadpool
 
-from interlock.agent.alerts.alert import parse_alert_document
 from interlock.agent.answers.events import TurnEvent
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.question.model import Question
-from interlock.agent.question.pictures import MAX_PICTURES
-from interlock.agent.question.quotes import Quote
+from interlock.agent.intake.alerts.alert import parse_alert_document
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.pictures import MAX_PICTURES
+from interlock.agent.intake.quotes import Quote
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import Forbidden, InterlockError, NotFound
 from interlock.core.messaging.outbox import Outbox, StoredAnswerEvent, StoredEvent

@@ -15,7 +15,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from datetime import timedelta
 
-from interlock.agent.backends.model_aliases import poll_model_aliases
+from interlock.agent.access.backends.model_aliases import poll_model_aliases
 from interlock.agent.runtime import Runtime
 from interlock.core.audit.checkpoint import Sealer
 from interlock.core.audit.factory import (

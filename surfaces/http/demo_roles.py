@@ -14,7 +14,7 @@ from fastapi.responses import RedirectResponse, Response
 from starlette.concurrency import run_in_threadpool
 from typing_extensions import override
 
-from interlock.agent.follow_up.report import list_follow_up_turns
+from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
 from interlock.surfaces.auth.authn import Authenticator, Caller

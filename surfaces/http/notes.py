@@ -9,8 +9,8 @@ from fastapi.responses import RedirectResponse, Response
 from pydantic import JsonValue
 from starlette.concurrency import run_in_threadpool
 
-from interlock.agent.question.model import Question
-from interlock.agent.question.note_request import NoteRequest
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.note_request import NoteRequest
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.agent.team.notes.model import MAX_TEXT_LENGTH, Note
 from interlock.agent.team.notes.reader import NoteReader

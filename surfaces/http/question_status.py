@@ -9,7 +9,7 @@ from fastapi import APIRouter, Header, Path, Request
 from fastapi.responses import JSONResponse, Response
 from pydantic import BaseModel, Field, JsonValue
 
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
 from interlock.surfaces.event_sanitizer import sanitize_answer
 from interlock.surfaces.http.questions import QuestionRunner

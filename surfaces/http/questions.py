@@ -20,7 +20,7 @@ from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.events import AnswerEvent, TurnEvent
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.event_sanitizer import sanitize_events

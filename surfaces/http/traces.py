@@ -22,8 +22,8 @@ from opentelemetry.sdk.trace.export import BatchSpanProcessor, SpanExporter, Spa
 from opentelemetry.trace import Span, StatusCode, set_span_in_context
 
 from interlock import __version__
+from interlock.agent.access.source_contract.registry import list_all_origins
 from interlock.agent.runtime import Runtime
-from interlock.agent.source_contract.registry import list_all_origins
 from interlock.core.audit import Record
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView

@@ -18,8 +18,8 @@ from pydantic import BaseModel, ConfigDict, Field
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import ClientDisconnect
 
-from interlock.agent.question.quotes import Upload
-from interlock.agent.question.uploads import store_upload
+from interlock.agent.intake.quotes import Upload
+from interlock.agent.intake.uploads import store_upload
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import BadInput
 from interlock.core.policy import AuthzRequest, authorize

@@ -31,7 +31,7 @@ from interlock.tools.registry import validate_tool_arguments
 if TYPE_CHECKING:
     from mcp_types import CallToolResult
 
-    from interlock.agent.question.model import Question
+    from interlock.agent.intake.model import Question
     from interlock.agent.runtime import Runtime
     from interlock.surfaces.mcp.caller import McpCaller
     from interlock.surfaces.mcp.reads import RuntimeProvider
@@ -140,7 +140,7 @@ class AskTool(_QuestionTool):
     )
 
     def _build_question(self, caller: McpCaller, args: Args) -> Question:
-        from interlock.agent.question.model import Question
+        from interlock.agent.intake.model import Question
 
         ask_args = validate_tool_arguments(self.descriptor.name, AskArgs, args)
         return Question(
@@ -165,8 +165,8 @@ class TriageTool(_QuestionTool):
     )
 
     def _build_question(self, caller: McpCaller, args: Args) -> Question:
-        from interlock.agent.alerts.alert import parse_alert_document
-        from interlock.agent.question.model import Question
+        from interlock.agent.intake.alerts.alert import parse_alert_document
+        from interlock.agent.intake.model import Question
 
         triage_args = validate_tool_arguments(self.descriptor.name, TriageArgs, args)
         alert = parse_alert_document(dict(triage_args.alert))

@@ -21,7 +21,7 @@ from mcp.server.caching import CacheHint
 from mcp.server.mcpserver import MCPServer
 
 from interlock import __version__
-from interlock.agent.source_contract.registry import list_source_types
+from interlock.agent.access.source_contract.registry import list_source_types
 from interlock.core.settings import import_section_model
 from interlock.surfaces.mcp.caller import CallerResolver, bind_caller, list_current_notes
 from interlock.surfaces.mcp.change_watcher import ChangeWatcher

@@ -9,8 +9,8 @@ from datetime import datetime
 from weakref import WeakValueDictionary
 
 from interlock.agent.answers.events import TurnEvent
-from interlock.agent.question.model import Question
-from interlock.agent.question.quotes import Quote
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.quotes import Quote
 from interlock.agent.runtime import Runtime
 from interlock.core.cancellation import Stopped, raise_if_stopped
 from interlock.core.clock import SystemClock

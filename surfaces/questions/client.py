@@ -13,10 +13,10 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from hashlib import sha256
 
+from interlock.agent.access.visibility.audience import can_asker_still_see_answer
 from interlock.agent.answers.events import AnswerEvent, TurnEvent
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_asker_still_see_answer
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import NotFound, PolicyDenied, StoreAway, StoreFailed

@@ -14,10 +14,10 @@ from hashlib import sha256
 
 from pydantic import TypeAdapter
 
-from interlock.agent.alerts.alert import Alert
-from interlock.agent.question.model import MAX_QUESTION_LENGTH, Question
-from interlock.agent.question.note_request import NoteRequest
-from interlock.agent.question.quotes import Quote, Upload
+from interlock.agent.intake.alerts.alert import Alert
+from interlock.agent.intake.model import MAX_QUESTION_LENGTH, Question
+from interlock.agent.intake.note_request import NoteRequest
+from interlock.agent.intake.quotes import Quote, Upload
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
 from interlock.core.errors import Unauthenticated, Unreachable

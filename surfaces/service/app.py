@@ -16,11 +16,11 @@ from fastapi import FastAPI
 from starlette.concurrency import run_in_threadpool
 
 from interlock import __version__
-from interlock.agent.composition.cluster_watches import ClusterWatches
-from interlock.agent.follow_up.present_state import load_present_state
+from interlock.agent.changes.follow_up.present_state import load_present_state
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.worker import IncidentWorker
 from interlock.agent.runtime import Runtime
+from interlock.agent.setup.composition.cluster_watches import ClusterWatches
 from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit import configuration

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.agent.advice.model import Advice
+from interlock.agent.changes.advice.model import Advice
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.decisions import Decision
 from interlock.core.text.wording import join_first_names

@@ -16,20 +16,20 @@ from functools import cache, partial
 
 from pydantic import JsonValue
 
+from interlock.agent.access.visibility.audience import can_all_see_answer, can_all_see_call_results
+from interlock.agent.access.visibility.call_records import build_namespace_call
+from interlock.agent.access.visibility.places import bind_to_channel, build_place_call, list_answer_places
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, build_plain_answer
 from interlock.agent.answers.onset_and_next_step import build_missing_brief_sentences
 from interlock.agent.answers.parts import render_part_lines
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.question_context import add_incident_context
-from interlock.agent.question.discussion import ChannelContent
-from interlock.agent.question.edits import DELETED_TEXT, replace_question_text
-from interlock.agent.question.model import Question
-from interlock.agent.question.quotes import DEFAULT_QUESTION
-from interlock.agent.question.watches import Subscriber
+from interlock.agent.intake.discussion import ChannelContent
+from interlock.agent.intake.edits import DELETED_TEXT, replace_question_text
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.quotes import DEFAULT_QUESTION
+from interlock.agent.intake.watches import Subscriber
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_all_see_answer, can_all_see_call_results
-from interlock.agent.visibility.call_records import build_namespace_call
-from interlock.agent.visibility.places import bind_to_channel, build_place_call, list_answer_places
 from interlock.agent.watches.store import WatchStore
 from interlock.core.authorization import EVERY_NAMESPACE, AuthzRequest, authorize
 from interlock.core.cancellation import raise_if_stopped

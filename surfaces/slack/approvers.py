@@ -14,12 +14,12 @@ from itertools import islice
 
 from pydantic import JsonValue
 
-from interlock.agent.advice.stored import has_stored_advice, load_advice
-from interlock.agent.follow_up.present_state import load_present_state
+from interlock.agent.access.visibility.changes import can_all_read_namespaces
+from interlock.agent.changes.advice.stored import has_stored_advice, load_advice
+from interlock.agent.changes.follow_up.present_state import load_present_state
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
-from interlock.agent.visibility.changes import can_all_read_namespaces
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import Change
@@ -53,7 +53,7 @@ APPROVAL_REQUEST_MESSAGE = "A change waits for your decision."
 
 
 class SlackApprovers:
-    """The Slack implementation of `ApproverNotifier` (agent/follow_up).
+    """The Slack implementation of `ApproverNotifier` (agent/changes/follow_up).
 
     It first calls Slack at the first change, so the service can start without Slack.
     """

@@ -14,13 +14,13 @@ from functools import partial
 
 from pydantic import JsonValue
 
+from interlock.agent.access.visibility.audience import can_see_answer
+from interlock.agent.access.visibility.thread_answers import load_thread_answers
 from interlock.agent.answers.answer import build_plain_answer
+from interlock.agent.changes.offers.requests import request_stale_change_again, request_undo
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.offers.requests import request_stale_change_again, request_undo
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_see_answer
-from interlock.agent.visibility.thread_answers import load_thread_answers
 from interlock.approvals.state.changes import Change, generate_change_id
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import ChatAway, InterlockError, NotFound, PolicyDenied, StoreFailed, Unreachable

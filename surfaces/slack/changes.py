@@ -18,18 +18,18 @@ from contextlib import suppress
 
 from pydantic import JsonValue
 
-from interlock.agent.advice.model import Advice
-from interlock.agent.advice.stored import load_advice
+from interlock.agent.access.visibility.audience import can_all_see_answer
+from interlock.agent.access.visibility.changes import can_all_see_change
 from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.answers.turns import Turn
-from interlock.agent.follow_up.present_state import load_present_state
-from interlock.agent.follow_up.report import LESSON, SECOND_LOOK, build_turn_key, list_follow_up_turns
+from interlock.agent.changes.advice.model import Advice
+from interlock.agent.changes.advice.stored import load_advice
+from interlock.agent.changes.follow_up.present_state import load_present_state
+from interlock.agent.changes.follow_up.report import LESSON, SECOND_LOOK, build_turn_key, list_follow_up_turns
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.agent.team.notes.model import Note
-from interlock.agent.visibility.audience import can_all_see_answer
-from interlock.agent.visibility.changes import can_all_see_change
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX, Change
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, PresentState, RequestOutcome, Stage

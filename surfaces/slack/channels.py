@@ -14,8 +14,8 @@ from itertools import islice
 
 from cachetools import TTLCache, cached
 
+from interlock.agent.access.visibility.places import bind_to_channel
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.visibility.places import bind_to_channel
 from interlock.core.errors import ChatAway, InterlockError, NotFound, PolicyDenied, Unreachable
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal

@@ -12,7 +12,7 @@ from math import isfinite
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.charts import Chart, ChartSeries
+from interlock.agent.answers.charts.model import Chart, ChartSeries
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.slack.blocks import build_footnote_block, build_preformatted_block

@@ -12,7 +12,7 @@ from datetime import UTC, datetime
 
 from pydantic import JsonValue
 
-from interlock.agent.question.pictures import PICTURE_TYPES
+from interlock.agent.intake.pictures import PICTURE_TYPES
 from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 from interlock.surfaces.slack.markup import UserMessage, convert_markup_to_plain_text, format_link

@@ -13,8 +13,11 @@ from hashlib import sha256
 
 from pydantic import JsonValue
 
-from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION, format_runbook_update_question
-from interlock.agent.question.interruptions import is_stop_request
+from interlock.agent.changes.offers.runbook_update import (
+    RUNBOOK_CORRECTION_QUESTION,
+    format_runbook_update_question,
+)
+from interlock.agent.intake.interruptions import is_stop_request
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging import unread_messages
 from interlock.core.messaging.inbox import NewDelivery

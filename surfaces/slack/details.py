@@ -13,7 +13,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.turns import Turn
-from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_LABEL
+from interlock.agent.changes.offers.runbook_update import RUNBOOK_CORRECTION_LABEL
 from interlock.surfaces.slack.blocks import Button, build_detail_message
 from interlock.surfaces.slack.deliveries import CORRECTION_ACTION
 from interlock.surfaces.slack.drafts import format_draft_patch

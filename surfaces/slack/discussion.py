@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from interlock.agent.question.quotes import Quote, format_unread_notices
+from interlock.agent.intake.quotes import Quote, format_unread_notices
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.text.wording import format_count, shorten_with_ellipsis

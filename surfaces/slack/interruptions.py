@@ -16,8 +16,8 @@ from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.agent.question.edits import DELETED_TEXT
-from interlock.agent.question.interruptions import can_join_message, join_messages
+from interlock.agent.intake.edits import DELETED_TEXT
+from interlock.agent.intake.interruptions import can_join_message, join_messages
 from interlock.core.cancellation import Stopped, stop_when
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.agent.question.chat_marks import PASTE_MARK
+from interlock.agent.intake.chat_marks import PASTE_MARK
 from interlock.core.text.linear_regex import LinearRegex, Match
 
 _ANY_MENTION_REGEX = r"(?:<@[UW][A-Z0-9]+(?:\|[^>]*)?>|<!(?:subteam\^|here|channel|everyone)[^>]*>)"

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from interlock.agent.answers.turns import Turn
-from interlock.agent.offers.requests import load_offer, request_offered_change
-from interlock.agent.offers.steps import format_offer_path, format_offer_steps, needs_own_page
+from interlock.agent.changes.offers.requests import load_offer, request_offered_change
+from interlock.agent.changes.offers.steps import format_offer_path, format_offer_steps, needs_own_page
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.core.errors import BadInput

@@ -8,13 +8,13 @@ from __future__ import annotations
 import logging
 from datetime import timedelta
 
+from interlock.agent.access.visibility.audience import UNCHECKED_RIGHTS, can_all_see_answer, can_see_answer
 from interlock.agent.answers.stored import StoredAnswer
-from interlock.agent.context.quoted_alerts import parse_alert_from_text
 from interlock.agent.incidents.rules import find_matching_triage_rule
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.investigation.quoted_alerts import parse_alert_from_text
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import UNCHECKED_RIGHTS, can_all_see_answer, can_see_answer
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import capture_gaps

@@ -19,7 +19,7 @@ from functools import partial
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
-from interlock.agent.offers.runbook_update import RUNBOOK_UPDATE_LABEL, can_offer_runbook_update
+from interlock.agent.changes.offers.runbook_update import RUNBOOK_UPDATE_LABEL, can_offer_runbook_update
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.errors import InterlockError, Unreachable

@@ -13,8 +13,8 @@ from contextlib import contextmanager
 
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.store import IncidentStore
-from interlock.agent.question.interruptions import is_stop_request
-from interlock.agent.question.model import MAX_QUESTION_LENGTH, Question
+from interlock.agent.intake.interruptions import is_stop_request
+from interlock.agent.intake.model import MAX_QUESTION_LENGTH, Question
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
 from interlock.core.errors import ChatAway, InterlockError

@@ -12,10 +12,10 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import timedelta
 
+from interlock.agent.access.visibility.changes import can_all_see_change
+from interlock.agent.changes.offers.requests import withdraw_own_request
 from interlock.agent.incidents.record import list_conversation_changes
-from interlock.agent.offers.requests import withdraw_own_request
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.changes import can_all_see_change
 from interlock.approvals.state.changes import Change, generate_change_id
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import SystemClock

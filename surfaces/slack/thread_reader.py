@@ -17,8 +17,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from hashlib import sha256
 
-from interlock.agent.question.pictures import MAX_PICTURE_BYTES, TOO_LARGE_REASON
-from interlock.agent.question.quotes import Origin, Quote, Upload
+from interlock.agent.intake.pictures import MAX_PICTURE_BYTES, TOO_LARGE_REASON
+from interlock.agent.intake.quotes import Origin, Quote, Upload
 from interlock.core.clock import format_short_age
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView

@@ -17,12 +17,12 @@ from datetime import timedelta
 from functools import cached_property
 from typing import TYPE_CHECKING
 
+from interlock.agent.access.visibility.audience import can_all_see_call_results, can_see_answer
+from interlock.agent.access.visibility.places import bind_to_channel, build_place_call
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.model import Question
-from interlock.agent.question.watches import CONDITION_TIMEOUT, FollowedMerge, Until, Watch
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.watches import CONDITION_TIMEOUT, FollowedMerge, Until, Watch
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_all_see_call_results, can_see_answer
-from interlock.agent.visibility.places import bind_to_channel, build_place_call
 from interlock.agent.watches.conditions import check_watch_condition
 from interlock.agent.watches.finding_digests import compute_finding_digests, hash_finding_text
 from interlock.agent.watches.store import StoredWatch, WatchStore

@@ -15,7 +15,7 @@ import pytest
 from langchain_core.messages import AIMessage, BaseMessage, HumanMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.offers.requests import request_offered_change
+from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.approvals.execution.journal import LEASE_DURATION
 from interlock.approvals.execution.recorder import MAX_IN_FLIGHT_TIME

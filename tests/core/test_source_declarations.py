@@ -5,7 +5,7 @@ from typing import get_args
 
 import pytest
 
-from interlock.agent.source_contract.registry import list_source_modules
+from interlock.agent.access.source_contract.registry import list_source_modules
 from interlock.core.errors import BadInput
 from interlock.core.settings import import_section_model
 from interlock.core.settings.untrusted import HarmlessSelection

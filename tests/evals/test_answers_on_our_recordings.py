@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from evals.runner import ASKER, answered, opened
-from interlock.agent.alerts.alert import parse_alert
-from interlock.agent.question.model import Question
+from interlock.agent.intake.alerts.alert import parse_alert
+from interlock.agent.intake.model import Question
 
 
 def test_a_beginning_is_told_once(repo_root: Path, tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.backends.wiring import open_knowledge_base
+from interlock.agent.access.backends.wiring import open_knowledge_base
 from interlock.core.audit import AuditLog
 from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.clusters.snapshot import SnapshotReader
@@ -144,5 +144,5 @@ def test_a_tool_says_what_was_not_recorded(ask: Ask, tool: str, lacking: str, ar
 
 def test_every_tool_that_reads_a_cluster_is_asked() -> None:
     reading = {name for name, tool in load_all_tools().items() if "kubernetes" in tool.systems}
-    reading -= set(FLEET_TOOLS)  # they need several clusters: tests/agent/routing/test_fleet.py
+    reading -= set(FLEET_TOOLS)  # they need several clusters: tests/agent/intake/routing/test_fleet.py
     assert reading - {"kubernetes_kinds"} == {tool for tool, _, _ in LACKING}  # which lists what was recorded

@@ -79,7 +79,7 @@ def test_an_unknown_tool_is_refused_with_the_nearest() -> None:
 @pytest.mark.parametrize(
     ("module", "page"),
     [
-        ("interlock.agent.doctor.upgrade_docgen", "docs/reference/upgrade-notes.md"),
+        ("interlock.agent.setup.doctor.upgrade_docgen", "docs/reference/upgrade-notes.md"),
         ("interlock.surfaces.cli.docgen", "docs/reference/cli.md"),
         ("tests.repository.manual.ci_docgen", "docs/reference/ci-files.md"),
         ("interlock.surfaces.cli.settings_docgen", "docs/reference/settings.md"),

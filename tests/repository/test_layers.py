@@ -1,6 +1,7 @@
 """The import rules cover every package, gain no exception, and notice an upward import."""
 
 import configparser
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -31,6 +32,14 @@ def test_the_exceptions_only_shrink(rules):
     assert {line.replace("interlock.", "") for line in lines if line} == KNOWN_EXCEPTIONS
 
 
+def test_the_architecture_page_lists_the_folders_of_agent_in_their_order(rules, repo_root):
+    folders = {path.parent.name for path in repo_root.glob("agent/*/__init__.py")}
+    listed_folders = re.findall(r"^  (\w+)/ ", (repo_root / "docs/architecture.md").read_text(), re.MULTILINE)
+    ordered_folders = [name for name in rules[CONTRACT]["layers"].split() if name in folders]
+    assert listed_folders[: len(folders)] == ordered_folders
+    assert len(folders) <= 12
+
+
 def test_every_package_has_a_place_in_some_order(rules, repo_root):
     containers = {contract["containers"].strip() for contract in rules.values() if contract.get("exhaustive")}
     top_packages = {path.parents[1].name for path in repo_root.glob("src/interlock/*/*/__init__.py")}
@@ -42,7 +51,7 @@ def test_every_package_has_a_place_in_some_order(rules, repo_root):
 @pytest.mark.system
 @pytest.mark.parametrize(
     ("importer", "imported", "exit_code"),
-    [("turn", "llm", 0), ("llm", "turn", 1), ("team", "composition", 1), ("advice", "turn", 1)],
+    [("turn", "llm", 0), ("llm", "turn", 1), ("team", "setup", 1), ("changes", "turn", 1)],
 )
 def test_only_downward_imports_pass(tmp_path, rules, importer, imported, exit_code):
     package = tmp_path / "planted"

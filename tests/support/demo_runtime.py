@@ -13,7 +13,7 @@ import pytest
 
 import interlock
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -13,8 +13,8 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.alerts.alert import Alert
-from interlock.agent.follow_up.jobs import start_change_follow_up
+from interlock.agent.changes.follow_up.jobs import start_change_follow_up
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import SymptomToEnd

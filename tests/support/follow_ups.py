@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from interlock.agent.follow_up.worker import FollowUpWorker
+from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import SymptomToEnd

@@ -6,11 +6,11 @@ import json
 from pathlib import Path
 from typing import Any
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.announcer import GROUPING_DELAY
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.worker import IncidentWorker
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal

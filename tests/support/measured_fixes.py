@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from evals.scripted import Says
-from interlock.agent.offers.requests import request_offered_change
+from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
 from tests.fakes.changing import ANA

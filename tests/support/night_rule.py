@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.intake import AlertDelivery, AlertIntake
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.core.audit.keys import format_public_key_pem, load_or_create_signing_key
 from interlock.core.clock import Clock
 from interlock.core.messaging.leased_jobs import JobQueue

@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from urllib.parse import parse_qsl
 
-from interlock.agent.advice.prompts import ADVICE_PROMPT
-from interlock.agent.follow_up.worker import FollowUpWorker
+from interlock.agent.changes.advice.prompts import ADVICE_PROMPT
+from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT

@@ -12,7 +12,7 @@ from langchain_core.messages import ToolMessage
 
 from evals.runner import answered
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -14,7 +14,7 @@ import uvicorn
 from sqlalchemy import select
 
 from evals.scripted import ScriptedModel
-from interlock.agent.follow_up.jobs import start_change_follow_up
+from interlock.agent.changes.follow_up.jobs import start_change_follow_up
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock, format_stored_time

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.runtime import Runtime
 from interlock.core.identity import Principal
 from interlock.surfaces.alerts.background import create_incident_worker

@@ -14,7 +14,7 @@ from interlock.replay.server import create_replay_server
 from interlock.tools.sources.mcp.acceptance import accept_reviewed_tools, compare_tools_with_accepted
 from interlock.tools.sources.mcp.servers import McpServers
 from interlock.tools.sources.mcp.settings import McpServersSettings
-from tests.agent.sources.services import build_flags, build_prometheus, build_tickets
+from tests.agent.setup.sources.services import build_flags, build_prometheus, build_tickets
 from tests.fakes import azure, platforms
 from tests.fakes.grafana import Grafana
 from tests.fakes.http_service import Reply

@@ -3,9 +3,9 @@
 from datetime import UTC, datetime
 
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.checking.claims import verify_answer_against_evidence
-from interlock.agent.checking.statements import StatementChecker
-from interlock.agent.checking.support import Statement, SupportFinder
+from interlock.agent.llm.checking.claims import verify_answer_against_evidence
+from interlock.agent.llm.checking.statements import StatementChecker
+from interlock.agent.llm.checking.support import Statement, SupportFinder
 from interlock.core.evidence.model import Evidence
 
 AGREEMENT = "\n".join(f"{number} holds" for number in range(1, 20))

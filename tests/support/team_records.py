@@ -10,8 +10,8 @@ import yaml
 from mcp import Client
 
 from evals.team.notes import ask_and_confirm
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.approvals.state.decisions import Approver
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress
 from interlock.core.clock import SystemClock

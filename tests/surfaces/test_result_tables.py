@@ -12,11 +12,11 @@ from datetime import timedelta
 import pytest
 
 from interlock.agent.answers.answer import build_shown_evidence
+from interlock.agent.answers.charts.named_series import parse_named_forms, parse_named_series
+from interlock.agent.answers.charts.results import build_named_tables
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.answers.turns import Turn
-from interlock.agent.charts.named_series import parse_named_forms, parse_named_series
-from interlock.agent.charts.results import build_named_tables
 from interlock.core.evidence.model import Evidence
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.surfaces.answers import render_full_answer, render_short_answer

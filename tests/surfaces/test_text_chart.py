@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
+from interlock.agent.answers.charts.model import Chart, ChartMark, ChartSeries
 from interlock.surfaces.text_chart import render_text_chart
 
 START = datetime(2026, 3, 2, 10, 0, tzinfo=UTC)

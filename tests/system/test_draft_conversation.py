@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from starlette.testclient import TestClient
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
+from interlock.agent.changes.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal, local_principal
 from interlock.core.settings import Settings

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 import yaml
 
-from interlock.agent.question.watches import FollowedMerge, Subscriber, Watch
+from interlock.agent.intake.watches import FollowedMerge, Subscriber, Watch
 from interlock.agent.watches.merges.status import ReadMergeStatus
 from interlock.agent.watches.merges.verdict import check_merge
 from interlock.core.clusters.gitops_site import GitOpsSite

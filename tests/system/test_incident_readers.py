@@ -2,10 +2,10 @@
 
 import pytest
 
-from interlock.agent.alerts.alert import parse_alert_document
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import build_fix_from_changes, describe_fix
 from interlock.agent.incidents.jobs import POST_JOB_KIND
+from interlock.agent.intake.alerts.alert import parse_alert_document
 from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.leased_jobs import JobQueue
 from tests.fakes.slack_rules import shown

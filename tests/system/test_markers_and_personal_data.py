@@ -13,7 +13,7 @@ from click.testing import CliRunner
 from sqlalchemy import update
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.core.errors import BadInput

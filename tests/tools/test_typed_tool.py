@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.agent.context.calls import CompletedCall
+from interlock.agent.investigation.calls import CompletedCall
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import NotServed
 from interlock.core.evidence.model import Evidence, EvidenceId

@@ -13,6 +13,9 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import Connection, delete, insert, select, update
 
+from interlock.agent.access.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.data_origins import OriginTracker
+from interlock.agent.access.visibility.places import omit_place_calls
 from interlock.agent.incidents.answers import load_triage_answer
 from interlock.agent.incidents.fix import Fix
 from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
@@ -22,9 +25,6 @@ from interlock.agent.team.access import can_read_incident
 from interlock.agent.team.notes.model import PROPOSE_TOOL, NoteBasis, parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.team.triage_readers import keeps_namespace_readers
-from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.data_origins import OriginTracker
-from interlock.agent.visibility.places import omit_place_calls
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.messaging.leased_jobs import JobQueue

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import secrets
 
+from interlock.agent.access.visibility.audience import VisibilityServices
 from interlock.agent.answers.notes import NoteProposal
-from interlock.agent.question.note_request import NoteRequest
+from interlock.agent.intake.note_request import NoteRequest
 from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, MAX_TEXT_LENGTH
 from interlock.agent.team.settings import MAX_NOTE_DAYS, TeamSettings
-from interlock.agent.visibility.audience import VisibilityServices
 from interlock.core.errors import BadInput
 from interlock.core.text.invisible_chars import escape_invisible_chars
 

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import bindparam, select
 
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.agent.answers.notes import SEARCH_TOOL
 from interlock.agent.team.feedback import FeedbackClient, FeedbackServices
 from interlock.agent.team.notes.model import NOTES_SYSTEM, Note, parse_note_basis
 from interlock.agent.team.notes.ranking import NoteRanking
-from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.clock import SystemClock
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.policy import AuthzRequest, authorize

@@ -18,11 +18,11 @@ from interlock.core.errors import PolicyDenied, StoreFailed
 from interlock.core.policy.egress import can_send_to_provider
 
 if TYPE_CHECKING:
+    from interlock.agent.access.visibility.data_origins import OriginTracker
     from interlock.agent.answers.notes import NoteProposal
-    from interlock.agent.question.model import Question
-    from interlock.agent.question.note_request import NoteRequest
+    from interlock.agent.intake.model import Question
+    from interlock.agent.intake.note_request import NoteRequest
     from interlock.agent.team.feedback import FeedbackServices
-    from interlock.agent.visibility.data_origins import OriginTracker
     from interlock.core.evidence.model import Evidence
     from interlock.core.evidence.provenance import CallRecord
     from interlock.tools.registry import ToolRunner

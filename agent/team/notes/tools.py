@@ -6,11 +6,11 @@ from collections.abc import Callable, Sequence
 
 from pydantic import Field
 
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.notes import SEARCH_TOOL, NoteProposal
-from interlock.agent.question.note_request import NoteRequest
+from interlock.agent.intake.note_request import NoteRequest
 from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import NOTES_SYSTEM, PROPOSE_TOOL, Note, parse_note_basis
-from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import report_nested_calls
 from interlock.core.identity.display_names import load_display_names

@@ -13,7 +13,7 @@ from functools import cache
 from posixpath import basename
 from typing import Literal
 
-from interlock.agent.follow_up.draft_sync import (
+from interlock.agent.changes.follow_up.draft_sync import (
     ApplicationStatus,
     follows_branch,
     list_application_statuses,

@@ -13,16 +13,16 @@ from typing import Protocol
 
 from pydantic import JsonValue
 
+from interlock.agent.access.interfaces import HasRepositories
+from interlock.agent.access.visibility.audience import can_see_answer
+from interlock.agent.access.visibility.call_records import add_call_records
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.answer import build_plain_answer, build_shown_evidence
 from interlock.agent.answers.offers import Offer
 from interlock.agent.answers.turns import Turn
-from interlock.agent.context.names import parse_object_ref
 from interlock.agent.incidents.answers import IncidentServices
-from interlock.agent.interfaces import HasRepositories
-from interlock.agent.question.watches import FollowedMerge, Subscriber, Watch
-from interlock.agent.visibility.audience import can_see_answer
-from interlock.agent.visibility.call_records import add_call_records
-from interlock.agent.visibility.data_origins import OriginTracker
+from interlock.agent.intake.watches import FollowedMerge, Subscriber, Watch
+from interlock.agent.investigation.names import parse_object_ref
 from interlock.agent.watches.merges.commits import MAX_BRANCH_COMMITS, list_forge_repositories
 from interlock.agent.watches.merges.health import has_recovered
 from interlock.agent.watches.merges.incident import (

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Literal
 
-from interlock.agent.follow_up.symptom import check_symptom, classify_symptom_state, diagnose_subject
+from interlock.agent.changes.follow_up.symptom import check_symptom, classify_symptom_state, diagnose_subject
 from interlock.agent.watches.merges.deployers import CLOCK_SKEW
 from interlock.agent.watches.merges.status import MergeStatus, Subject
 from interlock.approvals.state.follow_ups import SymptomToEnd

@@ -8,12 +8,12 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import datetime
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.answers import IncidentServices
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.question.watches import Watch
+from interlock.agent.intake.alerts.alert import Alert
+from interlock.agent.intake.watches import Watch
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import generate_conversation_id

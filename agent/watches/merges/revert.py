@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.offers import Offer
-from interlock.agent.offers.drafts import offer_draft
-from interlock.agent.question.watches import FollowedMerge
+from interlock.agent.changes.offers.drafts import offer_draft
+from interlock.agent.intake.watches import FollowedMerge
 from interlock.approvals.framework.repositories import matches_repository_name
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.drafts.model import Draft

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
-from interlock.agent.follow_up.other_changes import is_only_restart
-from interlock.agent.question.watches import WATCH_TOOL_NAME
+from interlock.agent.changes.follow_up.other_changes import is_only_restart
+from interlock.agent.intake.watches import WATCH_TOOL_NAME
 from interlock.agent.watches.merges.commits import Merge, find_pull_request, read_changed_files, read_merge
 from interlock.agent.watches.merges.deployers import CLOCK_SKEW, Deployer, DeployerFinder, DeployState
 from interlock.approvals.framework.rollouts import (

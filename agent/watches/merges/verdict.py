@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Literal
 
-from interlock.agent.question.watches import CONDITION_TIMEOUT, FollowedMerge, Watch
+from interlock.agent.intake.watches import CONDITION_TIMEOUT, FollowedMerge, Watch
 from interlock.agent.watches.merges.health import Remark, judge_subject
 from interlock.agent.watches.merges.status import MergeStatus, ReadMergeStatus, Subject
 from interlock.core.clusters.objects import ObjectRef

@@ -14,7 +14,7 @@ from threading import Event
 from evals.install.stand_ins import answer_doctor
 from evals.install.upgrade.shop import ALERT, ERRORS_QUERY, SHOP
 from evals.lab.cluster import report
-from interlock.agent.advice.prompts import ADVICE_PROMPT
+from interlock.agent.changes.advice.prompts import ADVICE_PROMPT
 from tests.fakes.openai_server import Json, Reply, ToolCall
 
 _REFUSAL = Reply(status=400)

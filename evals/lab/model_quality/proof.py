@@ -31,7 +31,7 @@ from evals.relay.seat import Seat
 from evals.relay.server import LONGEST_SECONDS, MODEL
 from evals.result import current_result
 from evals.runner import answered
-from interlock.agent.backends.model_aliases import poll_model_aliases
+from interlock.agent.access.backends.model_aliases import poll_model_aliases
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

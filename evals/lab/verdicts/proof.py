@@ -21,7 +21,7 @@ from evals.lab.verdicts.cases import CASES
 from evals.lab.verdicts.stage import deploy_workers
 from evals.lab.verdicts.trial import CANNOT_TELL, Result, Trial
 from evals.result import current_result
-from interlock.agent.follow_up.worker import FollowUpWorker
+from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.decisions import Approver

@@ -13,12 +13,12 @@ from evals.lab.cluster import Cluster, report
 from evals.lab.scenarios import LabError
 from evals.lab.verdicts.cases import Case
 from evals.prove.alerting import asked
-from interlock.agent.alerts.alert import Alert
-from interlock.agent.follow_up.jobs import start_change_follow_up
-from interlock.agent.follow_up.measurement import measure_baseline
-from interlock.agent.follow_up.present_state import load_present_state
-from interlock.agent.follow_up.report import list_follow_up_turns
+from interlock.agent.changes.follow_up.jobs import start_change_follow_up
+from interlock.agent.changes.follow_up.measurement import measure_baseline
+from interlock.agent.changes.follow_up.present_state import load_present_state
+from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import Runtime
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.changes import Change

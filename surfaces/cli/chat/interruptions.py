@@ -14,7 +14,7 @@ from prompt_toolkit.input.vt100_parser import Vt100Parser
 from prompt_toolkit.key_binding import KeyPress
 from prompt_toolkit.keys import Keys
 
-from interlock.agent.question.interruptions import can_join_message, is_stop_request
+from interlock.agent.intake.interruptions import can_join_message, is_stop_request
 from interlock.surfaces.cli.chat.commands import EXIT_WORDS
 from interlock.surfaces.cli.evidence_view import parse_evidence_request
 

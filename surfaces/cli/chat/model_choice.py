@@ -11,11 +11,11 @@ from __future__ import annotations
 
 from contextlib import suppress
 
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.llm.access import PROVIDERS
 from interlock.agent.llm.models import validate_model_configuration
 from interlock.agent.runtime import Runtime
 from interlock.agent.settings import BUILT_IN_MODEL, AgentSettings
-from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.errors import BadInput, StoreFailed, find_similar_names
 
 
@@ -46,7 +46,7 @@ def require_working_model(runtime: Runtime, name: str, *, conversation: str, clu
 
     Only the provider knows whether a name exists. The test sends none of the conversation.
     """
-    from interlock.agent.doctor.model_probe import check_model_health
+    from interlock.agent.setup.doctor.model_probe import check_model_health
 
     origin_tracker = OriginTracker(runtime, cluster or runtime.clusters.default)
     with suppress(StoreFailed):  # a question then gets no earlier turns either

@@ -13,10 +13,10 @@ import click
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.events import TurnEvent
-from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
-from interlock.agent.question.interruptions import can_join_message, is_stop_request, join_messages
-from interlock.agent.question.model import Question, parse_question_prompt
-from interlock.agent.question.quotes import DEFAULT_QUESTION, Quote
+from interlock.agent.changes.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
+from interlock.agent.intake.interruptions import can_join_message, is_stop_request, join_messages
+from interlock.agent.intake.model import Question, parse_question_prompt
+from interlock.agent.intake.quotes import DEFAULT_QUESTION, Quote
 from interlock.agent.runtime import Runtime
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.capabilities import is_help_request

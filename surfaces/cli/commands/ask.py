@@ -75,7 +75,7 @@ def ask(
         raise BadInput("the question is empty", hint="interlock ask 'what is wrong in namespace shop?'")
     if not as_json:
         load_code_with_status("interlock.agent.runtime", "interlock.agent.turn.conversation")
-    from interlock.agent.question.model import Question
+    from interlock.agent.intake.model import Question
     from interlock.surfaces.cli.evidence_view import parse_evidence_request, print_evidence
     from interlock.surfaces.cli.piped_input import read_question_input
     from interlock.surfaces.cli.view import print_progress_and_answer

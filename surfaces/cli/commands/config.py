@@ -47,7 +47,7 @@ def check(config: Path | None) -> None:
 
     It also refuses a repeated key or an ambiguous value, in the settings and in the files that they name.
     """
-    from interlock.agent.doctor.own_files import read_named_files
+    from interlock.agent.setup.doctor.own_files import read_named_files
     from interlock.core.own_files.mistakes import refuse_mistakes
 
     with refuse_mistakes():

@@ -15,9 +15,9 @@ from interlock.core.errors import BadInput, InterlockError
 from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
 
 if TYPE_CHECKING:
-    from interlock.agent.doctor.upgrade_notes import ReleaseNotes
     from interlock.agent.health import Health
     from interlock.agent.runtime import Runtime
+    from interlock.agent.setup.doctor.upgrade_notes import ReleaseNotes
     from interlock.core.settings import Settings
 
 _STATE_COLOURS = {"ok": "green", "warn": "yellow", "fail": "red"}
@@ -67,8 +67,8 @@ def doctor(
     It checks the database, the audit log, the model, Slack and the sandbox, and reads from each cluster and source.
     After an upgrade, it shows the notes that apply to your settings. The exit code is 1 if a check fails.
     """
-    from interlock.agent.doctor.upgrade_notes import list_releases_after_version
     from interlock.agent.health import Health
+    from interlock.agent.setup.doctor.upgrade_notes import list_releases_after_version
     from interlock.core.settings import Settings
 
     releases = list_releases_after_version(since) if since else None
@@ -108,7 +108,7 @@ def _print_findings(findings: list[Health], *, as_json: bool) -> None:
 def _write_report(path: Path | None, findings: list[Health], settings: Settings) -> None:
     if path is None:
         return
-    from interlock.agent.doctor.report import render_bug_report
+    from interlock.agent.setup.doctor.report import render_bug_report
 
     report = render_bug_report(findings, settings)
     try:
@@ -121,8 +121,8 @@ def _write_report(path: Path | None, findings: list[Health], settings: Settings)
 
 def _list_upgrade_notes(runtime: Runtime, releases: list[ReleaseNotes] | None) -> list[Health]:
     """Without `releases`, take those whose notes the database records as unread."""
-    from interlock.agent.doctor.upgrade_notes import list_unread_releases, select_upgrade_notes
     from interlock.agent.health import Health
+    from interlock.agent.setup.doctor.upgrade_notes import list_unread_releases, select_upgrade_notes
     from interlock.core.store.earlier_revision import read_dismissed_version, read_earlier_revision
 
     if releases is not None:
@@ -193,7 +193,7 @@ def _run_health_checks(
     If the policy bundle prevents the runtime from opening, run the checks without it and report its error.
     The checks of Slack and of shared keys are then skipped.
     """
-    from interlock.agent.doctor.plan_trials import finish_plan_trials
+    from interlock.agent.setup.doctor.plan_trials import finish_plan_trials
     from interlock.core.store.earlier_revision import dismiss_upgrade_notes
     from interlock.surfaces.health import collect_health_findings
 
@@ -206,7 +206,7 @@ def _run_health_checks(
                     dismiss_upgrade_notes(connection)
             return findings, runtime.settings
     except InterlockError as error:
-        from interlock.agent.doctor.checks import run_health_checks
+        from interlock.agent.setup.doctor.checks import run_health_checks
 
         # If the policy bundle was not the cause, this attempt fails too.
         with runtime_options.open_runtime_without_policy() as runtime:

@@ -104,8 +104,8 @@ def case(
     id: str, folder: Path, need: tuple[str, ...], namespaces: tuple[str, ...], source: RuntimeOptions
 ) -> None:
     """Write a rated answer to DIR/ID as an eval case, with a redacted recording of the cluster as it is now."""
-    from interlock.agent.source_contract.registry import plan_recording_parts
-    from interlock.agent.source_contract.source import RecordingRequest, RecordPart
+    from interlock.agent.access.source_contract.registry import plan_recording_parts
+    from interlock.agent.access.source_contract.source import RecordingRequest, RecordPart
     from interlock.agent.team.cases import write_eval_case
     from interlock.agent.team.feedback import FeedbackClient
 

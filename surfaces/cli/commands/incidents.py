@@ -10,7 +10,7 @@ import click
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 if TYPE_CHECKING:
-    from interlock.agent.alerts.alert import AlertStatus
+    from interlock.agent.intake.alerts.alert import AlertStatus
 
 INCIDENT_STATES: tuple[AlertStatus, ...] = ("firing", "resolved")
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.agent.question.note_request import NoteRequest
+from interlock.agent.intake.note_request import NoteRequest
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
     add_cluster_option,
@@ -109,7 +109,7 @@ def confirm_proposal(conversation: str, source: RuntimeOptions) -> None:
 
 
 def _propose_and_confirm(source: RuntimeOptions, request: NoteRequest, cluster: str = "") -> None:
-    from interlock.agent.question.model import Question
+    from interlock.agent.intake.model import Question
     from interlock.core.store.conversations import generate_conversation_id
 
     conversation = generate_conversation_id()

@@ -37,7 +37,7 @@ def replay() -> None:
 @replay.command("list", epilog="\b\nExample:\n  interlock replay list")
 def list_replays() -> None:
     """List the recorded incidents that ship with Interlock."""
-    from interlock.agent.alerts.alert import parse_alert
+    from interlock.agent.intake.alerts.alert import parse_alert
     from interlock.replay.manifest import Replay
 
     rows = []
@@ -141,10 +141,10 @@ def record(
     config: Path | None,
 ) -> None:
     """Record a live cluster into DIR, redacted: every listable resource, events, logs, alerts and the usual metrics."""
-    from interlock.agent.clusters.connections import open_cluster
-    from interlock.agent.composition.own_secrets import collect_own_secrets
-    from interlock.agent.source_contract.registry import plan_recording_parts
-    from interlock.agent.source_contract.source import RecordingRequest
+    from interlock.agent.access.clusters.connections import open_cluster
+    from interlock.agent.access.source_contract.registry import plan_recording_parts
+    from interlock.agent.access.source_contract.source import RecordingRequest
+    from interlock.agent.setup.composition.own_secrets import collect_own_secrets
     from interlock.core.clock import SystemClock
     from interlock.core.redaction import Redactor
     from interlock.replay.recording.recorder import record_cluster

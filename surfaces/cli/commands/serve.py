@@ -124,8 +124,8 @@ def _build_admin_token_settings(token: str) -> dict[str, JsonValue]:
 
 def _log_configuration_warnings(runtime: Runtime) -> None:
     """Log a warning for each typing mistake, for each key that replicas do not share, and for an unhealthy required sandbox."""
-    from interlock.agent.doctor.checks import check_sandbox_health, is_sandbox_required
-    from interlock.agent.doctor.own_files import read_named_files
+    from interlock.agent.setup.doctor.checks import check_sandbox_health, is_sandbox_required
+    from interlock.agent.setup.doctor.own_files import read_named_files
     from interlock.surfaces.replicas import iter_unshared_key_warnings
 
     read_named_files(runtime.settings)

@@ -13,7 +13,7 @@ from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 if TYPE_CHECKING:
-    from interlock.agent.question.quotes import Quote
+    from interlock.agent.intake.quotes import Quote
     from interlock.core.redaction import Redactor
     from interlock.tools.analysis.sql.result import SqlResult
 
@@ -44,7 +44,7 @@ def sql(query: str, paths: tuple[str, ...], as_csv: bool, source: RuntimeOptions
 
     QUERY is one SELECT in DuckDB's SQL. Without it, the tables are listed.
     """
-    from interlock.agent.question.quotes import list_attachments
+    from interlock.agent.intake.quotes import list_attachments
     from interlock.core.progress import listen_to_progress
     from interlock.surfaces.cli.piped_input import read_question_input
     from interlock.tools.analysis.sql.inputs import QueryInputs

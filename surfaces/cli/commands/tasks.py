@@ -23,7 +23,7 @@ def tasks() -> None:
 @add_config_option
 def list_tasks(config: Path | None) -> None:
     """Check the enabled tasks, and list them with their parameters."""
-    from interlock.agent.backends.request_reads import list_source_rules
+    from interlock.agent.access.backends.request_reads import list_source_rules
     from interlock.core.settings import load_settings
 
     enabled_tasks = _load_tasks(config)

@@ -11,7 +11,7 @@ from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import RuntimeOptions, add_answer_options
 
 if TYPE_CHECKING:
-    from interlock.agent.alerts.alert import Alert
+    from interlock.agent.intake.alerts.alert import Alert
 
 MAX_LISTED_ALERTS = 20
 
@@ -63,7 +63,7 @@ def _select_alert_from_file(path: str, pick: int | None) -> Alert:
     If there are several, `pick` (counted from 1) or a prompt at the terminal selects one. Raises BadInput if
     the input cannot be read, if it has several alerts and none is selected, or if `pick` is too high.
     """
-    from interlock.agent.alerts.alert import format_alert_choices, parse_alerts
+    from interlock.agent.intake.alerts.alert import format_alert_choices, parse_alerts
     from interlock.surfaces.cli.inputs import read_file_or_stdin
 
     if path == "-" and sys.stdin.isatty():

@@ -16,7 +16,7 @@ from interlock.surfaces.cli.duration import DurationInMinutes
 from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
 
 if TYPE_CHECKING:
-    from interlock.agent.question.watches import Condition
+    from interlock.agent.intake.watches import Condition
 
 _CONDITIONS: dict[str, Condition] = {
     "rolled-out": "rolled_out",
@@ -51,7 +51,7 @@ def until(
     condition: str, subject: str, namespace: str, timeout: float, every: float, source: RuntimeOptions
 ) -> None:
     """Wait until the condition is met; exit code 1 if it can no longer be met or the time runs out."""
-    from interlock.agent.question.watches import Until
+    from interlock.agent.intake.watches import Until
     from interlock.agent.watches.conditions import KINDS_BY_CONDITION, Observation, check_watch_condition
     from interlock.core.clusters.objects import ObjectRef
 

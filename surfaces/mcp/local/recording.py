@@ -13,7 +13,7 @@ from mcp.shared.memory import create_client_server_memory_streams
 from mcp.shared.message import SessionMessage
 from mcp_types import JSONRPCRequest, JSONRPCResponse
 
-from interlock.agent.backends.platforms import TOOL_BY_SHAPE
+from interlock.agent.access.backends.platforms import TOOL_BY_SHAPE
 from interlock.core.settings import Settings
 from interlock.surfaces.mcp.local import handshake
 from interlock.surfaces.mcp.local.catalog import Catalog, load_catalog, locate_plugin_tools

@@ -5,11 +5,11 @@ import json
 import pytest
 
 from evals.places import ROOT
+from interlock.agent.access.visibility.audience import can_open_turn
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.answers.stored import UNREADABLE_TEXT, parse_stored_answer
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.model import Question
-from interlock.agent.visibility.audience import can_open_turn
+from interlock.agent.intake.model import Question
 from interlock.core.identity import Principal
 
 BO = Principal("local:bo")

@@ -8,8 +8,8 @@ import pytest
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.postmortem import assemble_postmortem
-from interlock.agent.question.model import Question
-from interlock.agent.question.quotes import Quote, Upload
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.quotes import Quote, Upload
 from interlock.approvals.state.decisions import Approver
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names

@@ -12,7 +12,7 @@ import pytest
 from mcp import Client
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal

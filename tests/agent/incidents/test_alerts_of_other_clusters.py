@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 import interlock
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
 from interlock.agent.incidents.triage import IncidentTriage
 from interlock.agent.incidents.worker import IncidentWorker
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import open_runtime
 from interlock.core.clock import SystemClock
 from interlock.core.errors import UnknownName

@@ -4,7 +4,6 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.announcer import (
     GROUPING_DELAY,
     MAX_CRITICAL_POSTS,
@@ -17,6 +16,7 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.worker import IncidentWorker
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.surfaces.incidents import (
     format_incident_merge_notice,

@@ -4,11 +4,11 @@ from itertools import permutations
 
 import pytest
 
-from interlock.agent.alerts.alert import parse_alert_document
 from interlock.agent.incidents.intake import AlertDelivery, AlertIntake
 from interlock.agent.incidents.regrouping import AlertMover
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.intake.alerts.alert import parse_alert_document
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.leased_jobs import JobQueue
 from tests.agent.incidents.conftest import alert

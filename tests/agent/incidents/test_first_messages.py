@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.alerts.alert import Alert, extract_alerts
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import Alert, extract_alerts
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

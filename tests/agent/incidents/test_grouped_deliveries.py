@@ -7,10 +7,10 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from sqlalchemy import event, select
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.intake import AlertDelivery, AlertIntake
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store import open_default_sqlite_store

@@ -13,11 +13,11 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.intake import AlertDelivery, AlertIntake, IntakeSummary
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store import Store, open_default_sqlite_store
 from tests.agent.incidents.conftest import alert, webhook

@@ -8,14 +8,14 @@ from pathlib import Path
 import pytest
 from sqlalchemy import delete
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.answers.turns import Turn
-from interlock.agent.follow_up.jobs import start_change_follow_up
+from interlock.agent.changes.follow_up.jobs import start_change_follow_up
+from interlock.agent.changes.offers.requests import request_offered_change, request_undo
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.recall import describe_past_incident
-from interlock.agent.offers.requests import request_offered_change, request_undo
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.memory import IncidentMemory
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent

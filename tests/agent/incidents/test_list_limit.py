@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

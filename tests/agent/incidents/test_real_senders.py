@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 
 from evals.runner import opened
-from interlock.agent.alerts.alert import Alert, parse_alert_document
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertMapping
-from interlock.agent.question.model import Question
+from interlock.agent.intake.alerts.alert import Alert, parse_alert_document
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -6,9 +6,9 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.question.model import Question
+from interlock.agent.intake.alerts.alert import Alert
+from interlock.agent.intake.model import Question
 from interlock.surfaces.incidents import format_incident_headline, format_incident_status_reply
 from tests.fakes.small_cluster import pod_name
 from tests.support.demo_runtime import opened

@@ -8,10 +8,10 @@ from queue import Queue
 import pytest
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.triage import IncidentTriage
 from interlock.agent.incidents.worker import IncidentWorker
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.core.messaging.job_runner import MODEL_JOBS_AT_ONCE
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.surfaces.alerts.background import create_incident_worker

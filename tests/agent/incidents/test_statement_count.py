@@ -2,10 +2,10 @@
 
 from sqlalchemy import event, func, select
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.intake import AlertDelivery, AlertIntake
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore, update_alert_rows
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.tables import firing_alert, incident_alert

@@ -7,9 +7,9 @@ from contextlib import contextmanager
 
 import pytest
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.causes import find_alert_cause
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.runtime import open_runtime
 from interlock.core.messaging.inbox import Inbox, NewDelivery
 from interlock.core.messaging.leased_jobs import JobQueue

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.answers import ANSWER_NOT_STORED_MESSAGE
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
@@ -17,6 +16,7 @@ from interlock.agent.incidents.next_step import NO_CLUSTER_STEP
 from interlock.agent.incidents.thread import HIDDEN_ANSWER_MESSAGE
 from interlock.agent.incidents.triage import NO_SUMMARY_TEXT, IncidentTriage, LeaseLost
 from interlock.agent.incidents.worker import IncidentWorker
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.slack.poster import open_slack_poster
 from tests.agent.incidents.conftest import alert, webhook

@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.composition.own_secrets import collect_own_secrets
 from interlock.agent.llm.access import resolve_model_access
 from interlock.agent.llm.models import validate_model_configuration
 from interlock.agent.llm.schemas import to_portable_schema
 from interlock.agent.runtime import Runtime
 from interlock.agent.settings import AgentSettings
+from interlock.agent.setup.composition.own_secrets import collect_own_secrets
 from interlock.core.errors import BadInput
 from interlock.core.settings import Settings
 from interlock.tools.registry import build_tool_schema, load_all_tools
@@ -29,7 +29,7 @@ KEYS = {"OPENAI_API_KEY": "of-openai", "ANTHROPIC_API_KEY": "of-anthropic"}
 
 
 def health_of(runtime: Runtime) -> str:
-    from interlock.agent.doctor.model_probe import check_model_health
+    from interlock.agent.setup.doctor.model_probe import check_model_health
 
     health = check_model_health(runtime, runtime.limits.model)
     return f"{health.state} {health.detail} {health.hint}"

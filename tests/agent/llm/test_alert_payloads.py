@@ -9,7 +9,7 @@ import pytest
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertMapping
 from interlock.agent.incidents.triage import combine_incident_alerts
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.core.errors import BadInput
 from interlock.surfaces.alerts.payloads import parse_webhook_alerts
 from tests.fakes.model_protocols import Answer

@@ -2,7 +2,7 @@
 
 import pytest
 
-from interlock.agent.doctor.model_probe import check_model_health
+from interlock.agent.setup.doctor.model_probe import check_model_health
 from tests.fakes.model_protocols import Answer
 from tests.fakes.model_providers import standing_in
 from tests.support.model_settings import build_agent_section, repeat_test_word

@@ -13,8 +13,8 @@ import pytest
 
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.checking.repair import check_and_repair_answer
-from interlock.agent.checking.statements import StatementChecker
+from interlock.agent.llm.checking.repair import check_and_repair_answer
+from interlock.agent.llm.checking.statements import StatementChecker
 from interlock.agent.llm.draft import Draft
 from interlock.agent.llm.evidence_text import PageArgs, format_evidence_for_model, format_evidence_page
 from interlock.agent.runtime import Runtime

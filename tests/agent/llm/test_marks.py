@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.parts import Code, Sentences, Steps, Table
-from interlock.agent.checking.claims import NO_SECOND_READING_NOTICE, verify_answer_against_evidence
-from interlock.agent.checking.statements import StatementChecker
+from interlock.agent.llm.checking.claims import NO_SECOND_READING_NOTICE, verify_answer_against_evidence
+from interlock.agent.llm.checking.statements import StatementChecker
 from interlock.core.evidence.model import Evidence, EvidenceId
 
 PODS = "NAME  STATUS  RESTARTS\ncart-api-1  OOMKilled  14\nsearch-api-1  Running  0"

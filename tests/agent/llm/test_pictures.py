@@ -5,9 +5,9 @@ from base64 import b64encode
 
 import pytest
 
-from interlock.agent.question.model import Question
-from interlock.agent.question.pictures import MAX_PICTURE_BYTES
-from interlock.agent.question.quotes import Quote
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.pictures import MAX_PICTURE_BYTES
+from interlock.agent.intake.quotes import Quote
 from interlock.core.errors import BadInput
 from interlock.surfaces.cli.piped_input import MAX_INPUT_BYTES, read_question_input
 from tests.fakes.model_protocols import Answer, nodes

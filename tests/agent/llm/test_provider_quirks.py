@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.doctor.model_probe import check_model_health
 from interlock.agent.settings import AgentSettings
+from interlock.agent.setup.doctor.model_probe import check_model_health
 from tests.fakes.model_protocols import Answer, nodes
 from tests.fakes.model_providers import standing_in
 from tests.support.model_options import resolve_model_options

@@ -71,7 +71,7 @@ FAULTS = (
 @pytest.mark.matrix("provider")
 @every_provider
 def test_the_doctor_makes_a_round_trip_and_names_each_failure(provider: str, opened: Open) -> None:
-    from interlock.agent.doctor.model_probe import check_model_health
+    from interlock.agent.setup.doctor.model_probe import check_model_health
 
     name = MODELS[provider][0]
     with standing_in(repeat_test_word) as fake:

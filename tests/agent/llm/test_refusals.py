@@ -2,7 +2,7 @@
 
 import pytest
 
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.core.messaging.events import StatusEvent
 from interlock.core.store.conversations import generate_conversation_id
 from tests.fakes.http_service import Reply, served

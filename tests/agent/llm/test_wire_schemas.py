@@ -9,8 +9,8 @@ import pytest
 from langchain.agents.middleware import wrap_model_call
 from langchain_core.tools import StructuredTool
 
+from interlock.agent.changes.offers.fix_tool import FixArgs
 from interlock.agent.llm.schemas import decode_json_text, to_gemini_schema, to_portable_schema
-from interlock.agent.offers.fix_tool import FixArgs
 from interlock.agent.turn.change_request import RequestArgs
 from interlock.tools.registry import build_tool_schema, load_all_tools
 from tests.fakes.model_protocols import Answer, nodes

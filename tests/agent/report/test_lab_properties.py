@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from evals.runner import answered, opened
-from interlock.agent.question.words import COMMON_QUESTION_WORDS
+from interlock.agent.intake.words import COMMON_QUESTION_WORDS
 from interlock.agent.runtime import Runtime
 from interlock.replay.replay_input import unpack_archive
 from tests.support.database.migrated import migrated

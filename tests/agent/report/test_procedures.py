@@ -8,7 +8,7 @@ import pytest
 
 from evals.runner import answered, opened
 from interlock.agent.answers.parts import render_part_lines
-from interlock.agent.context.search import FileLine
+from interlock.agent.investigation.search import FileLine
 from interlock.agent.report.procedure_layout import build_procedure_parts
 from interlock.agent.report.runbook_steps import split_runbook_sections
 from interlock.surfaces.answers import MAX_PART_LINES

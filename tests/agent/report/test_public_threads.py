@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from evals.runner import ASKER, answered, opened
-from interlock.agent.alerts.alert import parse_alert
-from interlock.agent.question.model import Question
+from interlock.agent.intake.alerts.alert import parse_alert
+from interlock.agent.intake.model import Question
 from tests.support.database.migrated import migrated
 
 pytestmark = [pytest.mark.shared, pytest.mark.system]

@@ -9,10 +9,10 @@ import re
 import pytest
 
 from evals.runner import ASKER, answered, opened
-from interlock.agent.alerts.alert import parse_alert
-from interlock.agent.question.model import Question
-from interlock.agent.question.quotes import Quote
-from interlock.agent.question.words import COMMON_QUESTION_WORDS
+from interlock.agent.intake.alerts.alert import parse_alert
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.quotes import Quote
+from interlock.agent.intake.words import COMMON_QUESTION_WORDS
 from interlock.agent.report.pasted_output import find_main_error_line, split_pasted_output
 from interlock.core.settings import Settings
 from tests.fakes import openai_server

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from evals.runner import ASKER, answered, opened
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 
 

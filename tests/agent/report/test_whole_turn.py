@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.clusters.revisions import REVISION_ANNOTATION, REVISION_HISTORY_ANNOTATION
 from interlock.core.errors import BadInput

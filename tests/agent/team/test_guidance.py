@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.team.settings import TeamSettings
 from interlock.agent.team.skills import rank_matching_skills, read_skills_folder
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -7,12 +7,12 @@ from dataclasses import replace
 import pytest
 from sqlalchemy import select
 
-from interlock.agent.alerts.alert import Alert
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.triage import MAX_HOURLY_TRIAGES
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.team.notes.confirmation import confirm_note, delete_note
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread

@@ -22,13 +22,13 @@ from sqlalchemy import select, update
 
 from evals.scripted import Says
 from evals.team.notes import ask_and_confirm, insert_generated_notes
-from interlock.agent.alerts.alert import Alert
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.question.note_request import NoteRequest, parse_note_request
-from interlock.agent.question.quotes import Quote
+from interlock.agent.intake.alerts.alert import Alert
+from interlock.agent.intake.note_request import NoteRequest, parse_note_request
+from interlock.agent.intake.quotes import Quote
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.agent.team.notes.reader import NoteReader
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from interlock.agent.alerts.alert import Alert
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import Outbox
 

@@ -7,10 +7,10 @@ from itertools import count
 import anyio
 import pytest
 
-from interlock.agent.alerts.alert import Alert
-from interlock.agent.question.model import Question
+from interlock.agent.access.visibility.audience import can_see_answer
+from interlock.agent.intake.alerts.alert import Alert
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import open_runtime
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from tests.fakes.openai_server import Reply, serving

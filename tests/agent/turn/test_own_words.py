@@ -12,7 +12,7 @@ import pytest
 from click.testing import CliRunner
 from mcp import Client
 
-from interlock.agent.question.model import Question, read_stored_question
+from interlock.agent.intake.model import Question, read_stored_question
 from interlock.core.errors import UnknownName
 from interlock.surfaces.cli.main import cli
 from interlock.surfaces.mcp.caller import McpCaller

@@ -7,12 +7,12 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from evals.scripted import Says
-from interlock.agent.alerts.alert import Alert
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.agent.answers.answer import build_plain_answer
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.intake.alerts.alert import Alert
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.store import tables

@@ -15,12 +15,12 @@ import pytest
 from langchain_core.messages import BaseMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.offers.requests import request_offered_change
+from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.turn.change_request import MAX_CHANGES_PER_QUESTION
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.approvals.state.decisions import Approver
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

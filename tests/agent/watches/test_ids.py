@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 
-from interlock.agent.question.model import Question
-from interlock.agent.question.watches import Subscriber, Until
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.watches import Subscriber, Until
 from interlock.agent.watches.tool import WatchTool
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock

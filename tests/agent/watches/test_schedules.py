@@ -11,7 +11,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from interlock.agent.question.watches import Schedule, Subscriber, Watch
+from interlock.agent.intake.watches import Schedule, Subscriber, Watch
 from interlock.agent.report.watch_request import WatchRequest, parse_watch_request
 from interlock.agent.watches.finding_digests import hash_finding_text
 from interlock.agent.watches.schedule import compute_next_run_time, parse_cron_schedule

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from interlock.agent.offers.action_list import describe_enabled_actions
-from interlock.agent.offers.corrections import is_correction
+from interlock.agent.changes.offers.action_list import describe_enabled_actions
+from interlock.agent.changes.offers.corrections import is_correction
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.store import open_default_sqlite_store

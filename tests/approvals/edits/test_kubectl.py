@@ -4,8 +4,8 @@ import shlex
 
 import pytest
 
-from interlock.agent.commands.catalogue import find_catalogue_action
-from interlock.agent.commands.kubectl import parse_kubectl_command
+from interlock.agent.llm.commands.catalogue import find_catalogue_action
+from interlock.agent.llm.commands.kubectl import parse_kubectl_command
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.redaction import Redactor
 from tests.approvals.edits.shop import (

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.doctor.forges import check_forge_health
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.runtime import Runtime, open_runtime
-from interlock.agent.visibility.data_origins import OriginTracker
+from interlock.agent.setup.doctor.forges import check_forge_health
 from interlock.approvals.forges.endpoints import (
     build_forge_api_url,
     build_forge_read_service,

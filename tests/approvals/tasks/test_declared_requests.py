@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from interlock.agent.doctor.checks import run_health_checks
+from interlock.agent.setup.doctor.checks import run_health_checks
 from interlock.approvals.actions.run_task import RunTaskArgs
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.identity import Principal

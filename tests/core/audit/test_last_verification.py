@@ -4,9 +4,9 @@ from datetime import timedelta
 
 import pytest
 
-from interlock.agent.doctor.checks import MAX_RECORDS_VERIFIED_FOR_PAGE
-from interlock.agent.doctor.stored_results import check_last_verification
 from interlock.agent.runtime import open_runtime
+from interlock.agent.setup.doctor.checks import MAX_RECORDS_VERIFIED_FOR_PAGE
+from interlock.agent.setup.doctor.stored_results import check_last_verification
 from interlock.core.audit import AuditLog
 from interlock.core.audit.last_verification import VERIFY_INTERVAL, LastVerification, save_last_verification
 from interlock.core.clock import FixedClock, SystemClock

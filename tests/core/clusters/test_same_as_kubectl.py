@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.clusters.connections import open_cluster
+from interlock.agent.access.clusters.connections import open_cluster
 from interlock.core.errors import InterlockError
 from interlock.core.settings import Settings
 from tests.core.clusters.kubeconfigs import FORMS, PLUGIN, Form, World, kubectl

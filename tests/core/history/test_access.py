@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from tests.core.history.recording import (

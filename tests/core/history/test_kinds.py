@@ -8,9 +8,9 @@ from functools import partial
 import pytest
 from pydantic import ValidationError
 
-from interlock.agent.composition.cluster_watches import ClusterWatches
-from interlock.agent.doctor.history import check_history_health
-from interlock.agent.question.watches import Until
+from interlock.agent.intake.watches import Until
+from interlock.agent.setup.composition.cluster_watches import ClusterWatches
+from interlock.agent.setup.doctor.history import check_history_health
 from interlock.agent.watches.conditions import check_watch_condition
 from interlock.approvals.registry import find_action
 from interlock.core.clock import SystemClock

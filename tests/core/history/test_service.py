@@ -5,8 +5,8 @@ from contextlib import ExitStack, closing, contextmanager
 
 import pytest
 
-from interlock.agent.composition.cluster_watches import ClusterWatches
-from interlock.agent.doctor.history import check_history_health
+from interlock.agent.setup.composition.cluster_watches import ClusterWatches
+from interlock.agent.setup.doctor.history import check_history_health
 from interlock.core.clock import SystemClock
 from interlock.core.history.store import HistoryStore
 from interlock.core.messaging.work_queue import WorkQueue

@@ -11,10 +11,10 @@ from pydantic import ValidationError
 
 import interlock
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.doctor.restrictions import check_restrictions
+from interlock.agent.access.visibility.restricted_text import can_all_askers_see
+from interlock.agent.investigation.sharing.rights import describe_read_rights
 from interlock.agent.runtime import open_runtime
-from interlock.agent.sharing.rights import describe_read_rights
-from interlock.agent.visibility.restricted_text import can_all_askers_see
+from interlock.agent.setup.doctor.restrictions import check_restrictions
 from interlock.core.authorization import AuthzRequest
 from interlock.core.errors import InterlockError
 from interlock.core.formats.canonical_json import compute_json_digest

@@ -11,7 +11,7 @@ import pytest
 from sqlalchemy import select
 
 from interlock.agent.answers.events import AnswerEvent
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import FixedClock
 from interlock.core.errors import PolicyDenied, StoreFailed

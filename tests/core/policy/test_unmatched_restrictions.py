@@ -8,7 +8,7 @@ import re
 
 import pytest
 
-from interlock.agent.doctor.restrictions import check_restrictions
+from interlock.agent.setup.doctor.restrictions import check_restrictions
 from interlock.core.errors import BadInput
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server

@@ -3,7 +3,7 @@
 import pytest
 import yaml
 
-from interlock.agent.doctor.unredacted_search import check_unredacted_search
+from interlock.agent.setup.doctor.unredacted_search import check_unredacted_search
 from interlock.core.authorization import TRIAGE_SURFACE, LocalReadPolicy
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal

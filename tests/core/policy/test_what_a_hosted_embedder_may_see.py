@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.identity import Principal
 from interlock.index.maintenance import build_source_index

@@ -14,7 +14,7 @@ import pytest
 from sqlalchemy import text
 
 from interlock.agent.answers.events import AnswerEvent
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.doctor.checks import check_python_confinement, check_sandbox_health
+from interlock.agent.setup.doctor.checks import check_python_confinement, check_sandbox_health
 from interlock.core.process import ConnectProxy, Destinations, Sandbox, describe_confinement, run
 from interlock.core.process.scratch import open_scratch_folder
 from interlock.core.settings import Settings

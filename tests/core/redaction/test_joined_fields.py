@@ -12,10 +12,10 @@ from evals.runner import ASKER, opened
 from interlock.agent.answers.claim_support import prepend_omitted_cited_lines
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.parts import Table
-from interlock.agent.checking.review_lines import select_review_lines
-from interlock.agent.context.calls import QuestionCalls
-from interlock.agent.context.initial_context import build_initial_context
-from interlock.agent.context.reader import Reader
+from interlock.agent.investigation.calls import QuestionCalls
+from interlock.agent.investigation.initial_context import build_initial_context
+from interlock.agent.investigation.reader import Reader
+from interlock.agent.llm.checking.review_lines import select_review_lines
 from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.agent.report.reply import Reply, Section, Statement
 from interlock.agent.report.reply_check import verify_and_render_reply

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.clusters.connections import open_cluster
+from interlock.agent.access.clusters.connections import open_cluster
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import local_principal
 from interlock.core.settings import load_settings

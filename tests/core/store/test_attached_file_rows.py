@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from interlock.agent.question.quotes import Quote, Upload
-from interlock.agent.question.uploads import list_earlier_files, read_uploads, store_upload
+from interlock.agent.intake.quotes import Quote, Upload
+from interlock.agent.intake.uploads import list_earlier_files, read_uploads, store_upload
 from interlock.core.clock import SystemClock
 from interlock.core.redaction import Redactor
 from interlock.core.store.retention import Retention

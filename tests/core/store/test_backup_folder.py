@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from click.testing import CliRunner
 
-from interlock.agent.doctor.stored_results import check_last_backup
+from interlock.agent.setup.doctor.stored_results import check_last_backup
 from interlock.core.errors import BadInput
 from interlock.core.store import open_default_sqlite_store
 from interlock.core.store.backup import restore_database_backup

@@ -15,7 +15,7 @@ from sqlalchemy import inspect, text
 
 from interlock.agent.answers.turns import Conversations, Turn
 from interlock.agent.incidents.memory_index import find_conversations, list_chat_conversations
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.team.conversation_access import build_answer_condition
 from interlock.core.audit import AuditLog
 from interlock.core.clock import FixedClock

@@ -15,7 +15,7 @@ from evals.lab.repairs.models import ModelRouter, Player, build_useless_fix
 from evals.lab.repairs.proof import check_scenarios, main
 from evals.lab.repairs.results import Attempt, compute_figures
 from evals.lab.scenarios import Scenario, load_app
-from interlock.agent.offers.fix_tool import FixArgs
+from interlock.agent.changes.offers.fix_tool import FixArgs
 from interlock.approvals.registry import find_action
 from tests.fakes.openai_server import Reply
 

@@ -13,7 +13,7 @@ from urllib.parse import unquote, urldefrag
 import pytest
 from pydantic import ValidationError
 
-from interlock.agent.composition.own_secrets import collect_own_secrets
+from interlock.agent.setup.composition.own_secrets import collect_own_secrets
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.identity import Principal

@@ -11,7 +11,7 @@ from functools import partial
 from itertools import product
 
 from evals.runner import ASKER, opened
-from interlock.agent.advice.proposals import advise_on_proposal
+from interlock.agent.changes.advice.proposals import advise_on_proposal
 from interlock.core.clock import format_stored_time
 from interlock.core.settings import Settings
 from tests.fakes.forges import REPOSITORY

@@ -21,7 +21,7 @@ from interlock.surfaces.cli.startup.tuning import tune_process
 PRELOADED_MODULES = (
     "alembic.command",
     "interlock.agent.turn.fallback",
-    "interlock.agent.context.initial_context",
+    "interlock.agent.investigation.initial_context",
     "interlock.agent.turn.conversation",
     "interlock.agent.turn.gather",
     "interlock.agent.turn.investigate",
@@ -44,7 +44,7 @@ def preload_code() -> None:
     tune_process("serve")
     for module_name in PRELOADED_MODULES:
         import_module(module_name)
-    from interlock.agent.source_contract.registry import list_source_types
+    from interlock.agent.access.source_contract.registry import list_source_types
     from interlock.approvals.registry import load_all_actions
     from interlock.core.redaction import Redactor
     from interlock.tools.registry import load_all_tools

@@ -11,7 +11,7 @@ from urllib.parse import parse_qsl, urlsplit
 import httpx
 import pytest
 
-from interlock.agent.visibility.restricted_text import restrict_text
+from interlock.agent.access.visibility.restricted_text import restrict_text
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput
 from interlock.core.evidence.provenance import CallRecord, SourceRead

@@ -32,7 +32,7 @@ sys.addaudithook(interrupt_import)
 MODULES_THAT_A_LOOKUP_DOES_NOT_NEED = {
     "openai.types.batch",
     "interlock.agent.report.reply",
-    "interlock.agent.context.initial_context",
+    "interlock.agent.investigation.initial_context",
     "interlock.core.assessment.objects",
     "interlock.core.policy.cedar",
     "interlock.tools.analysis.compare.headline",

@@ -27,15 +27,15 @@ sys.exit(getattr(main, sys.argv.pop(1))())
 """
 NEVER_USED_MODULES = {"alembic", "chromadb", "fastapi", "langchain_core", "mcp", "openai"}
 SOURCE_MODULES = {
-    f"interlock.agent.sources.{name}"
+    f"interlock.agent.setup.sources.{name}"
     for name in ("databases", "grafana", "metrics", "platforms", "queues", "registries", "team", "traces")
 }
 UNUSED_MODULES_BY_COMMAND = {
     "logs": {*SOURCE_MODULES, "numpy", "interlock.tools.analysis.changes.timeline"},
     "search": {*SOURCE_MODULES, "interlock.tools.sources.cloud.model", "interlock.approvals.client"},
-    "values": {*SOURCE_MODULES, "interlock.agent.sources.logs", "interlock.approvals.client"},
+    "values": {*SOURCE_MODULES, "interlock.agent.setup.sources.logs", "interlock.approvals.client"},
     "review": {"sqlalchemy", "httpx", "numpy", "interlock.agent.runtime"},
-    "proposals": {*SOURCE_MODULES, "numpy", "interlock.agent.sources.logs"},
+    "proposals": {*SOURCE_MODULES, "numpy", "interlock.agent.setup.sources.logs"},
     "demo": {"interlock.agent.turn.investigate"},
 }
 

@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
+from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.offers.requests import request_offered_change
 from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.surfaces.demo.alerts import triage_recorded_alert

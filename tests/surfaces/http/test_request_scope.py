@@ -11,7 +11,7 @@ from uuid import uuid4
 
 import pytest
 
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.core.identity import Principal
 from interlock.surfaces.http.changes import CSRF_HEADER
 from interlock.surfaces.questions.queued_question import QueuedQuestion

@@ -2,8 +2,8 @@
 
 import pytest
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import extract_alerts
 from tests.agent.incidents.conftest import alert, webhook
 from tests.fakes.changing import ANA
 from tests.support.incidents import SENDER

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.core.identity import Principal
 from tests.fakes.changing import ANA, DEE
 from tests.support.git_files import commit_files

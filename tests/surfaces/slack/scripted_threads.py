@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from langchain_core.messages import HumanMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.advice.prompts import ADVICE_PROMPT
+from interlock.agent.changes.advice.prompts import ADVICE_PROMPT
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
 from interlock.agent.turn.pictures import TRANSCRIPTION_PROMPT

@@ -7,8 +7,8 @@ from datetime import UTC, datetime, timedelta
 
 from sqlalchemy import text
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.core.identity import Principal
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.policy.change_rules import STARTING_SWITCHES

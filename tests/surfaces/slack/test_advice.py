@@ -9,7 +9,7 @@ from fastapi.testclient import TestClient
 from langchain_core.messages import ToolMessage
 
 from evals.scripted import Says
-from interlock.agent.advice.stored import load_advice, load_surroundings
+from interlock.agent.changes.advice.stored import load_advice, load_surroundings
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.work_queue import WorkQueue

@@ -6,7 +6,7 @@ import pytest
 from langchain_core.messages import ToolMessage
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.surfaces.cli.answer_layout import lay_out_answer
 from interlock.surfaces.cli.piped_input import read_question_input
 from interlock.tools.analysis.sql.inputs import MAX_FILE_BYTES

@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
+from interlock.agent.answers.charts.model import Chart, ChartMark, ChartSeries
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.chat_threads import Thread
 from interlock.surfaces.slack.api import SlackApi

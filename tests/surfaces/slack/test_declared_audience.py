@@ -5,11 +5,11 @@ from contextlib import contextmanager
 
 import pytest
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.doctor.audiences import check_declared_audiences
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
+from interlock.agent.intake.alerts.alert import extract_alerts
+from interlock.agent.setup.doctor.audiences import check_declared_audiences
 from interlock.core.identity import Principal
 from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.slack.audience import ChannelAudience

@@ -9,10 +9,10 @@ from datetime import UTC, datetime
 import pytest
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.access.visibility.call_records import build_namespace_call
 from interlock.agent.answers.stored import CALL_RECORDS_FIELD
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.visibility.call_records import build_namespace_call
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal

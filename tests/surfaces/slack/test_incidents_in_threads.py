@@ -7,8 +7,8 @@ from functools import partial
 import pytest
 
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.changes.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.identity import Principal
 from tests.agent.incidents.conftest import alert
 from tests.fakes.slack_rules import shown

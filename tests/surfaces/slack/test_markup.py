@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from interlock.agent.context.quoted_alerts import parse_alert_from_text
+from interlock.agent.investigation.quoted_alerts import parse_alert_from_text
 from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.slack.content import extract_message_pieces
 from interlock.surfaces.slack.markup import parse_user_message

@@ -6,8 +6,8 @@ from datetime import timedelta
 import pytest
 
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.question.model import Question
-from interlock.agent.question.watches import Subscriber
+from interlock.agent.intake.model import Question
+from interlock.agent.intake.watches import Subscriber
 from interlock.agent.watches.store import WatchStore
 from interlock.agent.watches.tool import WatchTool
 from interlock.core.identity import Principal

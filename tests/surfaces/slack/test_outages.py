@@ -6,7 +6,7 @@ import pytest
 from pydantic import SecretStr
 from sqlalchemy import update
 
-from interlock.agent.question.watches import Subscriber, Watch
+from interlock.agent.intake.watches import Subscriber, Watch
 from interlock.agent.watches.store import WATCH_RUN_KIND, WatchStore
 from interlock.core.errors import ChatAway
 from interlock.core.messaging.inbox import NewDelivery

@@ -3,7 +3,7 @@
 import pytest
 
 from evals.scripted import ScriptedModel
-from interlock.agent.follow_up.report import list_follow_up_turns
+from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.chat_threads import Thread, ThreadMessage
 from interlock.core.messaging.thread_store import ThreadStore

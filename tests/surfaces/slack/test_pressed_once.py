@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from interlock.agent.offers.requests import request_offered_change, request_undo
+from interlock.agent.changes.offers.requests import request_offered_change, request_undo
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.store import tables

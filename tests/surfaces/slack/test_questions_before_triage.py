@@ -2,10 +2,10 @@
 
 import pytest
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.store import MERGED_STATE
-from interlock.agent.question.model import Question
+from interlock.agent.intake.alerts.alert import extract_alerts
+from interlock.agent.intake.model import Question
 from interlock.core.errors import Forbidden
 from interlock.core.identity import Principal
 from interlock.surfaces.alerts.background import create_incident_worker

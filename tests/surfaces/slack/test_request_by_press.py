@@ -10,10 +10,10 @@ from fastapi.testclient import TestClient
 
 from evals.scripted import Says
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.doctor.starting_policy import check_press_rule
-from interlock.agent.offers.corrections import is_offer_replaced
-from interlock.agent.offers.requests import request_stale_change_again, request_undo
-from interlock.agent.offers.steps import format_offer_path
+from interlock.agent.changes.offers.corrections import is_offer_replaced
+from interlock.agent.changes.offers.requests import request_stale_change_again, request_undo
+from interlock.agent.changes.offers.steps import format_offer_path
+from interlock.agent.setup.doctor.starting_policy import check_press_rule
 from interlock.core.clock import SystemClock
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal

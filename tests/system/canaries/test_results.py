@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.backends.wiring import open_knowledge_base
+from interlock.agent.access.backends.wiring import open_knowledge_base
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
@@ -92,5 +92,5 @@ def test_every_tool_is_among_those_asked(every_read: Any) -> None:
     others = {
         name for name, tool in load_all_tools().items() if tool.systems in apart and name != "monitors_list"
     }
-    others |= set(FLEET_TOOLS)  # they need several clusters: tests/agent/routing/test_fleet.py
+    others |= set(FLEET_TOOLS)  # they need several clusters: tests/agent/intake/routing/test_fleet.py
     assert {name for name, _ in every_read} == set(load_all_tools()) - others

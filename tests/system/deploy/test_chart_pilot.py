@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import yaml
 
-from interlock.agent.doctor.pilot import check_pilot
+from interlock.agent.setup.doctor.pilot import check_pilot
 from interlock.approvals.clusters.access_review import Access, NamespaceAccessReviewer, NoOpAccessReviewer
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.errors import PolicyDenied

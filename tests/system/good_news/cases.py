@@ -11,14 +11,14 @@ from pathlib import Path
 import yaml
 
 from evals.places import ROOT
-from interlock.agent.follow_up.pull_request_checks import read_ci_result
-from interlock.agent.follow_up.symptom import check_symptom
+from interlock.agent.changes.follow_up.pull_request_checks import read_ci_result
+from interlock.agent.changes.follow_up.symptom import check_symptom
 from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from interlock.tools.sources.platforms.settings import FORGES
 from interlock.tools.sources.platforms.shapes import PullRequest
-from tests.agent.sources.services import JsonService, build_flags, build_prometheus
+from tests.agent.setup.sources.services import JsonService, build_flags, build_prometheus
 from tests.fakes import azure, platforms
 from tests.fakes.cloud_logging import PROJECT, CloudLogging
 from tests.fakes.cloudwatch_server import CloudWatch

@@ -10,8 +10,8 @@ from typing import get_args
 
 import pytest
 
+from interlock.agent.access.source_contract.registry import list_source_types
 from interlock.agent.runtime import open_runtime
-from interlock.agent.source_contract.registry import list_source_types
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.good_news import GoodNewsKind
 from interlock.core.identity import Principal

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from interlock.agent.backends.wiring import open_knowledge_base
+from interlock.agent.access.backends.wiring import open_knowledge_base
 from interlock.core.audit import AuditLog
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.clusters.connect import build_cluster_reader_from_url

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import Forbidden
 from interlock.core.evidence.model import Evidence

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import Forbidden, NotFound, PolicyDenied
 from interlock.core.evidence.model import Evidence

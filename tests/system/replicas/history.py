@@ -18,7 +18,7 @@ from pathlib import Path
 
 import click
 
-from interlock.agent.source_contract.registry import list_source_types
+from interlock.agent.access.source_contract.registry import list_source_types
 from interlock.core.identity import Principal
 from interlock.tools.registry import load_all_tools
 from tests.support.git_files import commit_files, run_git

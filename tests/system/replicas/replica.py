@@ -9,10 +9,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.question.model import Question
+from interlock.agent.access.visibility.audience import can_see_answer
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.agent.team.notes.confirmation import confirm_note
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

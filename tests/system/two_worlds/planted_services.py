@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from tests.agent.sources.services import JsonService
+from tests.agent.setup.sources.services import JsonService
 from tests.fakes import azure, lakehouse, platforms
 from tests.fakes.tcp_service import serve_tcp
 from tests.system.two_worlds.stage import SOURCE_TOKEN

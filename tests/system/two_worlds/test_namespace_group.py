@@ -13,8 +13,8 @@ import pytest
 import yaml
 
 from evals.prove.alerting import alertmanager, asked, free_port, until
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.agent.incidents.view import IncidentViewer
-from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.core.clock import FixedClock
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal

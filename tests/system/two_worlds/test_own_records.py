@@ -4,10 +4,10 @@ import random
 
 import pytest
 
-from interlock.agent.alerts.alert import parse_alert_document
 from interlock.agent.answers.answer import build_plain_answer
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.alerts.alert import parse_alert_document
 from interlock.core.identity import Principal
 from interlock.core.store import tables
 from tests.fakes.changing import ANA, bundle

@@ -12,7 +12,7 @@ import pytest
 from fastapi.testclient import TestClient
 
 from evals.runner import opened
-from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.core.errors import NotFound
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -8,7 +8,7 @@ from contextlib import suppress
 
 import pytest
 
-from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.evidence.provenance import CallRecord, SourceRead
 from interlock.core.identity import Principal

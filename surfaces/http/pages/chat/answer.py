@@ -12,9 +12,9 @@ from urllib.parse import quote
 
 from interlock.agent.answers.answer import Answer, Shown
 from interlock.agent.answers.turns import Turn
-from interlock.agent.follow_up.report import TURN_KEY_PREFIX
-from interlock.agent.offers.steps import format_offer_steps
-from interlock.agent.question.model import read_stored_question
+from interlock.agent.changes.follow_up.report import TURN_KEY_PREFIX
+from interlock.agent.changes.offers.steps import format_offer_steps
+from interlock.agent.intake.model import read_stored_question
 from interlock.approvals.state.changes import Change
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from urllib.parse import quote
 
+from interlock.agent.answers.citations.sentences import extract_cited_ids
 from interlock.agent.answers.parts import Sentences
-from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.incidents.quoted_files import CODE_TITLE, RUNBOOK_TITLE
 from interlock.surfaces.evidence_sources import describe_evidence_source
 from interlock.surfaces.http.pages.chat.answer import TurnView, list_citable_statements, strip_citations

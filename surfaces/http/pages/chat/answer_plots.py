@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from interlock.agent.answers.charts import Chart, ChartMark
+from interlock.agent.answers.charts.model import Chart, ChartMark
 from interlock.surfaces.http.evidence_links import ExternalLink, iter_evidence_links
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.plot import render_plots

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from interlock.agent.advice.model import Advice, Concern
-from interlock.agent.advice.stored import load_advice, load_surroundings
+from interlock.agent.changes.advice.model import Advice, Concern
+from interlock.agent.changes.advice.stored import load_advice, load_surroundings
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import render_section
 

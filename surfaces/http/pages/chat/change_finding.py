@@ -5,8 +5,8 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from interlock.agent.answers.citations.sentences import strip_citations
 from interlock.agent.answers.turns import Turn
-from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.answers import rewind_incident
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.next_step import remove_next_step

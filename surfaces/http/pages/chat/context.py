@@ -21,7 +21,7 @@ from starlette.concurrency import run_in_threadpool
 from interlock.agent.answers.answer import Answer, Shown
 from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock, parse_time

@@ -7,7 +7,7 @@ from datetime import datetime
 from urllib.parse import quote
 
 from interlock.agent.answers.turns import Turn
-from interlock.agent.question.model import read_stored_question
+from interlock.agent.intake.model import read_stored_question
 from interlock.core.clock import parse_time
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from functools import cache
 
 from interlock.agent.answers.events import TurnEvent
-from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
+from interlock.agent.changes.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.messaging.events import ProposalEvent, StatusEvent, ToolFinished, ToolStarted
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.http.pages.chat.answer import TurnView

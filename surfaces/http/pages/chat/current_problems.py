@@ -17,9 +17,9 @@ from dataclasses import dataclass
 
 from cachetools import TLRUCache
 
+from interlock.agent.access.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.cluster_view import describe_cluster_view
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.cluster_view import describe_cluster_view
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.reader import Listing
 from interlock.core.clusters.time_limits import limit_cluster_wait, use_read_time_limits

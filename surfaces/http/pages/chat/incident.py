@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from interlock.agent.answers.charts import ChartMark
+from interlock.agent.answers.charts.model import ChartMark
 from interlock.agent.incidents.quoted_files import CODE_TITLE, RUNBOOK_TITLE
 from interlock.core.clock import format_time
 from interlock.core.formats.json_view import JsonView

@@ -6,11 +6,11 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
+from interlock.agent.answers.charts.marks import is_marked_activity
 from interlock.agent.answers.finding import Finding, QuotedLine
-from interlock.agent.charts.marks import is_marked_activity
-from interlock.agent.context.suspect_change import get_value_in_code
 from interlock.agent.incidents.finding import derive_finding
 from interlock.agent.incidents.quoted_files import collect_quoted_lines
+from interlock.agent.investigation.suspect_change import get_value_in_code
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import contains_whole_name

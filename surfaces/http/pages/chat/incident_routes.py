@@ -15,18 +15,18 @@ from fastapi import APIRouter, Request
 from fastapi.responses import Response
 from starlette.concurrency import run_in_threadpool
 
-from interlock.agent.answers.charts import ChartMark
-from interlock.agent.incidents.answers import join_briefs, list_standing_findings, load_triage_turn
-from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.incidents.incident import Incident
-from interlock.agent.incidents.triage import combine_incident_alerts
-from interlock.agent.offers.runbook_update import (
+from interlock.agent.access.visibility.audience import can_open_turn
+from interlock.agent.answers.charts.model import ChartMark
+from interlock.agent.changes.offers.runbook_update import (
     RUNBOOK_UPDATE_LABEL,
     can_offer_runbook_update,
     format_runbook_update_question,
 )
-from interlock.agent.question.model import Question
-from interlock.agent.visibility.audience import can_open_turn
+from interlock.agent.incidents.answers import join_briefs, list_standing_findings, load_triage_turn
+from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.triage import combine_incident_alerts
+from interlock.agent.intake.model import Question
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import generate_conversation_id

@@ -14,7 +14,7 @@ from datetime import datetime
 from itertools import pairwise
 from math import ceil
 
-from interlock.agent.answers.charts import Chart, ChartSeries
+from interlock.agent.answers.charts.model import Chart, ChartSeries
 from interlock.surfaces.http.pages.chat.excerpt import ExcerptRow
 from interlock.surfaces.http.pages.chat.plot import render_plots
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html

@@ -15,9 +15,9 @@ from urllib.parse import quote
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
 
+from interlock.agent.changes.offers.steps import format_offer_path
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.offers.steps import format_offer_path
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.store.conversations import format_turn_reference
 from interlock.surfaces.auth.authn import Caller
@@ -82,7 +82,7 @@ class OfferRoutes:
 
     def _load_offering_turn(self, caller: Caller, name: str, number: int, index: int) -> TurnView:
         """The turn must be the caller's own, or one of a chat thread that they may see."""
-        from interlock.agent.offers.requests import load_offer
+        from interlock.agent.changes.offers.requests import load_offer
 
         runtime = self._context.runtime
         runtime.conversations.list_recent_turns(name, caller.principal, max_turns=1, shared=True)
@@ -119,7 +119,7 @@ class OfferRoutes:
 
     async def request_change_undo(self, request: Request, id: str) -> Response:
         """Request a new change that undoes the given change."""
-        from interlock.agent.offers.requests import request_undo
+        from interlock.agent.changes.offers.requests import request_undo
 
         runtime = self._context.runtime
         return await self._request_change_and_redirect(
@@ -128,7 +128,7 @@ class OfferRoutes:
 
     async def request_change_again(self, request: Request, id: str) -> Response:
         """Request a stale change anew."""
-        from interlock.agent.offers.requests import request_stale_change_again
+        from interlock.agent.changes.offers.requests import request_stale_change_again
 
         def request_change(caller: Caller) -> Change:
             alias_ids = (caller.identity.alias,)
@@ -138,7 +138,7 @@ class OfferRoutes:
         return await self._request_change_and_redirect(request, request_change)
 
     def _request_selected_offer(self, caller: Caller, turn_number: int, offer_field: str) -> Change:
-        from interlock.agent.offers.requests import request_offered_change
+        from interlock.agent.changes.offers.requests import request_offered_change
 
         index_text, _, digest = offer_field.partition("-")
         is_index = index_text.isascii() and index_text.isdigit() and len(index_text) < 3

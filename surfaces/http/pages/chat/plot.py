@@ -15,8 +15,8 @@ from datetime import UTC, datetime
 from itertools import groupby
 from math import ceil, floor, log10
 
-from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
-from interlock.agent.charts.summary import MARK_NAMES
+from interlock.agent.answers.charts.model import Chart, ChartMark, ChartSeries
+from interlock.agent.answers.charts.summary import MARK_NAMES
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
 
 _WIDTH, _HEIGHT = 1000, 100

@@ -17,7 +17,7 @@ from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, StoreFailed
 from interlock.core.store.conversations import MAX_CONVERSATION_ID_LENGTH, generate_conversation_id

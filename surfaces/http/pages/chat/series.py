@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from interlock.agent.answers.answer import Shown
-from interlock.agent.charts.curves import METRIC_TOOLS, build_metric_chart
-from interlock.agent.charts.summary import summarize_chart
+from interlock.agent.answers.charts.curves import METRIC_TOOLS, build_metric_chart
+from interlock.agent.answers.charts.summary import summarize_chart
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal

@@ -13,9 +13,9 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
+from interlock.agent.access.visibility.audience import can_open_turn
 from interlock.agent.answers.turns import Turn
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_open_turn
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.messaging.thread_store import ThreadStore

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from interlock.agent.sources.knowledge import NO_FOLDER_HINT
+from interlock.agent.setup.sources.knowledge import NO_FOLDER_HINT
 from interlock.core.text.wording import format_count
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_backticks_as_code, render_section

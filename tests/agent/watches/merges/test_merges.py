@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from interlock.agent.question.watches import FollowedMerge, Subscriber, Watch
+from interlock.agent.intake.watches import FollowedMerge, Subscriber, Watch
 from interlock.agent.watches.merges.commits import find_pull_request
 from interlock.agent.watches.merges.status import ReadMergeStatus
 from interlock.agent.watches.merges.verdict import check_merge

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 from starlette.testclient import TestClient
 
-from interlock.agent.visibility.call_records import add_call_records, build_namespace_call
+from interlock.agent.access.visibility.call_records import add_call_records, build_namespace_call
 from interlock.approvals.state.decisions import Approver
 from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress
 from interlock.core.clock import SystemClock

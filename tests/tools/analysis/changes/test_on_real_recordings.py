@@ -13,7 +13,7 @@ from evals.lab.merges.recording import served
 from evals.lab.merges.score import grade_answer, grade_timeline
 from evals.product import brief
 from evals.runner import answered
-from interlock.agent.visibility.audience import can_see_answer
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.surfaces.http.pages.chat.ranked_changes import render_ranked_changes

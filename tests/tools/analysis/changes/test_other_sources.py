@@ -9,8 +9,8 @@ from datetime import UTC, datetime
 import pytest
 
 from evals.runner import answered
+from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.runtime import open_runtime
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal

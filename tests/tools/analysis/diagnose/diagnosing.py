@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeAlias
 
-from interlock.agent.alerts.alert import Alert, parse_alert
+from interlock.agent.intake.alerts.alert import Alert, parse_alert
 from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.core.audit import AuditLog
 from interlock.core.clusters.connect import build_cluster_reader_from_url

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from interlock.agent.alerts.alert import parse_alert
+from interlock.agent.intake.alerts.alert import parse_alert
 from interlock.surfaces.cli.options import list_shipped_replays
 from interlock.tools.analysis.diagnose.inputs.scope import AlertIn, build_diagnosis_scope
 from interlock.tools.sources.kubernetes.names import NoNamespace

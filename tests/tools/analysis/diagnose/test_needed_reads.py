@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from evals.runner import answered
-from interlock.agent.follow_up.symptom import check_symptom
+from interlock.agent.changes.follow_up.symptom import check_symptom
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.core.identity import Principal

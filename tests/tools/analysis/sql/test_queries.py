@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.tools.analysis.sql.inputs import Attachment
 from interlock.tools.analysis.sql.tables.pod_logs import FIRST_PAGE_BYTES

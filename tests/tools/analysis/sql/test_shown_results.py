@@ -8,7 +8,7 @@ import pytest
 from starlette.testclient import TestClient
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.surfaces.serve_settings import ServeSettings

@@ -8,8 +8,8 @@ from contextlib import contextmanager
 import pytest
 
 from evals.runner import opened
-from interlock.agent.follow_up.pull_request_checks import iter_plan_results
-from interlock.agent.sources.terraform import TerraformSource
+from interlock.agent.changes.follow_up.pull_request_checks import iter_plan_results
+from interlock.agent.setup.sources.terraform import TerraformSource
 from interlock.core.errors import InterlockError, NotFound
 from interlock.core.settings import Settings
 from interlock.index.git import repository_of

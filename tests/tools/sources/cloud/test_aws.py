@@ -13,7 +13,7 @@ import boto3
 import pytest
 from pydantic import ValidationError
 
-from interlock.agent.alerts.alert import parse_alert_document
+from interlock.agent.intake.alerts.alert import parse_alert_document
 from interlock.core.errors import NotFound
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server

@@ -6,7 +6,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from interlock.agent.alerts.alert import parse_alert_document
+from interlock.agent.intake.alerts.alert import parse_alert_document
 from interlock.core.errors import NotFound
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.replay.manifest import Replay

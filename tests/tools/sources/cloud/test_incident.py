@@ -7,7 +7,7 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from interlock.agent.alerts.alert import parse_alert_document
+from interlock.agent.intake.alerts.alert import parse_alert_document
 from interlock.surfaces.cli.main import cli
 from interlock.tools.analysis.diagnose.problem import parse_problems
 from tests.fakes import azure

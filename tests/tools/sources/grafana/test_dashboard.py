@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 import pytest
 
-from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.core.errors import BadInput, NotFound
 from interlock.tools.sources.grafana.report import DashboardReport
 from tests.fakes.grafana import Grafana

@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.core.errors import BadInput, PolicyDenied
 from tests.fakes.elastic_server import Elastic
 from tests.fakes.loki_server import Loki

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.access.visibility.audience import can_all_see_call_results, can_see_answer
 from interlock.agent.runtime import Runtime
-from interlock.agent.visibility.audience import can_all_see_call_results, can_see_answer
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.http.service_reader import MAX_RESPONSE_BYTES
 from interlock.core.identity import Principal

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from interlock.agent.answers.events import AnswerEvent
-from interlock.agent.checking.second_reading import REVIEW_SYSTEM_PROMPT
-from interlock.agent.question.model import Question
+from interlock.agent.intake.model import Question
+from interlock.agent.llm.checking.second_reading import REVIEW_SYSTEM_PROMPT
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.visibility.data_origins import OriginTracker
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.core.evidence.provenance import CallRecord, SourceRead
 from interlock.tools.sources.metrics.access import is_query_within_matchers
 from interlock.tools.sources.metrics.promql.query import parse_label_matchers

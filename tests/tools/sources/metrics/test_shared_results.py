@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.audience import can_all_see_call_results
 from interlock.core.identity import Principal
 from tests.support.scripted_product import ANA, open_product  # noqa: F401  a fixture
 from tests.tools.sources.metrics.conftest import needed

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.composition.own_secrets import collect_own_secrets
+from interlock.agent.setup.composition.own_secrets import collect_own_secrets
 from interlock.core.errors import BadInput, Forbidden, Unreachable
 from interlock.core.settings import Settings
 from interlock.tools.sources.metrics.alertmanager import Alertmanager

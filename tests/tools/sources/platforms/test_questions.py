@@ -16,12 +16,12 @@ from langchain_core.messages import ToolMessage
 from evals.places import ROOT
 from evals.runner import answered, opened
 from evals.scripted import Says, ScriptedModel
+from interlock.agent.access.backends.model_aliases import poll_model_aliases
+from interlock.agent.access.backends.platforms import build_connected_platforms_evidence
+from interlock.agent.access.visibility.audience import can_see_answer
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.backends.model_aliases import poll_model_aliases
-from interlock.agent.backends.platforms import build_connected_platforms_evidence
 from interlock.agent.llm.offered_tools import list_unavailable_tools
-from interlock.agent.visibility.audience import can_see_answer
-from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clock import FixedClock, format_time
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -11,8 +11,8 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from interlock.agent.visibility.audience import can_all_see_call_results
-from interlock.agent.visibility.data_origins import OriginTracker
+from interlock.agent.access.visibility.audience import can_all_see_call_results
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.core.errors import InterlockError
 from interlock.surfaces.cli.commands.replay import replay as replay_command
 from interlock.tools.sources.traces.gen_ai import select_token_counts

@@ -9,7 +9,7 @@ import pytest
 from pydantic import ValidationError
 
 from interlock.agent.answers.answer import Shown
-from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
+from interlock.agent.answers.charts.model import Chart, ChartMark, ChartSeries
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import BadInput
 from interlock.surfaces.http.evidence_links import iter_evidence_links

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.doctor.abilities import Ability
-from interlock.agent.doctor.plan_trials import WAIT_SECONDS, finish_plan_trials
-from interlock.agent.doctor.plans import PlanProbe
+from interlock.agent.setup.doctor.abilities import Ability
+from interlock.agent.setup.doctor.plan_trials import WAIT_SECONDS, finish_plan_trials
+from interlock.agent.setup.doctor.plans import PlanProbe
 from interlock.core.context_variables import set_for_block
 from interlock.tools.iac.terraform.settings import TerraformSettings
 from interlock.tools.iac.terraform.workspaces import Workspaces

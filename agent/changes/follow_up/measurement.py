@@ -1,0 +1,140 @@
+"""Measures a symptom through the read tools. Missing data is an error, never a healthy value."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from math import isfinite
+
+from interlock.agent.investigation.calls import ToolCaller
+from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.core.errors import BadInput, NotFound, UnknownName
+from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import view_json
+from interlock.core.text.linear_regex import compile_user_pattern
+from interlock.tools.sources.metrics.report import MetricReport
+from interlock.tools.sources.metrics.units import Unit, format_metric_value
+from interlock.tools.sources.shared.digest import ServerReport
+
+_LOG_WINDOWS_SECONDS = (60, 180, 600)
+_MIN_TELLING_LINES = 5
+"""A window that should hold five failures holds none by chance in fewer than one of a hundred checks."""
+_MAX_LOG_LINES = 500
+
+
+@dataclass(frozen=True)
+class Reading:
+    """A value and its evidence. `is_sparse` means that so few lines show the symptom that it could pause."""
+
+    value: float
+    evidence: Evidence
+    is_sparse: bool = False
+
+
+def measure_baseline(probe: SymptomProbe, cluster: str, call_tool: ToolCaller) -> MeasuredSymptom:
+    """Measure a symptom before its fix, over the shortest window that shows it clearly.
+
+    Raises BadInput if the value is healthy already, and NotFound if there is no data.
+    """
+    windows = _LOG_WINDOWS_SECONDS if probe.among else _LOG_WINDOWS_SECONDS[:1]
+    symptom = None
+    reading = None
+    for window_seconds in windows:
+        try:
+            reading = read_probe(probe, cluster, window_seconds, call_tool)
+        except NotFound:
+            if window_seconds == windows[-1]:
+                raise
+            continue
+        if probe.compute_excess(reading.value):
+            baseline = SymptomSample(at=reading.evidence.taken_at, value=reading.value)
+            symptom = MeasuredSymptom(
+                probe=probe, cluster=cluster, window_seconds=window_seconds, baseline=baseline
+            )
+        if not reading.is_sparse:
+            break
+    if symptom is None:
+        assert reading
+        raise BadInput(
+            f"this does not show the symptom: {describe_value(probe, reading.value)}",
+            hint="choose a number that is unhealthy now; patterns match the raw lines, in their own case",
+        )
+    return symptom
+
+
+def read_probe(probe: SymptomProbe, cluster: str, window_seconds: int, call_tool: ToolCaller) -> Reading:
+    """Read the probe's value now. Raises an InterlockError if there is none."""
+    if probe.query:
+        return _read_metric(probe, cluster, call_tool)
+    if probe.queue:
+        return _read_backlog(probe, call_tool)
+    return _read_logs(probe, window_seconds, call_tool)
+
+
+def get_probe_unit(probe: SymptomProbe) -> Unit:
+    return "ratio" if probe.among else ""
+
+
+def format_probe_value(probe: SymptomProbe, value: float) -> str:
+    text = format_metric_value(value, get_probe_unit(probe))
+    return f"{text} a minute" if probe.lines and not probe.among else text
+
+
+def describe_value(probe: SymptomProbe, value: float) -> str:
+    """Describe a value with its bound: `failed payments: 94 % (healthy is at most 5 %)`."""
+    return f"{probe.title}: {format_probe_value(probe, value)} ({describe_bound(probe)})"
+
+
+def describe_bound(probe: SymptomProbe) -> str:
+    side = "at least" if probe.at_most is None else "at most"
+    if probe.excludes_bound:
+        side = "above" if probe.at_most is None else "below"
+    return f"healthy is {side} {format_probe_value(probe, probe.bound)}"
+
+
+def _read_metric(probe: SymptomProbe, cluster: str, call_tool: ToolCaller) -> Reading:
+    evidence = call_tool("metrics_query", {"query": probe.query, "source": probe.source, "cluster": cluster})
+    series = evidence.parse_data(MetricReport).series
+    values = [value for row in series for _, value in row.points[-1:] if isfinite(value)]
+    if not values:
+        raise NotFound("the symptom's query gives no value")
+    worst_value = min(values) if probe.at_most is None else max(values)
+    return Reading(worst_value, evidence)
+
+
+def _read_backlog(probe: SymptomProbe, call_tool: ToolCaller) -> Reading:
+    evidence = call_tool("queue_status", {"source": probe.source})
+    digests = evidence.parse_data(ServerReport).digests
+    backlogs = [digest.backlogs[probe.queue] for digest in digests if probe.queue in digest.backlogs]
+    if not backlogs:
+        raise UnknownName("queue", probe.queue, [name for digest in digests for name in digest.backlogs])
+    if len(backlogs) > 1:
+        raise BadInput(f"several brokers have a queue {probe.queue}", hint="name the source")
+    return Reading(backlogs[0], evidence)
+
+
+def _read_logs(probe: SymptomProbe, window_seconds: int, call_tool: ToolCaller) -> Reading:
+    counted_pattern = compile_user_pattern(probe.lines)
+    minutes = window_seconds / 60
+    evidence = call_tool(
+        "log_search",
+        {
+            "namespace": probe.namespace,
+            "workload": probe.workload,
+            "source": probe.source,
+            "regex": f"(?:{probe.among})|(?:{probe.lines})" if probe.among else probe.lines,
+            "since_minutes": minutes,
+            "limit": _MAX_LOG_LINES,
+        },
+    )
+    page = view_json(evidence.data)
+    if not probe.among:
+        return Reading((page.get_int("total") or 0) / minutes, evidence)
+    lines = page.get_text("text").splitlines()
+    if not lines:
+        raise NotFound(
+            f"{probe.workload} logged no such line in {window_seconds} seconds",
+            hint="for work that has stopped, count its successes with lines and at_least",
+        )
+    counted_lines = sum(1 for line in lines if counted_pattern.search(line))
+    bad_lines = len(lines) - counted_lines if probe.at_most is None else counted_lines
+    return Reading(counted_lines / len(lines), evidence, is_sparse=bad_lines < _MIN_TELLING_LINES)

@@ -1,0 +1,154 @@
+"""Reports a measured symptom before and after its fix, as a turn of the conversation with a chart.
+
+A turn carries its evidence, so only people who may read the source see the values.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime
+from itertools import pairwise
+from math import ceil
+from typing import TYPE_CHECKING, Protocol
+
+from interlock.agent.access.interfaces import HasApprovals, HasConversations, HasStore
+from interlock.agent.access.visibility.audience import VisibilityServices
+from interlock.agent.access.visibility.call_records import add_call_records
+from interlock.agent.access.visibility.data_origins import OriginTracker
+from interlock.agent.answers.answer import ClaimOut, build_plain_answer, build_shown_evidence
+from interlock.agent.answers.charts.model import Chart, ChartMark, ChartSeries
+from interlock.agent.answers.charts.summary import summarize_chart
+from interlock.agent.answers.turns import Turn
+from interlock.agent.changes.follow_up.measurement import describe_value, format_probe_value, get_probe_unit
+from interlock.agent.incidents.fix_readers import list_change_calls
+from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
+from interlock.core.clusters.read_tracking import ObjectNames
+from interlock.core.errors import Forbidden
+from interlock.core.text.wording import capitalize_sentence
+
+if TYPE_CHECKING:
+    from interlock.agent.changes.follow_up.series import SymptomSeries
+    from interlock.approvals.state.changes import Change
+    from interlock.approvals.state.follow_ups import Progress
+    from interlock.approvals.state.symptoms import MeasuredSymptom
+    from interlock.core.evidence.model import Evidence
+    from interlock.core.identity import Principal
+
+REPORTED_STAGES = ("gone", "not_helped", "unknown")
+SECOND_LOOK = "again"
+LESSON = "lesson"
+TURN_KEY_PREFIX = "follow:"
+_EVIDENCE_ID = "E1"
+
+
+class ReportServices(VisibilityServices, HasStore, HasApprovals, HasConversations, Protocol):
+    """What adding a turn to a conversation needs."""
+
+
+@dataclass(frozen=True)
+class RecoveryReport:
+    """A follow-up at one of `REPORTED_STAGES`. `evidence` is that of the series, or else of the newest sample."""
+
+    change: Change
+    progress: Progress
+    symptom: MeasuredSymptom
+    evidence: Evidence
+    series: SymptomSeries | None = None
+
+
+def build_turn_key(change_id: str, occasion: str) -> str:
+    """Return the key under which the follow-up stores a turn, so that a retry adds no second one."""
+    return f"{TURN_KEY_PREFIX}{change_id}:{occasion}"
+
+
+def list_follow_up_turns(runtime: HasConversations, change_id: str) -> list[Turn]:
+    """Return the reports, the second investigation and the proposed note of a change, oldest first."""
+    keys = [build_turn_key(change_id, occasion) for occasion in (*REPORTED_STAGES, SECOND_LOOK, LESSON)]
+    return [turn for key in keys if (turn := runtime.conversations.find_turn_by_delivery_key(key))]
+
+
+def store_recovery_report(runtime: ReportServices, requester: Principal, report: RecoveryReport) -> None:
+    """Add the report to the change's conversation, once."""
+    change = report.change
+    key = build_turn_key(change.id, report.progress.stage or "")
+    if not change.conversation or runtime.conversations.find_turn_by_delivery_key(key):
+        return
+    comparison = capitalize_sentence(_compare_values(report))
+    full_text = f"{report.progress.milestones[-1].text} {comparison}"
+    # Good news is shown inside the change's message, which has the verdict already.
+    brief = comparison if report.progress.is_symptom_gone else full_text
+    text = f"{full_text} [{_EVIDENCE_ID}]"
+    origins = OriginTracker(runtime, report.symptom.cluster)
+    replaced_by = report.progress.replaced_by  # The verdict names that change.
+    inherited_calls = list_change_calls(runtime, [replaced_by] if replaced_by else [])
+    finding, finding_turn = load_incident_record(runtime, requester, change.conversation).find_change_finding(
+        change
+    )
+    remaining_work = describe_remaining_work(finding, change)
+    if finding_turn and remaining_work and report.progress.is_symptom_gone:
+        brief += f" {remaining_work}"
+        text += f" {remaining_work}"
+        inherited_calls += finding_turn.answer.calls
+        origins.add_turn_origins([finding_turn])
+    answer = build_plain_answer(brief, text)
+    details = {
+        "claims": [ClaimOut(text=comparison, evidence=[_EVIDENCE_ID], verified=True)],
+        "evidence": [build_shown_evidence(_EVIDENCE_ID, report.evidence)],
+        "charts": [_build_recovery_chart(report)],
+        "limits": list(report.evidence.limits),
+    }
+    answer_json = answer.model_copy(update=details).model_dump(mode="json")
+    stored_answer = add_call_records(
+        answer_json, [report.evidence], inherited_calls, ObjectNames(), runtime.sources
+    )
+    origins.add_evidence_origins(report.evidence)
+    turn = Turn(change.conversation, f"Did {change.id} help?", stored_answer, origins.to_json(), key=key)
+    with suppress(Forbidden):  # another person's own conversation; the change's page still has the verdict
+        runtime.conversations.add_turn(turn, requester, shared=True)
+
+
+def _compare_values(report: RecoveryReport) -> str:
+    if report.series:
+        is_merge = report.progress.find_stage_time("synced") is not None
+        course = report.series.describe_course(
+            is_gone=report.progress.is_last_check_clean, is_write_estimated=is_merge
+        )
+        has_vanished = report.series.find_sample(report.progress.milestones[-1].at) is None
+        return f"{course}, and no value since." if has_vanished else f"{course}."
+    probe = report.symptom.probe
+    value_now = describe_value(probe, report.progress.samples[-1].value)
+    value_before = format_probe_value(probe, report.symptom.baseline.value)
+    return f"{value_now}; when the fix was offered, it was {value_before}."
+
+
+def _build_recovery_chart(report: RecoveryReport) -> Chart:
+    """Draw the samples, with a mark at the change. Each time step shows its worst value."""
+    symptom = report.symptom
+    samples = list((report.series or report.progress).samples)
+    changed_at: datetime = report.progress.changed_at or samples[0].at
+    if report.series and not report.progress.find_stage_time("synced"):
+        changed_at = report.series.written_at
+    elif samples[0].at >= changed_at:
+        samples.insert(0, symptom.baseline)
+    start = min(sample.at for sample in samples)
+    gaps = sorted((later.at - earlier.at).total_seconds() for earlier, later in pairwise(samples))
+    # Wide enough for most pauses between samples; a longer pause stays a gap.
+    usual_gap = gaps[(len(gaps) - 1) * 9 // 10] if gaps else 0
+    span_seconds = (max(sample.at for sample in samples) - start).total_seconds()
+    step_seconds = ceil(max(usual_gap, span_seconds / 200, 1))
+    values: list[float | None] = [None] * (int(span_seconds // step_seconds) + 1)
+    for sample in sorted(samples, key=lambda sample: symptom.probe.compute_excess(sample.value)):
+        values[int((sample.at - start).total_seconds() // step_seconds)] = sample.value
+    chart = Chart(
+        kind="line",
+        title=capitalize_sentence(symptom.probe.title),
+        unit=get_probe_unit(symptom.probe),
+        start=start,
+        step_seconds=step_seconds,
+        series=(ChartSeries(name=symptom.probe.title, values=tuple(values)),),
+        marks=(ChartMark(kind="change", at=changed_at, label=f"{report.change.id} in effect"),),
+        limit=symptom.probe.bound,
+        evidence=(_EVIDENCE_ID,),
+    )
+    return chart.model_copy(update={"summary": summarize_chart(chart)})

@@ -1,0 +1,110 @@
+"""Decides whether a change to an object must go through Git, using only the information on the chat side.
+
+The preview of the change makes this decision again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Protocol
+
+from pydantic import JsonValue
+
+from interlock.agent.access.interfaces import HasRepositories, HasSettings
+from interlock.approvals.edits.arguments import EditArgs
+from interlock.approvals.framework.context import ActionContext
+from interlock.approvals.framework.ownership import (
+    find_gitops_owner_in_metadata,
+    reject_gitops_managed_object,
+)
+from interlock.approvals.registry import find_action
+from interlock.approvals.sequences.pod_replacement import add_pod_replacements
+from interlock.approvals.settings import ApprovalsSettings
+from interlock.core.clock import SystemClock
+from interlock.tools.analysis.relations import ClusterRelations
+from interlock.tools.analysis.relations.code_owners import build_code_owner_lookup
+from interlock.tools.iac.edits.fields import require_scalar_replacements
+from interlock.tools.registry import ToolRunner
+
+if TYPE_CHECKING:
+    from interlock.approvals.client import ChangeClient
+    from interlock.core.clusters.objects import KubeObject
+
+
+class OwnershipServices(HasSettings, HasRepositories, Protocol):
+    """What finding the code of an object needs."""
+
+
+def require_editable_in_git(args: Mapping[str, JsonValue], context: ActionContext) -> None:
+    """Raise EditRefused if the `pull-request` action with `args` would have to add or remove a field."""
+    from interlock.approvals.actions.pull_request import predict_diff_in_git
+
+    diff = predict_diff_in_git(args, context)
+    require_scalar_replacements(diff.changes, "the code in Git")
+
+
+@dataclass(frozen=True)
+class GitOwnershipChecker:
+    """Detects whether Git manages an object, from the object's ownership markers and the Terraform code that
+    describes it.
+    """
+
+    runtime: OwnershipServices
+    client: ChangeClient
+
+    def should_use_pull_request(
+        self, action: str, args: Mapping[str, JsonValue], subject: KubeObject
+    ) -> bool:
+        """Return whether this request must be made as a pull request.
+
+        Raises PolicyDenied if GitOps would undo the change and no pull request can make it. With ownership
+        by field, `check_direct_change` decides that.
+        """
+        from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS
+
+        runtime, cluster, owner = self.runtime, str(args["cluster"]), find_gitops_owner_in_metadata(subject)
+        settings = runtime.settings.get_section(ApprovalsSettings)
+        if owner is None:
+            if action not in GIT_CAPABLE_ACTIONS or not any(
+                cluster in forge.terraform for forge in settings.forges.values()
+            ):
+                return False
+            code_manager = build_code_owner_lookup(
+                runtime.knowledge.code.read_current_snapshot, runtime.knowledge.list_unsearched_sources
+            )(subject, ())
+            return code_manager is not None and code_manager.system == "terraform"
+        allows_direct_change = self.client.can_bypass_gitops(cluster)
+        # In split mode, only the approvals process knows the forges.
+        if action in GIT_CAPABLE_ACTIONS and (
+            settings.forges or (settings.split and not allows_direct_change)
+        ):
+            return True
+        if not settings.edits.ownership_by_field:
+            reject_gitops_managed_object(owner, allow=allows_direct_change)
+        return False
+
+    def check_pull_request(self, args: Mapping[str, JsonValue], tool_runner: ToolRunner) -> None:
+        """Raise the error with which a pull request would be refused whatever the repository holds."""
+        require_editable_in_git(args, self.build_action_context(args, tool_runner))
+
+    def check_direct_change(
+        self, action: str, args: Mapping[str, JsonValue], subject: KubeObject, tool_runner: ToolRunner
+    ) -> None:
+        """Raise the error with which an edit, or a change of a field that Git declares, would be refused."""
+        settings = self.runtime.settings.get_section(ApprovalsSettings)
+        depends_on_fields = settings.edits.ownership_by_field and find_gitops_owner_in_metadata(subject)
+        if depends_on_fields or issubclass(find_action(action).args, EditArgs):
+            context = self.build_action_context(args, tool_runner)
+            self.client.predict_change(tool_runner.principal, action, args, context)
+
+    def complete_direct_change(
+        self, action: str, args: Mapping[str, JsonValue], tool_runner: ToolRunner
+    ) -> tuple[str, dict[str, JsonValue]]:
+        """Return the request together with the steps that its rollout needs in order to finish."""
+        return add_pod_replacements(action, args, self.build_action_context(args, tool_runner))
+
+    def build_action_context(self, args: Mapping[str, JsonValue], tool_runner: ToolRunner) -> ActionContext:
+        reader = tool_runner.get_cluster_reader(str(args["cluster"]))
+        context = ActionContext(SystemClock(), ClusterRelations(tool_runner.get_cluster_reader), reader)
+        return context.with_grants(self.runtime.settings.get_section(ApprovalsSettings))

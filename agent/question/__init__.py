@@ -1,1 +1,0 @@
-"""A question and what its words ask for. Nothing here reads a cluster."""

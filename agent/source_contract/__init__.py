@@ -1,1 +1,0 @@
-"""The contract that every data source implements, and the registry of the sources in `agent/sources`."""

@@ -1,4 +1,0 @@
-"""The built-in data sources, one per module.
-
-Their base class is in `agent/source_contract/source.py`.
-"""

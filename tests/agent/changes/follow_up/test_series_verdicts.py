@@ -1,0 +1,375 @@
+"""A verdict depends on the series around the write, and not on when it is checked or what else happens later.
+
+Times are seconds after the write. Each check runs in a new worker, as after a restart.
+"""
+
+from __future__ import annotations
+
+import random
+from dataclasses import dataclass, field, replace
+from datetime import timedelta
+
+import pytest
+
+from interlock.agent.answers.stored import parse_stored_answer
+from interlock.agent.changes.follow_up.alert_series import parse_threshold_rule
+from interlock.agent.changes.follow_up.jobs import start_change_follow_up
+from interlock.agent.changes.follow_up.present_state import load_present_state
+from interlock.agent.changes.follow_up.report import list_follow_up_turns
+from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.fix import infer_incident_fix
+from interlock.agent.incidents.incident import IncidentEvent
+from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.core.clock import FixedClock
+from interlock.core.identity import Principal
+from interlock.core.store import tables
+from tests.fakes.changing import ANA, BO
+from tests.fakes.http_service import Reply
+from tests.fakes.small_cluster import ago
+from tests.support.fix_threads import (
+    EDIT_SETTINGS,
+    RESTART,
+    build_alert,
+    build_cluster,
+    build_diagnosed_symptom,
+    choose_start_time,
+    compute_age,
+    get_last_text,
+    open_thread,
+)
+from tests.support.measured_fixes import Shop, build_series_reply
+
+pytestmark = pytest.mark.system
+
+__all__ = ["open_thread"]
+
+EXECUTION = ("propose", "approve", "claim", "succeed")
+WEB = {"namespace": "shop", "deployment": "web"}
+RECOVERY = {-900: 670, 20: 1}
+COURSES = {
+    "recovery": (RECOVERY, "gone"),
+    "recovery before the write": ({-900: 670, -70: 1}, "unknown"),
+    "relapse": ({-900: 670, 20: 1, 200: 670, 240: 1}, "not_helped"),
+    "partial relapse": ({-900: 670, 20: 1, 230: 300, 400: 1}, "not_helped"),
+    "early relapse": ({-900: 670, 20: 1, 95: 670}, "not_helped"),
+    "late recovery": ({-900: 670, 800: 1}, "not_helped"),
+}
+BO_READS_NO_METRICS = f"""@id("no-metrics") forbid(principal == Interlock::Person::"{BO}", action, resource)
+when {{ context has tool && context.tool == "metrics_query" }};"""
+
+
+@dataclass
+class MetricStore(Shop):
+    """Serves one alerting rule, and series as their labels and their values from each second on."""
+
+    courses: list = field(default_factory=list)
+    failing_path: str = ""
+
+    def answer_query(self, request):
+        fields = request.query | request.form
+        if request.path == self.failing_path:
+            return Reply(403)
+        if request.path.endswith("/rules"):
+            rule = {"type": "alerting", "name": "Backlog", "query": "orders_waiting >= 50", "health": "ok"}
+            return Reply.of({"status": "success", "data": {"groups": [{"rules": [rule]}]}})
+        query = fields.get("query", "")
+        series = [
+            (labels, lambda at, course=course: find_value(course, at))
+            for labels, course in self.courses
+            if "orders_waiting" in query and ('deployment="web"' not in query or labels == WEB)
+        ]
+        return build_series_reply(
+            request, series, min(float(fields.get("time", "inf")), self.clock.now.timestamp())
+        )
+
+
+def find_value(course, timestamp):
+    second = timestamp - choose_start_time().timestamp()
+    return next((course[since] for since in reversed(course) if since <= second), None)
+
+
+def convert_to_time(second):
+    return choose_start_time() + timedelta(seconds=second)
+
+
+def open_course(open_thread, *courses, cluster=None, policy="", failing_path=""):
+    store = MetricStore(courses=list(courses), failing_path=failing_path)
+    thread = open_thread(cluster or build_cluster(), policy, shop=store)
+    store.clock = thread.clock
+    thread.clock.now = convert_to_time(-120)
+    return thread
+
+
+def run_checks(thread, change_id, *seconds):
+    for second in seconds:
+        thread.clock.now = convert_to_time(second)
+        thread.clock.passes(0, change_id)
+    return thread.read(change_id)
+
+
+def write_change(thread, change_id, second=0):
+    thread.clock.now = convert_to_time(second)
+    thread.move(change_id, *EXECUTION)
+
+
+def judge_restart(thread, checks=(-10, 5, 120, 150)):
+    change_id = thread.request(RESTART)
+    run_checks(thread, change_id, *(second for second in checks if second < 0))
+    write_change(thread, change_id)
+    return run_checks(thread, change_id, *(second for second in checks if second >= 0))
+
+
+def read_report(thread, change):
+    return list_follow_up_turns(thread.runtime, change.id)[0].answer.brief
+
+
+def open_incident(thread, *, is_resolved=True):
+    """Return an incident in the thread whose alert fired from second -300 until second 30."""
+    client = IncidentClient(thread.runtime)
+    alert = replace(build_alert("Backlog", "firing", **WEB), starts_at=convert_to_time(-300))
+    (incident_id,) = client.receive_alerts([alert], Principal(ANA)).incidents
+    if is_resolved:
+        client.receive_alerts(
+            [replace(alert, status="resolved", ends_at=convert_to_time(30))], Principal(ANA)
+        )
+    with thread.runtime.store.write() as connection:
+        client.incidents.update_fields(connection, incident_id, conversation="cv_1")
+    return replace(client.incidents.get(incident_id), opened_at=convert_to_time(-300))
+
+
+@pytest.mark.parametrize("name", COURSES)
+def test_the_times_of_the_checks_do_not_change_the_verdict(open_thread, name):
+    course, stage = COURSES[name]
+    downtime = random.Random(name).randrange(900, 1200)
+    for checks in ((-10, 5, 100, 130, 220, 700), (downtime, downtime + 130, downtime + 700)):
+        thread = open_course(open_thread, ({}, course))
+        change = judge_restart(thread, checks)
+        assert change.follow_up.stage == stage, checks
+        if stage == "gone":
+            assert "670 before, 1 after 20 seconds" in read_report(thread, change)
+        assert bool(change.follow_up.gone_at) is (stage == "gone" or "relapse" in name)
+        if stage == "unknown":
+            assert "was not the fix" in get_last_text(change)
+
+
+@pytest.mark.parametrize(
+    ("second", "is_new", "stage", "is_named"),
+    [
+        (51, False, "gone", False),
+        (10, True, "gone", True),
+        (10, False, "unknown", True),
+        (-20, False, "unknown", True),
+    ],
+)
+def test_only_a_change_that_may_have_caused_the_recovery_casts_doubt(
+    open_thread, second, is_new, stage, is_named
+):
+    cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(second / 60))
+    if is_new:
+        cluster.objects["shop", "configmaps"][-1]["metadata"]["creationTimestamp"] = ago(
+            compute_age(second / 60)
+        )
+    change = judge_restart(open_course(open_thread, ({}, RECOVERY), cluster=cluster))
+    assert change.follow_up.stage == stage
+    assert ("ConfigMap routes" in get_last_text(change)) is is_named
+
+
+@pytest.mark.parametrize("failing_path", ["/api/v1/query", "/api/v1/query_range"])
+def test_a_failing_source_makes_the_news_no_better(open_thread, failing_path):
+    thread = open_course(open_thread, ({}, {-900: 670, -5: 1}), failing_path=failing_path)
+    assert judge_restart(thread, (-10, 5, 120, 900)).follow_up.stage == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("label", "other_since", "stage"),
+    [("pod", 20, "gone"), ("pod", -900, "unknown"), ("queue", 20, "unknown")],
+)
+def test_a_series_that_vanishes_earns_credit_only_if_a_new_pod_takes_over(
+    open_thread, label, other_since, stage
+):
+    thread = open_course(open_thread, ({label: "a"}, {-900: 670, 20: None}), ({label: "b"}, {other_since: 1}))
+    assert judge_restart(thread, (-10, 5, 120, 900)).follow_up.stage == stage
+
+
+@pytest.mark.parametrize("early_checks", [(), (3,)])
+def test_simultaneous_changes_are_one_fix_whenever_the_first_check_comes(open_thread, early_checks):
+    thread = open_course(open_thread, ({}, RECOVERY), cluster=build_cluster(restart_minute=0))
+    restart_id = thread.request(RESTART)
+    edit_id = thread.request(EDIT_SETTINGS)
+    write_change(thread, restart_id)
+    run_checks(thread, restart_id, *early_checks)
+    write_change(thread, edit_id, second=8)
+    run_checks(thread, edit_id, 30, 120, 150)
+    assert f"together with {edit_id}" in get_last_text(thread.read(restart_id))
+    assert f"together with {restart_id}" in get_last_text(thread.read(edit_id))
+
+
+@pytest.mark.parametrize("is_diagnosed", [False, True])
+def test_an_alert_is_judged_by_its_own_series_of_the_rule(open_thread, is_diagnosed):
+    thread = open_course(open_thread, (WEB, RECOVERY), (WEB | {"deployment": "mail"}, {-900: 5000}))
+    open_incident(thread)
+    thread.symptom = SymptomToEnd(seen_at=thread.clock.now)
+    if is_diagnosed:
+        thread.symptom = build_diagnosed_symptom("web", seen_minute=-2)
+    change_id = thread.request(RESTART)
+    run_checks(thread, change_id, 0)
+    write_change(thread, change_id)
+    change = run_checks(thread, change_id, 5, 120, 150, 300, 450, 600, 760)
+    assert change.follow_up.stage == "held", change.follow_up
+    assert read_report(thread, change) == "Backlog: 670 before, 1 after 20 seconds (healthy is below 50)."
+
+
+@pytest.mark.parametrize(
+    "rule", ["", "up", "up == 0", "a > b", "a > 1 and b > 2", "a > bool 1", "a > 2 * 3", "a > Inf"]
+)
+def test_a_rule_without_one_plain_threshold_gives_no_series(rule):
+    assert parse_threshold_rule("Alert", rule) is None
+
+
+def test_an_open_request_tells_the_readers_of_its_source_how_it_stands(open_thread):
+    course = {-900: 670, -110: 680, -85: 1, -10: None}
+    thread = open_course(open_thread, ({}, course), policy=BO_READS_NO_METRICS)
+    change_id = thread.request(RESTART)
+    texts = []
+    event_counts = []
+    for second in (-120, -100, -20, 0):
+        change = run_checks(thread, change_id, second)
+        texts.append(load_present_state(thread.runtime, [Principal(ANA)], change).text)
+        assert load_present_state(thread.runtime, [Principal(ANA), Principal(BO)], change) is None
+        with thread.runtime.store.read() as connection:
+            event_counts.append(len(connection.execute(tables.outbox.select()).all()))
+    assert texts[0].startswith("Waiting orders: 670 (healthy is at most 10), at ")
+    assert texts[2].startswith("The trouble has ended. Waiting orders: 1 ")
+    assert texts[3].startswith("Waiting orders: not read")
+    assert [count - event_counts[0] for count in event_counts] == [0, 0, 1, 2]
+
+
+@pytest.mark.parametrize(("second", "is_fix"), [(0, True), (180, False)])
+def test_a_change_that_ran_after_the_incident_is_not_its_fix(open_thread, second, is_fix):
+    thread = open_course(open_thread, ({}, RECOVERY))
+    change_id = thread.request(RESTART)
+    incident = open_incident(thread)
+    write_change(thread, change_id, second)
+    fix = infer_incident_fix(thread.runtime, incident, Principal(ANA), parse_stored_answer({}))
+    assert (fix is not None) is is_fix
+    recurrence = replace(incident, events=(IncidentEvent(convert_to_time(10), "again", "fires again"),))
+    assert infer_incident_fix(thread.runtime, recurrence, Principal(ANA), parse_stored_answer({})) is None
+
+
+@pytest.mark.parametrize("origin", ["deletion", "job", "autoscaler"])
+def test_a_new_pod_in_the_namespace_casts_doubt_unless_it_came_by_itself(open_thread, origin):
+    cluster = build_cluster().workload("ledger", "shop")
+    created_at = ago(compute_age(10 / 60))
+    metadata = cluster.objects["shop", "pods"][-1]["metadata"]
+    metadata["creationTimestamp"] = created_at
+    if origin == "job":
+        metadata["ownerReferences"] = [{"kind": "Job", "name": "report-1", "controller": True}]
+    if origin == "autoscaler":
+        autoscaler = {
+            "apiVersion": "autoscaling/v2",
+            "kind": "HorizontalPodAutoscaler",
+            "metadata": {"name": "ledger", "namespace": "shop"},
+            "spec": {"scaleTargetRef": {"kind": "Deployment", "name": "ledger"}},
+            "status": {"lastScaleTime": created_at, "desiredReplicas": 2},
+        }
+        cluster.objects["shop", "horizontalpodautoscalers"].append(autoscaler)
+    change = judge_restart(open_course(open_thread, ({}, RECOVERY), cluster=cluster))
+    assert ("replaced a pod" if origin == "deletion" else "The symptom is gone:") in get_last_text(change)
+
+
+@pytest.mark.parametrize(
+    ("course", "text"),
+    [
+        ({second: max(1, 400 - 8 * second) for second in range(-100, 60, 5)}, "already ending"),
+        ({second: 670 - second for second in range(-100, 20, 5)} | {20: 1}, "The symptom is gone:"),
+        ({-900: 900, -200: 1, -3: 11, 5: 1}, "already ending"),
+        ({-900: 900, -240: 1, -100: 400, 20: 1}, "The symptom is gone:"),
+        ({-900: 670, -70: 1, 100: 670}, "was not the fix"),
+        ({-900: 670, -25: 1}, "already ending"),
+        ({-900: 670, -25: 1, 5: 670, 30: 1}, "The symptom is gone:"),
+        ({-900: 670, -120: 1, -50: 670, 20: 1, 90: 670}, "came and went"),
+    ],
+)
+def test_the_trend_of_the_present_episode_decides_the_credit(open_thread, course, text):
+    cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(-4.2))
+    change = judge_restart(open_course(open_thread, ({}, course), cluster=cluster), (-10, 5, 120, 150, 310))
+    assert text in get_last_text(change)
+
+
+@pytest.mark.parametrize(
+    ("course", "text"),
+    [({160: None, 740: 1}, "had no data for"), ({200: 300, 240: 1, 400: 300, 440: 1}, "far outside")],
+)
+def test_a_gap_or_short_partial_relapses_leave_open_whether_it_stayed_gone(open_thread, course, text):
+    thread = open_course(open_thread, ({}, RECOVERY | course))
+    change = judge_restart(thread, (5, 120, 150, 750, 1500))
+    assert "cannot tell whether it stayed gone" in get_last_text(change)
+    assert text in get_last_text(change)
+    assert "670 before" in list_follow_up_turns(thread.runtime, change.id)[-1].answer.brief
+
+
+def test_a_change_after_the_recovery_does_not_join_the_fix(open_thread):
+    thread = open_course(open_thread, ({}, RECOVERY))
+    restart_id = thread.request(RESTART)
+    edit_id = thread.request(EDIT_SETTINGS)
+    write_change(thread, restart_id)
+    write_change(thread, edit_id, second=90)
+    change = run_checks(thread, restart_id, 95, 170, 200)
+    assert [milestone.stage for milestone in change.follow_up.milestones] == ["applied", "gone"]
+
+
+@pytest.mark.parametrize(
+    ("course", "other_course", "is_firing", "has_ended"),
+    [
+        ({-900: 670, -65: 1}, {-900: 1}, False, False),
+        ({-900: 670, -90: None}, {-900: 1}, False, False),
+        ({-900: 670, -90: None}, {-900: 670, -75: 1}, False, True),
+        ({-900: 670, -90: 1}, {-900: 1}, True, False),
+    ],
+)
+def test_an_open_request_says_that_the_trouble_has_ended_only_if_nothing_contradicts(
+    open_thread, course, other_course, is_firing, has_ended
+):
+    thread = open_course(open_thread, ({"pod": "a"}, course), ({"pod": "b"}, other_course))
+    open_incident(thread, is_resolved=not is_firing)
+    change = run_checks(thread, thread.request(RESTART), -100, -10)
+    assert load_present_state(thread.runtime, [Principal(ANA)], change).has_ended is has_ended
+
+
+def test_a_manual_change_of_the_alerted_workload_outranks_an_unrelated_request(open_thread):
+    thread = open_course(open_thread, ({}, RECOVERY), cluster=build_cluster(restart_minute=0.2))
+    change_id = thread.request(EDIT_SETTINGS, conversation="cv_other")
+    incident = replace(open_incident(thread), cluster="toy")
+    write_change(thread, change_id)
+    assert (
+        "shop/web"
+        in infer_incident_fix(thread.runtime, incident, Principal(ANA), parse_stored_answer({})).text
+    )
+
+
+def test_a_record_is_retracted_when_the_series_shows_an_earlier_recovery(open_thread):
+    thread = open_course(open_thread, ({}, {-900: 670, -70: 1}))
+    incidents = IncidentClient(thread.runtime).incidents
+    incident = open_incident(thread)
+    with thread.runtime.store.write() as connection:
+        fix = {"text": "restart web", "source": "cluster", "principal": ANA}
+        incidents.update_fields(connection, incident.id, fix=fix)
+    judge_restart(thread)
+    assert incidents.get(incident.id).fix is None
+    assert incidents.get(incident.id).events[-1].text.startswith("not the fix")
+
+
+def test_samples_of_the_alert_are_dropped_when_the_offer_brings_its_own_number(open_thread):
+    thread = open_course(open_thread, (WEB, RECOVERY))
+    open_incident(thread)
+    follow_ups = FollowUpStore(thread.runtime.store, FixedClock(thread.clock.now))
+    _, offered_symptom = follow_ups.get(thread.request(EDIT_SETTINGS, conversation="cv_other"))
+    thread.symptom = SymptomToEnd(seen_at=thread.clock.now)
+    change_id = thread.request(RESTART)
+    run_checks(thread, change_id, -100)
+    assert follow_ups.get(change_id)[0].samples
+    start_change_follow_up(thread.runtime.store, change_id, offered_symptom, FixedClock(thread.clock.now))
+    run_checks(thread, change_id, -95)
+    progress, _ = follow_ups.get(change_id)
+    assert [sample.at for sample in progress.samples] == [convert_to_time(-95)]
+    assert progress.present_state.text.startswith("Waiting orders")
