@@ -128,6 +128,8 @@ def _halve_value(value: JsonValue) -> JsonValue:
     """Halve a list or a text, or the largest member of an object. The entries of a list stay whole."""
     if isinstance(value, dict) and value:
         largest_key = max(value, key=lambda key: measure_json_bytes(value[key]))
+        if largest_key == "patch" and value["patch"]:  # Git could apply a part of it
+            return {**value, "patch": ""}
         return {**value, largest_key: _halve_value(value[largest_key])}
     if isinstance(value, list | str):
         return value[: len(value) // 2]

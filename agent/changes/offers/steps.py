@@ -28,13 +28,11 @@ def format_offer_steps(offer: Offer, draft: AnswerDraft | None = None) -> str:
         target = " ".join(str(values.pop(name)) for name in ("kind", "name") if name in values)
         place = "/".join(str(values.pop(name)) for name in ("cluster", "namespace") if values.get(name))
         lines.append(" ".join(filter(None, [f"{number}. {action}", target, place and f"in {place}"])))
-        patch_lines = []
-        if action == PULL_REQUEST_DRAFT and draft and draft.patch:  # The request has only byte offsets.
+        diff_lines = []
+        if action == PULL_REQUEST_DRAFT and draft:  # The request has only byte offsets.
             values["draft"] = {"repository": JsonView(args).get_text("draft", "repository")}
-            is_withheld = draft.patch.startswith("#")  # Then it is only a comment that says why.
-            edit_lines = draft.iter_diff_lines() if is_withheld else draft.patch.rstrip("\n").split("\n")
-            patch_lines = [f"   | {line}" for line in edit_lines]
-        lines += [*_iter_value_lines(values, "   "), *patch_lines]
+            diff_lines = [f"   | {line}" for line in draft.iter_diff_lines()]
+        lines += [*_iter_value_lines(values, "   "), *diff_lines]
     return "\n".join(escape_invisible_chars(line, multiline=False) for line in lines)
 
 

@@ -382,7 +382,7 @@
     - A request that would leave too few approvers is refused, also from the command, the API and MCP. The refusal says who else can make it.
     - People who sign in with one shared token are all signed out when one of them signs out.
     - The search index and the caches of code are rebuilt at their first use. Stored answers, evidence and recordings are not redacted again.
-    - A patch that was saved before the upgrade can still fit two places. Ask for the draft again before you apply it. An edit below a secret of the same top-level block or document gets no patch; request a pull request, or edit by hand.
+    - A patch that was saved before the upgrade can still fit two places. Ask for the draft again before you apply it. A draft that edits a file with a secret gets no patch; request a pull request, or edit by hand.
     - Alerts that `alerts.rules` send to different channels no longer share an incident. To keep them in one thread, give them one channel.
     - While replicas of 0.7.0 still run, a card or a reply can be posted twice, an incident's new fix is shown to all its readers, and a sign-out does not count there. Finish the rollout promptly.
     - A change that 0.4.0 or an earlier release proposed ends as stale, and writes nothing. Request it again.

@@ -19,7 +19,7 @@ from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from interlock.surfaces.mcp.caller import McpCaller
 from interlock.surfaces.mcp.plans import PlanReview
-from interlock.surfaces.mcp.result_size import shorten_text
+from interlock.surfaces.mcp.result_size import _shorten_fields, shorten_text
 from interlock.surfaces.mcp.results import Reply, measure_json_bytes
 from interlock.surfaces.mcp.server import build_server
 from interlock.surfaces.mcp.settings import McpSettings
@@ -177,6 +177,12 @@ def test_an_answer_above_the_users_limit_keeps_its_fields_and_more_returns_the_r
     verdict = json.loads(rest.rpartition("\nverdict: ")[2])
     assert verdict.keys() == fields["verdict"].keys() and verdict["timeline"]
     assert verdict["summary"].startswith(fields["verdict"]["summary"])
+
+
+def test_a_patch_that_does_not_fit_is_left_out_whole() -> None:
+    fields: dict[str, Any] = {"draft": {"title": "Add", "patch": "+a: 1\n" * 2_000}}
+    _shorten_fields(fields, ["draft"], 10_000)
+    assert fields == {"draft": {"title": "Add", "patch": ""}}
 
 
 @pytest.mark.parametrize("unit", ["a", '"\\\n', "\x01", "語\n"])

@@ -18,16 +18,14 @@ def test_every_step_and_value_is_shown_and_none_starts_a_line():
     assert not needs_own_page(offer)
 
 
-def test_a_draft_shows_its_patch_on_a_page():
+def test_a_draft_shows_its_short_diff_on_a_page():
     offer = Offer(
         label="",
         action=PULL_REQUEST_DRAFT,
         args={"cluster": "prod", "draft": {"repository": "infra"}},
         reason="",
     )
-    text = format_offer_steps(offer, AnswerDraft.model_construct(patch="-a: 1\n+a: 2\n"))
-    assert text.endswith('draft.repository: "infra"\n   | -a: 1\n   | +a: 2')
     preview = {"files": [{"path": "a.yaml", "operation": "change", "diff": "-a: 1\n+a: 2\n"}]}
-    draft = AnswerDraft.model_validate({"patch": "# there is no patch\n", "preview": preview})
-    assert format_offer_steps(offer, draft).endswith("a.yaml\n   | -a: 1\n   | +a: 2")
+    draft = AnswerDraft.model_validate({"patch": " b: 1\n-a: 1\n+a: 2\n", "preview": preview})
+    assert format_offer_steps(offer, draft).endswith('"infra"\n   | change a.yaml\n   | -a: 1\n   | +a: 2')
     assert needs_own_page(offer)

@@ -5,8 +5,6 @@ from __future__ import annotations
 import os
 import random
 import re
-from contextlib import suppress
-from itertools import product
 from subprocess import CalledProcessError
 
 import pytest
@@ -14,8 +12,6 @@ import pytest
 from interlock.core.drafts.model import Draft, DraftFile, Hunk, apply_draft
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.redaction import Redactor
-from interlock.tools.iac.drafts.editing.files import ChangedFile
-from interlock.tools.iac.drafts.editing.patch import format_file_patch
 from tests.support.git_files import commit_files, run_git
 from tests.tools.iac.drafts.conftest import build_edit
 
@@ -39,66 +35,6 @@ def test_a_patch_keeps_the_untouched_bytes_of_a_windows_file(open_drafts, reposi
     assert not (repository / "old.yaml").exists()
 
 
-def test_a_patch_beside_secrets_applies_to_a_file_with_other_secrets(open_drafts, repository):
-    generator = random.Random(2)
-    lines = ["key: a\n", "# b\n", "\n", f"password: {SECRET}\n"]
-    layouts = [enumerate(generator.choices(lines, k=8)) for _ in range(24)]
-    files = {
-        f"{number}.txt": "".join(line.replace("key", f"key{index}") for index, line in layout) + "last: a"
-        for number, layout in enumerate(layouts)
-    }
-    edits = [
-        build_edit(path, ": a", generator.choice([": c", ": a\n# c", ": c\n# a"]), every=True)
-        for path in files
-    ]
-    draft_change = open_drafts(files)
-    patches = {edit["path"]: draft_change(edits=[edit]).patch for edit in edits}
-    other_files = {path: text.replace(SECRET, "other") for path, text in files.items()}
-    commit_files(repository, other_files)
-    run_git(
-        repository, "apply", "--whitespace=nowarn", stdin="".join(patches[edit["path"]] for edit in edits)
-    )
-    for edit in edits:
-        expected_text = other_files[edit["path"]].replace(": a", edit["new"])
-        assert (repository / edit["path"]).read_text() == expected_text
-
-
-def test_a_patch_never_changes_another_environment_of_a_file_that_has_moved_on(open_drafts, repository):
-    secret_line = f"  password: {SECRET}\n"
-    gaps = ["", "  tier: web\n"]
-    blocks = [
-        f"{secret_line}{lead}  replicas: 2\n{trail}{secret_line}" for lead, trail in product(gaps, gaps)
-    ]
-    files = {f"{number}.yaml": f"staging:\n{block}prod:\n{block}" for number, block in enumerate(blocks)}
-    files["single.yaml"] = f"prod:\n{blocks[0]}"
-    draft_change = open_drafts(files)
-    for (path, text), new in product(files.items(), ["replicas: 0", "replicas: 2\n  public: true"]):
-        line = text[: text.rindex("replicas")].count("\n") + 1
-        report = draft_change(edits=[build_edit(path, "replicas: 2", new, line=line)])
-        assert report.preview.files
-        moved_text = f"dev:\n{blocks[0]}{text}"
-        (repository / path).write_text(moved_text)
-        with suppress(CalledProcessError):
-            run_git(repository, "apply", stdin=report.patch)
-        assert (repository / path).read_text().startswith(moved_text.partition("prod:")[0])
-        (repository / path).write_text(text)
-
-
-def test_the_stored_patch_of_a_windows_file_with_a_secret_applies(repository):
-    content = SETTINGS.replace("\n", "\r\n").encode()
-    commit_files(repository, {"app.yaml": content})
-    start = content.index(b"1")
-    file = DraftFile.from_hunks("app.yaml", content, [Hunk(start=start, end=start + 1, text="2")])
-    new_content = content.replace(b"size: 1", b"size: 2")
-    redact = Redactor().clean_text
-    patch = format_file_patch(
-        file, ChangedFile.from_contents("app.yaml", content, new_content, redact), redact
-    )
-    assert "index " not in patch
-    run_git(repository, "apply", "--whitespace=nowarn", stdin=patch)
-    assert (repository / "app.yaml").read_bytes() == new_content
-
-
 def test_a_draft_that_changes_the_line_of_a_secret_has_no_patch(open_drafts):
     draft_change = open_drafts({"app.yaml": SETTINGS})
     for args in ({"delete": ["app.yaml"]}, {"edits": [build_edit("app.yaml", "# old", "# new")]}):
@@ -109,10 +45,28 @@ def test_a_draft_that_changes_the_line_of_a_secret_has_no_patch(open_drafts):
 
 
 def test_a_draft_without_a_patch_keeps_its_preview_and_its_pull_request(open_drafts):
-    draft_change = open_drafts({"app.yaml": f"staging:\n  password: {SECRET}\n  size: 1\n"})
+    draft_change = open_drafts({"app.yaml": f"staging:\n  size: 1\n  password: {SECRET}\n"})
     report = draft_change(edits=[build_edit("app.yaml", "size: 1", "size: 2")])
     assert "+  size: 2" in report.preview.files[0].diff
     assert not report.patch and not report.notes
+
+
+@pytest.mark.parametrize("line_count", [30, 20_000])
+@pytest.mark.parametrize("line_end", ["\n", "\r\n"])
+def test_a_patch_fits_one_version_and_one_message_and_the_diff_stays_short(
+    open_drafts, repository, line_count, line_end
+):
+    text = "".join(f"limit_{number}: 2{line_end}" for number in range(line_count))
+    report = open_drafts({"app.txt": text})(edits=[build_edit("app.txt", "_9: 2", "_9: 0")])
+    assert report.preview.files[0].diff.startswith("@@ -7,7 +7,7 @@")
+    assert len(report.patch) < 1_000
+    for later_text in (f"a: 1{line_end}{text}", f"{text}a: 1{line_end}", text.replace("_25: 2", "_25: 3")):
+        (repository / "app.txt").write_bytes(later_text.encode())
+        with pytest.raises(CalledProcessError):
+            run_git(repository, "apply", stdin=report.patch)
+    (repository / "app.txt").write_bytes(text.encode())
+    run_git(repository, "apply", stdin=report.patch)
+    assert (repository / "app.txt").read_bytes() == text.replace("_9: 2", "_9: 0").encode()
 
 
 def test_random_edits_give_the_same_text_as_a_plain_replacement(open_drafts, repository):
@@ -152,7 +106,10 @@ def test_a_wrong_edit_is_refused_with_its_correction(open_drafts):
         with pytest.raises(BadInput) as refusal:
             draft_change(edits=edits)
         assert message in f"{refusal.value.message} {refusal.value.hint}"
-    assert "+limit: 2" in draft_change(edits=[build_edit("app.yaml", ": 1", ": 2", line=6)]).patch
+    assert (
+        "+limit: 2"
+        in draft_change(edits=[build_edit("app.yaml", ": 1", ": 2", line=6)]).preview.files[0].diff
+    )
 
 
 def test_no_path_leaves_what_the_source_shares(open_drafts, repository):
@@ -197,13 +154,15 @@ def test_the_patch_of_a_subfolder_applies_at_the_root(open_drafts, repository):
 
 
 def test_a_revert_keeps_later_changes_and_refuses_conflicts(open_drafts, repository):
-    draft_change = open_drafts({"app.yaml": SETTINGS, "old.md": "page\n"})
-    merged_text = SETTINGS.replace("80", "81")
+    plain_text = "size: 1\n\nport: 80\n"
+    draft_change = open_drafts({"app.yaml": plain_text, "old.md": "page\n"})
+    merged_text = plain_text.replace("80", "81")
     commit_files(repository, {"app.yaml": merged_text, "old.md": None, "new.md": "page\n"}, "Move (#412)")
     commit_files(repository, {"app.yaml": "zone: a\n" + merged_text}, "Follow up on #412 (#4120)")
     run_git(repository, "apply", stdin=draft_change(revert="#412").patch)
-    assert (repository / "app.yaml").read_text() == "zone: a\n" + SETTINGS
+    assert (repository / "app.yaml").read_text() == "zone: a\n" + plain_text
     assert [file.name for file in repository.glob("*.md")] == ["old.md"]
+    commit_files(repository, {"app.yaml": "zone: a\n" + SETTINGS})
     commit_files(repository, {"app.yaml": "zone: b\n"})
     with pytest.raises(BadInput, match="changed again later"):
         draft_change(revert="#4120")

@@ -1,8 +1,7 @@
-"""After a colleague's edits, the real `git apply` puts a draft's edit into its own block or refuses the patch."""
+"""The real `git apply` accepts a draft's patch for the drafted version of a file, and for no other."""
 
 import random
 import subprocess
-from textwrap import indent
 
 import pytest
 
@@ -12,223 +11,117 @@ from interlock.tools.iac.drafts.editing.files import ChangedFile
 from interlock.tools.iac.drafts.editing.patch import format_file_patch
 
 pytestmark = pytest.mark.system
-NAMES = ["dev", "staging", "prod"]
 SECRET = '"Zk8fJ2mQ9xL4"'
+YAML_ROW = "  {}: {}\n"
+NESTED_ROW = "    {}: {}\n"
+HCL_ROW = "  {} = {}\n"
+JSON_ROW = '    "{}": {},\n'
+# The lines before an environment's settings, one setting, and the lines after them.
 LAYOUTS = {
-    "values.yaml": ("{name}:\n", "  {key}: {value}\n", ""),
-    "list.yaml": ("- name: {name}\n", "  {key}: {value}\n", ""),
-    "documents.yaml": ("kind: App\nmetadata:\n  name: {name}\nspec:\n", "  {key}: {value}\n", "---\n"),
-    "main.tf": ('module "{name}" {{\n', "  {key} = {value}\n", "}}\n\n"),
-    "app.json": ('"{name}": {{\n', '  "{key}": {value},\n', "}},\n"),
-    "app.ini": ("[{name}]\n", "{key} = {value}\n", "\n"),
+    "values.yaml": ("NAME:\n", YAML_ROW, ""),
+    "anchor.yaml": ("NAME: &NAME\n", YAML_ROW, ""),
+    "comment.yaml": ("# the NAME settings\nNAME:  # note\n", YAML_ROW, ""),
+    "documents.yaml": ("---\nkind: App\nmetadata:\n  name: web\n  namespace: NAME\nspec:\n", YAML_ROW, ""),
+    "data_first.yaml": ("---\ndata:\n", YAML_ROW, "kind: ConfigMap\nmetadata:\n  name: web-NAME\n"),
+    "annotations.yaml": ("---\nkind: Ingress\nmetadata:\n  annotations:\n", NESTED_ROW, "  name: NAME\n"),
+    "kubectl_list.yaml": ("- data:\n", NESTED_ROW, "  kind: ConfigMap\n  metadata:\n    name: NAME\n"),
+    "spring.yaml": ("---\nspring:\n  profiles: NAME\nserver:\n", YAML_ROW, ""),
+    "spring_last.yaml": ("---\nserver:\n", YAML_ROW, "spring:\n  profiles: NAME\n"),
+    "flow.yaml": ("---\nkind: App\nmetadata: {name: web, namespace: NAME}\nspec:\n", YAML_ROW, ""),
+    "list_name_last.yaml": ("- chart: web\n", YAML_ROW, "  name: NAME\n"),
+    "list_same_name.yaml": ("- name: web\n  namespace: NAME\n", YAML_ROW, ""),
+    "main.tf": ('module "NAME" {\n', HCL_ROW, "}\n\n"),
+    "alias_last.tf": ('provider "aws" {\n', HCL_ROW, '  alias = "NAME"\n}\n\n'),
+    "heredoc.tf": ('module "NAME" {\n  values = [<<EOT\npool_RELEASE:\n', YAML_ROW, "EOT\n  ]\n}\n\n"),
+    "environments.tfvars": ("NAME = {\n", HCL_ROW, "}\n"),
+    "app.json": ('  "NAME": {\n', JSON_ROW, "  },\n"),
+    "name_first.json": ('  {\n    "name": "NAME",\n', JSON_ROW, "  },\n"),
+    "name_last.json": ("  {\n", JSON_ROW, '    "name": "NAME"\n  },\n'),
+    "app.toml": ('[[env]]\nname = "NAME"\n', "{} = {}\n", "\n"),
+    "sub_table.toml": ('[[env]]\nname = "NAME"\n[env.pool_RELEASE]\n', "{} = {}\n", "\n"),
+    "app.ini": ("[NAME]\n", "{} = {}\n", "\n"),
 }
 
 
-def format_file(path, blocks):
+def format_blocks(path, blocks, keys):
     start, row, end = LAYOUTS[path]
-    return "".join(
-        start.format(name=name)
-        + "".join(row.format(key=key, value=value) for key, value in settings.items())
-        + end.format()
-        for name, settings in blocks.items()
-    )
+    texts = []
+    for name, release in blocks:
+        values = {"release": release, "size": 77, "password": SECRET}
+        rows = "".join(row.format(key, values.get(key, 1)) for key in keys)
+        texts.append((start + rows + end).replace("NAME", name).replace("RELEASE", str(release)))
+    return texts
 
 
-def change_setting(blocks, name, key, value):
-    return {**blocks, name: {**blocks[name], key: value}}
+def draft_staging_edit(generator, path, keys):
+    """Return the environments with their releases, and the file before and after an edit of staging."""
+    blocks = [("staging", 6), *generator.sample([("dev", 5), ("prod", 5)], generator.randint(0, 2))]
+    generator.shuffle(blocks)
+    generator.shuffle(keys)
+    texts = format_blocks(path, blocks, keys)
+    new_texts = [text.replace("77", "11") if "staging" in text else text for text in texts]
+    return blocks, "".join(texts), "".join(new_texts)
 
 
-def build_patch(path, old_text, new_text):
+def iter_later_blocks(blocks):
+    index = blocks.index(("staging", 6))
+    yield [(name, release + 1) for name, release in blocks]
+    yield [*blocks[:index], ("qa", 6), *blocks[index:]]
+    yield [*blocks[: index + 1], ("qa", 6), *blocks[index + 1 :]]
+    yield [*blocks[:index], ("staging", 7), ("qa", 6), *blocks[index + 1 :]]
+    yield [*blocks, ("qa", 6)]
+    yield [(name, 6) for name, _ in blocks if name != "staging"]
+    if len(blocks) > 1:
+        yield blocks[::-1]
+
+
+def build_patch(path, old_text, new_text, is_long=False):
     redact = Redactor().clean_text
-    file = DraftFile.from_hunks(
-        path, old_text.encode(), [Hunk(start=0, end=len(old_text), text=new_text)], None
-    )
-    return format_file_patch(
-        file, ChangedFile.from_contents(path, old_text.encode(), new_text.encode(), redact), redact
-    )
+    old_content = old_text.encode()
+    file = DraftFile.from_hunks(path, old_content, [Hunk(start=0, end=len(old_content), text=new_text)], None)
+    change = ChangedFile.from_contents(path, old_content, new_text.encode(), redact)
+    return format_file_patch(file, change, redact, is_long=is_long)
 
 
 def apply_patch(file, text, patch):
-    file.write_text(text)
+    file.write_bytes(text.encode())
     subprocess.run(["git", "apply"], input=patch.encode(), cwd=file.parent, capture_output=True, check=False)
-    return file.read_text()
+    return file.read_bytes().decode()
 
 
-def build_twin_blocks(generator, secret_place):
-    keys = [f"limit_{number}" for number in range(generator.choice([7, 10, 16, 60]))]
-    rows = [(key, 2) for key in keys]
-    if secret_place == "inside":
-        for key in generator.sample(["password", "api_key"], generator.randint(1, 2)):
-            rows.insert(generator.randrange(len(rows) + 1), (key, SECRET))
-    blocks = {name: dict(rows) for name in NAMES}
-    return keys, blocks | ({"database": {"password": SECRET}} if secret_place == "outside" else {})
-
-
-@pytest.mark.parametrize("secret_place", ["nowhere", "outside", "inside"])
 @pytest.mark.parametrize("path", LAYOUTS)
-def test_an_edit_never_lands_in_a_twin_block(tmp_path, path, secret_place):
+def test_a_patch_changes_nothing_after_any_promotion(tmp_path, path):
     generator = random.Random(path)
-    for _ in range(16):
-        keys, blocks = build_twin_blocks(generator, secret_place)
-        name = generator.choice(NAMES)
-        key = generator.choice(keys)
-        index = keys.index(key)
-        nearby_keys = [other for other in keys[max(index - 3, 0) : index + 4] if other != key]
-        for other in generator.sample([*nearby_keys, "canary"], 2):  # this block is one release ahead
-            blocks = change_setting(blocks, name, other, 3)
-        old_text = format_file(path, blocks)
-        new_text = format_file(path, change_setting(blocks, name, key, 0))
-        patch = build_patch(path, old_text, new_text)
-        if patch is None:
-            assert secret_place == "inside"
-            continue
-        assert SECRET not in patch
+    for is_long in (False, False, False, True):
+        keys = ["release", "size", *(f"limit_{number}" for number in range(generator.choice([0, 6, 30])))]
+        blocks, old_text, new_text = draft_staging_edit(generator, path, keys)
+        patch = build_patch(path, old_text, new_text, is_long)
+        assert ("GIT binary patch" in patch) == is_long
         assert apply_patch(tmp_path / path, old_text, patch) == new_text
-
-        later_blocks = blocks | dict.fromkeys(
-            [*NAMES, "qa"], blocks[name]
-        )  # a colleague promotes the release
-        later_blocks = change_setting(later_blocks, name, generator.choice(nearby_keys), 4)
-        later_text = format_file(path, later_blocks)
-        right_text = format_file(path, change_setting(later_blocks, name, key, 0))
-        assert apply_patch(tmp_path / path, later_text, patch) in (later_text, right_text), patch
+        for later_blocks in iter_later_blocks(blocks):
+            later_text = "".join(format_blocks(path, later_blocks, keys))
+            assert apply_patch(tmp_path / path, later_text, patch) == later_text, patch
 
 
-def test_an_edit_without_a_twin_keeps_three_lines_of_context():
-    text = "".join(f"limit_{number}: 2\n" for number in range(20))
-    assert "@@ -7,7 +7,7 @@" in build_patch("values.yaml", text, text.replace("_9: 2", "_9: 0"))
-
-
-@pytest.mark.parametrize("secret", [{}, {"password": SECRET}])
-@pytest.mark.parametrize("name", NAMES)
 @pytest.mark.parametrize("path", LAYOUTS)
-def test_a_key_that_only_one_block_has_is_no_anchor(tmp_path, path, name, secret):
-    first, last = ({f"{letter}{number}": 1 for number in range(25)} for letter in "ab")
-    ahead = secret | first | {"release": 8, "max_size": 5} | last
-    blocks = dict.fromkeys(NAMES, secret | first | {"release": 7} | last) | {name: ahead}
-    new_text = format_file(path, change_setting(blocks, name, "max_size", 0))
-    patch = build_patch(path, format_file(path, blocks), new_text)
-    if patch is None:
-        assert secret
-        return
-    assert apply_patch(tmp_path / path, format_file(path, blocks), patch) == new_text
-    later_text = format_file(path, change_setting(dict.fromkeys(NAMES, ahead), name, "release", 9))
-    assert apply_patch(tmp_path / path, later_text, patch) == later_text
+def test_a_file_with_a_secret_gets_no_patch(path):
+    generator = random.Random(path)
+    for is_long in (False, False, False, True):
+        _, old_text, new_text = draft_staging_edit(generator, path, ["release", "size", "password"])
+        assert build_patch(path, old_text, new_text, is_long) is None
 
 
-DOCUMENT = "---\nkind: App\nmetadata:\n  namespace: {name}\nspec:\n"
-PASSWORD_ENTRY = "    - name: DB_PASSWORD\n      value: {secret}\n"
-# The lines before the pool, the pool that only staging has at first, and the lines after it.
-PROMOTED_LAYOUTS = {
-    "own_variables.yaml": (
-        DOCUMENT + "  env:\n    - name: {name}_PASSWORD\n      value: {secret}\n"
-        "    - name: RELEASE\n      value: {release}\n",
-        "    - name: POOL\n      value: 77\n",
-        "    - name: TZ\n      value: utc\n" + PASSWORD_ENTRY,
-    ),
-    "own_keys.yaml": (
-        "{name}:\n  {name}_password: {secret}\n  release: {release}\n",
-        "  pool:\n    name: main\n    size: 77\n",
-        "  zone: a\n  {name}_api_key: {secret}\n",
-    ),
-    "copied_secret.yaml": (
-        "{name}:\n",
-        "  password: {secret}\n  release: {release}\n  pool:\n    name: main\n    size: 77\n    api_key: {secret}\n",
-        "  zone: a\n",
-    ),
-    "sidecar.yaml": (
-        DOCUMENT + "  containers:\n  - name: web\n    env:\n" + PASSWORD_ENTRY + "    image: {release}\n",
-        "  - name: proxy\n    memory: 77\n    env:\n" + PASSWORD_ENTRY,
-        "",
-    ),
-}
-
-
-@pytest.mark.parametrize("names", [("staging", "prod"), ("prod", "staging"), ("staging",)])
-@pytest.mark.parametrize("path", PROMOTED_LAYOUTS)
-def test_a_secret_between_the_name_and_the_edit_leaves_no_patch(path, names):
-    start, pool, end = PROMOTED_LAYOUTS[path]
-    blocks = {"staging": (start + pool + end, "r6"), "prod": (start + end, "r5")}
-    text = "".join(
-        blocks[name][0].format(name=name, release=blocks[name][1], secret=SECRET) for name in names
-    )
-    assert build_patch(path, text, text.replace("77", "11")) is None
-
-
-@pytest.mark.parametrize(
-    "text",
-    [
-        f"api:\n  password: {SECRET}\nworker:\n  tag: OLD\n",
-        f"api:\n  password: {SECRET}\nreplicas: OLD\n",
-        f"api:\n  tag: OLD\n  password: {SECRET}\n",
-        f"password: {SECRET}\ntag: OLD\napi_key: {SECRET}\n",
-        f"{DOCUMENT}  password: {SECRET}\n{DOCUMENT}  tag: OLD\n",
-    ],
-)
-def test_a_secret_elsewhere_leaves_a_patch(tmp_path, text):
-    new_text = text.replace("OLD", "NEW")
-    patch = build_patch("values.yaml", text, new_text)
-    assert SECRET not in patch
-    assert apply_patch(tmp_path / "values.yaml", text, patch) == new_text
-
-
-def format_environments(path, rows_by_name, is_nested):
-    start, row, end = LAYOUTS[path]
-    text = "".join(
-        start.format(name=name)
-        + "".join(row.format(key=key.replace("OWN", name), value=value) for key, value in rows)
-        + end.format()
-        for name, rows in rows_by_name.items()
-    )
-    return f"environments:\n{indent(text, '  ')}" if is_nested else text
-
-
-def generate_rows(generator):
-    keys = ["password", "OWN_password", "api_key", "name", "zone", "tier", "port", "region", "cpu", "disk"]
-    return [
-        (key, SECRET if key.endswith(("password", "_key")) else generator.randint(1, 2))
-        for key in generator.sample(keys, generator.randint(1, 6))
-    ]
-
-
-def edit_as_colleague(generator, rows_by_name):
-    """Copy staging to an old or a new environment, then change staging, and perhaps the order."""
-    later_rows = rows_by_name | {generator.choice(["dev", "prod", "qa"]): rows_by_name["staging"]}
-    rows = list(rows_by_name["staging"])
-    index = generator.randrange(len(rows) + 1)
-    rows[index : index + generator.randint(0, 1)] = [("release", 7)]
-    entries = list((later_rows | {"staging": rows}).items())
-    return dict(generator.choice([entries, generator.sample(entries, len(entries))]))
-
-
-@pytest.mark.parametrize(
-    ("path", "is_nested"), [*((path, False) for path in LAYOUTS), ("values.yaml", True), ("list.yaml", True)]
-)
-def test_a_patch_changes_its_own_block_or_nothing_after_any_promotion(tmp_path, path, is_nested):
-    generator = random.Random(f"{path} {is_nested}")
-
-    def format_versions(rows_by_name):
-        edited_rows = [(key, 11 if key == "size" else value) for key, value in rows_by_name["staging"]]
-        versions = (rows_by_name, rows_by_name | {"staging": edited_rows})
-        return [format_environments(path, version, is_nested) for version in versions]
-
-    outcomes = set()
-    for _ in range(40):
-        names = ["staging", *generator.sample(["dev", "prod"], generator.randint(0, 2))]
-        generator.shuffle(names)
-        rows_by_name = {name: generate_rows(generator) for name in names}
-        rows_by_name["staging"].insert(generator.randint(0, 6), ("size", 77))
-        old_text, new_text = format_versions(rows_by_name)
-        patch = build_patch(path, old_text, new_text)
-        if patch is None:
-            assert SECRET in old_text.partition("77")[0]
-            outcomes.add("no patch")
+def test_a_patch_fits_only_its_own_text_whatever_the_line_ends(tmp_path):
+    generator = random.Random(3)
+    file = tmp_path / "notes.txt"
+    for _ in range(150):
+        pieces = ["a", "a\n", "b\n", "\n", *generator.choice([[], [], ["a\r\n"]])]
+        old_text, new_text, extra_text = (
+            "".join(generator.choices(pieces, k=generator.randint(minimum, 4))) for minimum in (0, 0, 1)
+        )
+        if old_text == new_text:
             continue
-        assert SECRET not in patch
-        assert apply_patch(tmp_path / path, old_text, patch) == new_text
-        for _ in range(4):
-            later_text, right_text = format_versions(edit_as_colleague(generator, rows_by_name))
-            patched_text = apply_patch(tmp_path / path, later_text, patch)
-            assert patched_text in (later_text, right_text), patch
-            outcomes.add("refused" if patched_text == later_text else "applied")
-    assert outcomes == {"no patch", "refused", "applied"}
+        patch = build_patch(file.name, old_text, new_text)
+        assert apply_patch(file, old_text, patch) == new_text, patch
+        for later_text in (old_text + extra_text, extra_text + old_text):
+            assert apply_patch(file, later_text, patch) == later_text, patch

@@ -39,8 +39,9 @@ def test_an_empty_old_text_is_refused_in_a_file_with_text(open_drafts):
 
 
 @pytest.mark.parametrize("attributes", ["", "*.md text eol=crlf\n"], ids=["autocrlf", "eol"])
-def test_a_patch_applies_where_git_converts_line_ends(open_drafts, repository, attributes):
-    files = {"page.md": "Wait 5\npassword: Kq7-horse-Battery91\n", "old.md": "a\n", "plain.md": "a\nb\n"}
+@pytest.mark.parametrize("line_count", [1, 2_000])
+def test_a_patch_applies_where_git_converts_line_ends(open_drafts, repository, attributes, line_count):
+    files = {"page.md": "Wait 5\n" + "Done\n" * line_count, "old.md": "a\n", "plain.md": "a\nb\n"}
     draft_change = open_drafts({**files, ".gitattributes": attributes})
     commit_files(repository, {"plain.md": "a\nc\n"})
     run_git(repository, "config", "core.autocrlf", "false" if attributes else "true")
@@ -49,7 +50,7 @@ def test_a_patch_applies_where_git_converts_line_ends(open_drafts, repository, a
     run_git(repository, "checkout", "-q", ".")
     report = draft_change(revert="HEAD", edits=[build_edit("page.md", "5", "9\nRetry")], delete=["old.md"])
     run_git(repository, "apply", stdin=report.patch)
-    assert (repository / "page.md").read_bytes().startswith(b"Wait 9\r\nRetry\r\npassword")
+    assert (repository / "page.md").read_bytes().startswith(b"Wait 9\r\nRetry\r\nDone\r\n")
     assert (repository / "plain.md").read_bytes() == b"a\r\nb\r\n"
     assert not (repository / "old.md").exists()
 

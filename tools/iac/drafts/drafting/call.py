@@ -36,6 +36,9 @@ from interlock.tools.knowledge.repositories import add_source_locators
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
 
+_MAX_REPEATED_BYTES = 6_000
+"""With more, a patch would outgrow a Slack message and one MCP result."""
+
 
 def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftReport]:
     library = require_knowledge_base(context)
@@ -99,12 +102,13 @@ def _format_patch(
     draft: Draft, changes: Sequence[ChangedFile], repository: DraftRepository
 ) -> tuple[str, tuple[str, ...]]:
     """Return the whole patch, or a comment and a limit that say why there is none."""
+    is_long = sum(len(change.before or b"") for change in changes) > _MAX_REPEATED_BYTES
     patches = []
     for file, change in zip(draft.files, changes, strict=True):
-        patch = format_file_patch(file, change, repository.redact, draft.base_commit)
+        patch = format_file_patch(file, change, repository.redact, draft.base_commit, is_long=is_long)
         if patch is None:
             limit = (
-                f"there is no patch, because it would have to show hidden text of {file.path} to fit only one place; "
+                f"there is no patch, because {file.path} holds a secret; "
                 "request a pull request, or make the edits by hand"
             )
             return f"# {limit}\n", (limit,)

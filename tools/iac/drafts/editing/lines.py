@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 from itertools import accumulate, takewhile
 from typing import NamedTuple
@@ -50,28 +50,28 @@ def format_unified_diff(old_text: str, new_text: str, context: int = 3) -> str:
     """Return a unified diff from its first `@@` line."""
     old_lines = split_lines(old_text)
     new_lines = split_lines(new_text)
-    return format_hunks(old_lines, new_lines, list_line_changes(old_lines, new_lines), (context, context))
-
-
-def format_hunks(
-    old_lines: list[str],
-    new_lines: list[str],
-    changes: Sequence[LineChange],
-    context: tuple[int, int],
-    hidden_indexes: Set[int] = frozenset(),
-) -> str:
-    """Write the changes as a unified diff. Its leading and trailing context end at `hidden_indexes`."""
     groups: list[list[LineChange]] = []
-    for change in changes:
-        gap = range(groups[-1][-1].end if groups else 0, change.start)
-        if not groups or len(gap) > sum(context) or not hidden_indexes.isdisjoint(gap):
+    for change in list_line_changes(old_lines, new_lines):
+        if not groups or change.start - groups[-1][-1].end > 2 * context:
             groups.append([])
         groups[-1].append(change)
-    return "".join(
-        line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n"
-        for group in groups
-        for line in _iter_hunk_lines(old_lines, new_lines, group, context, hidden_indexes)
-    )
+    return "".join(_format_hunk(old_lines, new_lines, group, context) for group in groups)
+
+
+def format_whole_file_hunk(old_text: str, new_text: str) -> str:
+    """Return one hunk that Git applies to the old text and to no other, or '' if the texts are equal.
+
+    Git ties a hunk to the start of the file if it starts at line 1, and to the end if no context follows its last
+    change (`match_beginning` and `match_end` in its apply.c). So the last line is always removed and added.
+    """
+    old_lines = split_lines(old_text)
+    new_lines = split_lines(new_text)
+    changes = list_line_changes(old_lines, new_lines)
+    if not changes:
+        return ""
+    if changes[-1].end < len(old_lines):
+        changes.append(LineChange(len(old_lines) - 1, len(old_lines), len(new_lines) - 1, len(new_lines)))
+    return _format_hunk(old_lines, new_lines, changes, context=len(old_lines))
 
 
 def transfer_change(path: str, old_text: str, new_text: str, current_text: str) -> list[Hunk]:
@@ -100,24 +100,21 @@ def transfer_change(path: str, old_text: str, new_text: str, current_text: str) 
     return hunks
 
 
-def _iter_hunk_lines(
-    old_lines: list[str],
-    new_lines: list[str],
-    changes: list[LineChange],
-    context: tuple[int, int],
-    hidden_indexes: Set[int],
-) -> Iterator[str]:
-    def count_open_lines(indexes: range) -> int:
-        return len(list(takewhile(lambda index: index not in hidden_indexes, indexes)))
+def _format_hunk(old_lines: list[str], new_lines: list[str], changes: list[LineChange], context: int) -> str:
+    return "".join(
+        line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n"
+        for line in _iter_hunk_lines(old_lines, new_lines, changes, context)
+    )
 
-    lead = count_open_lines(range(changes[0].start - 1, -1, -1)[: context[0]])
-    trail = count_open_lines(range(changes[-1].end, len(old_lines))[: context[1]])
-    # Git applies a hunk without later context only at the end of a file. It counts an empty line without a line
-    # feed as context, and compares it with nothing (see `apply_one_fragment` in its apply.c).
-    padding = int(changes[-1].end in hidden_indexes)
+
+def _iter_hunk_lines(
+    old_lines: list[str], new_lines: list[str], changes: list[LineChange], context: int
+) -> Iterator[str]:
+    lead = min(context, changes[0].start)
+    trail = min(context, len(old_lines) - changes[-1].end)
     position = changes[0].start - lead
-    old_range = _format_range(position, changes[-1].end + trail + padding)
-    new_range = _format_range(changes[0].new_start - lead, changes[-1].new_end + trail + padding)
+    old_range = _format_range(position, changes[-1].end + trail)
+    new_range = _format_range(changes[0].new_start - lead, changes[-1].new_end + trail)
     yield f"@@ -{old_range} +{new_range} @@\n"
     for change in changes:
         yield from (f" {line}" for line in old_lines[position : change.start])
@@ -125,7 +122,6 @@ def _iter_hunk_lines(
         yield from (f"+{line}" for line in new_lines[change.new_start : change.new_end])
         position = change.end
     yield from (f" {line}" for line in old_lines[position : position + trail])
-    yield from [""] * padding
 
 
 def _format_range(start: int, end: int) -> str:

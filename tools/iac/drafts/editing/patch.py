@@ -1,10 +1,11 @@
 """Writes a draft as a patch for `git apply` that holds no secret.
 
-A text patch repeats the old lines around an edit. Where those hold addresses or carriage returns, the file
-gets a binary delta instead, which refers to old bytes only by offset (see `man gitformat-pack`). Git demands the
-file's hash for a delta, against which a guess can be tested. So a file with a secret gets only hunks of visible lines.
+Threat: Git moves a hunk to the nearest place where it fits. After a colleague's edit, that can be another environment.
+Guard: a patch repeats each edited file from its first line to its last, so it applies only to that version.
 
-An MCP client gets no patch if a file with a secret was committed with CRLF line endings.
+A file that is long, or holds addresses or carriage returns, gets a binary delta instead. It names the version by
+its hash, and old bytes by offset (see `man gitformat-pack`). A guess can be tested against that hash, so a file with
+a secret gets no patch of either kind.
 """
 
 from __future__ import annotations
@@ -13,16 +14,13 @@ import hashlib
 import zlib
 from base64 import b85encode
 from collections.abc import Iterator
-from functools import partial
-from itertools import zip_longest
 from string import ascii_lowercase, ascii_uppercase
 
 from interlock.core.drafts.model import EXECUTABLE_MODE, PLAIN_MODE, DraftFile
 from interlock.core.redaction.markers import has_secret_marker
 from interlock.index.chunks import RedactText
 from interlock.tools.iac.drafts.editing.files import ChangedFile
-from interlock.tools.iac.drafts.editing.hunk_places import iter_safe_contexts
-from interlock.tools.iac.drafts.editing.lines import format_hunks, list_line_changes, split_lines
+from interlock.tools.iac.drafts.editing.lines import format_whole_file_hunk
 
 _LINE_LENGTHS = ascii_uppercase + ascii_lowercase
 _MAX_INSERTED_BYTES = 0x7F
@@ -30,9 +28,9 @@ _MAX_COPIED_BYTES = 0xFFFFFF
 
 
 def format_file_patch(
-    file: DraftFile, change: ChangedFile, redact: RedactText, commit: str = ""
+    file: DraftFile, change: ChangedFile, redact: RedactText, commit: str = "", *, is_long: bool = False
 ) -> str | None:
-    """Return one file's part of the patch, or None if it would reveal a hidden value.
+    """Return one file's part of the patch, or None if the file has a secret.
 
     The length of `commit` tells which hash the repository uses.
     """
@@ -41,14 +39,13 @@ def format_file_patch(
         return header
     before = change.before or b""
     after = change.after or b""
-    has_secret = any(
-        has_secret_marker((text or b"").decode()) for text in (change.redacted_before, change.redacted_after)
-    )
-    hunks = _format_visible_hunks(change, redact, has_secret=has_secret)
-    if hunks:
-        return header + _format_file_names(file) + hunks
-    if has_secret:
+    redacted_contents = (change.redacted_before, change.redacted_after)
+    if any(has_secret_marker((content or b"").decode()) for content in redacted_contents):
         return None
+    if redacted_contents == (change.before, change.after) and not (is_long and before):
+        hunk = format_whole_file_hunk(before.decode(), after.decode())
+        if hunk and redact(hunk) == hunk:
+            return header + _format_file_names(file) + hunk
     algorithm = "sha256" if len(commit) == 64 else "sha1"
     header += (
         f"index {_compute_blob_id(change.before, algorithm)}..{_compute_blob_id(change.after, algorithm)}\n"
@@ -56,38 +53,6 @@ def format_file_patch(
     if not before or not after:
         return header + _format_binary_hunk("literal", after)
     return header + _format_binary_hunk("delta", b"".join(_iter_delta(file, len(before), len(after))))
-
-
-def _format_visible_hunks(change: ChangedFile, redact: RedactText, *, has_secret: bool) -> str:
-    """Return hunks that show no hidden line and fit only one place, or '' if there are none.
-
-    Only a file with a secret gets hunks that are cut short, because it cannot get a binary delta.
-    """
-    if not change.build_diff().diff:
-        return ""
-    old_lines = split_lines((change.before or b"").decode())
-    new_lines = split_lines((change.after or b"").decode())
-    hidden_indexes = _find_hidden_indexes(old_lines, change.redacted_before)
-    new_hidden_indexes = _find_hidden_indexes(new_lines, change.redacted_after)
-    changes = list_line_changes(old_lines, new_lines)
-    for start, end, new_start, new_end in changes:
-        if hidden_indexes & {*range(start, end)} or new_hidden_indexes & {*range(new_start, new_end)}:
-            return ""
-    format_with_context = partial(format_hunks, old_lines, new_lines, changes)
-    hunks = ""
-    for context in iter_safe_contexts(old_lines, changes, hidden_indexes):
-        hunks = format_with_context(context, hidden_indexes)
-        if has_secret and redact(hunks) == hunks.replace("\r\n", "\n"):
-            return hunks
-        if redact(hunks) == hunks == format_with_context(context):
-            return hunks
-    return hunks if has_secret else ""
-
-
-def _find_hidden_indexes(lines: list[str], redacted: bytes | None) -> set[int]:
-    redacted_lines = split_lines((redacted or b"").decode())
-    pairs = enumerate(zip_longest(lines, redacted_lines, fillvalue=""))
-    return {index for index, (line, redacted_line) in pairs if line.replace("\r\n", "\n") != redacted_line}
 
 
 def _format_file_names(file: DraftFile) -> str:
