@@ -56,16 +56,16 @@ def list_code_fences(lines: Sequence[str]) -> list[tuple[range, Token]]:
     """Return each fence with its line numbers. An indented one counts, since sites render it in an admonition."""
     return [
         (range(token.map[0] + 1, token.map[1] + 1), token)
-        for token in _parse_blocks(lines, disabled_rules=["code"])
+        for token in _parse_blocks([line.lstrip() for line in lines])
         if token.type == "fence" and token.map
     ]
 
 
-def _parse_blocks(lines: Sequence[str], disabled_rules: Sequence[str] = ()) -> list[Token]:
+def _parse_blocks(lines: Sequence[str]) -> list[Token]:
     """Sites render Markdown within HTML, so a tag hides nothing here."""
     from markdown_it import MarkdownIt
 
-    parser = MarkdownIt("commonmark").disable(["inline", "html_block", "reference", *disabled_rules])
+    parser = MarkdownIt("commonmark").disable(["inline", "html_block", "reference"])
     return parser.parse("\n".join(lines).replace("\r", " "))
 
 

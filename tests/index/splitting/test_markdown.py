@@ -95,3 +95,8 @@ def test_a_fence_is_found_in_an_admonition_and_in_a_quotation() -> None:
     lines = ["!!! note", "", "    ```sh", "    ls", "    ```", "> ```", "> pwd", "> ```"]
     fences = [(numbers, fence.content) for numbers, fence in markdown.list_code_fences(lines)]
     assert fences == [(range(3, 6), "ls\n"), (range(6, 9), "pwd\n")]
+
+
+def test_a_fence_is_found_directly_below_the_text_of_an_admonition() -> None:
+    lines = ["!!! warning", "    Run:", "    ```sh", "    ls", "    ```"]
+    assert [numbers for numbers, _ in markdown.list_code_fences(lines)] == [range(3, 6)]
