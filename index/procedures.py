@@ -41,6 +41,8 @@ class Procedure:
     earlier_ranges: Sequence[range] = ()
     omitted_warnings: Sequence[range] = ()
     sections: Sequence[Section] = ()
+    cut_section: range | None = None
+    """The lines of the matching section, if it did not fit."""
 
 
 def join_page_chunks(chunks: Sequence[Chunk]) -> list[str]:
@@ -86,6 +88,7 @@ def select_procedure(
         earlier_ranges=selection.list_earlier_ranges(),
         omitted_warnings=[warning for warning in warnings if not selection.has_lines(warning)],
         sections=sections[1:],
+        cut_section=None if is_section_whole else section.lines,
     )
 
 

@@ -82,6 +82,8 @@ class FileExcerpt:
     """The words of the query that the excerpt lacks."""
     omission_facts: tuple[Fact, ...] = ()
     """Says which lines these are, if they are only a part of a runbook."""
+    cut_section: range | None = None
+    """The lines of the matching section, if only some of them are here."""
 
 
 def contains_word_or_synonym(word: str, text_stems: frozenset[str]) -> bool:
@@ -141,9 +143,15 @@ def parse_file_excerpts(call: CompletedCall) -> list[FileExcerpt]:
             anchored_to=node.get_int("anchored_to"),
             missing_words=tuple(node.get_string_list("missing_words")),
             omission_facts=_list_omission_facts(call, node),
+            cut_section=_parse_line_range(node.get_child("cut_section")),
         )
         for node in call.data.get_children("pieces")
     ]
+
+
+def _parse_line_range(node: JsonView) -> range | None:
+    start, end = node.get_int("start"), node.get_int("end")
+    return range(start, end + 1) if start and end else None
 
 
 def _list_omission_facts(call: CompletedCall, excerpt: JsonView) -> tuple[Fact, ...]:

@@ -76,7 +76,9 @@ def find_runbook(reader: Reader, text: str, names: Collection[str]) -> FoundRunb
     for page in (*titled_pages, *team_pages[:1]):
         if page.path in text or _matches_clearly(page, terms):
             is_cut = page is not pages[0] and bool(page.omission_facts)
-            whole_page = _search_whole_procedure(page, text, reader) if is_cut else page
+            whole_page = _complete_section(
+                _search_whole_procedure(page, text, reader) if is_cut else page, reader
+            )
             missing_words = (
                 word
                 for word in whole_page.missing_words
@@ -173,6 +175,22 @@ def _search_whole_procedure(page: FileExcerpt, query: str, reader: Reader) -> Fi
         "runbook_search", query=f"{query[:_MAX_QUERY_CHARS]} {quote(page.path, safe='/@')}", limit=1
     )
     return next((hit for hit in _parse_procedures(call) if hit.path == page.path), page)
+
+
+def _complete_section(page: FileExcerpt, reader: Reader) -> FileExcerpt:
+    """Read all of a section that was too long for the search. The warnings above it stay."""
+    section = page.cut_section
+    if section is None:
+        return page
+    call = reader.calls.call_tool(
+        "runbook_read", path=page.path, start_line=section.start, end_line=section[-1]
+    )
+    if call.evidence is None or call.evidence.omitted_lines:
+        return page
+    earlier_lines = takewhile(lambda line: line.path != page.path or line.number < section.start, page.lines)
+    (excerpt,) = _parse_procedures(call)
+    omission_facts = page.omission_facts if excerpt.omission_facts else ()
+    return replace(page, lines=(*earlier_lines, *excerpt.lines), omission_facts=omission_facts)
 
 
 def _parse_procedures(search_call: CompletedCall) -> list[FileExcerpt]:

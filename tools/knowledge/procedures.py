@@ -54,6 +54,7 @@ def build_procedure_excerpt(
     markup = parse_page_markup(hit.path, lines)
     match = range(hit.start_line, hit.end_line + 1)
     procedure = select_procedure(hit.path, lines, markup, match=match, max_bytes=max_bytes)
+    section = procedure.cut_section
     hit_fields: dict[str, JsonValue] = {**build_hit_excerpt(hit), "repository": repository}
     page_fields = {name: hit_fields[name] for name in ("path", "folder", "repository")}
     page_fields["url"] = hit.meta.url
@@ -67,6 +68,7 @@ def build_procedure_excerpt(
         "line_count": len(lines),
         "match_start": hit.start_line,
         "match_end": hit.end_line,
+        "cut_section": {"start": section.start, "end": section[-1]} if section else None,
         "omitted_warnings": [f"{block.start}-{block[-1]}" for block in procedure.omitted_warnings],
         "outline": [*_format_outline(procedure, max_bytes // _BYTES_PER_OUTLINE_ENTRY)],
         "missing_words": [*_list_missing_words(query, "\n".join([hit.path, *lines]))],

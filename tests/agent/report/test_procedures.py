@@ -16,6 +16,17 @@ from tests.support.database.migrated import migrated
 
 STEPS = [f"Check segment {number} of the catalogue." for number in range(1, 41)]
 WARNING = "Never restore while the import runs."
+LONG_STEPS = [
+    f"Move shard group {number} to the spare node, and wait until it is green." for number in range(1, 151)
+]
+LONG_PAGE = "\n".join(
+    [
+        "# Relocate the shards",
+        "> Never relocate during a snapshot.",
+        "## Move the shard groups",
+        *(f"{number}. {step}" for number, step in enumerate(LONG_STEPS, 1)),
+    ]
+)
 PAGE = "\n".join(
     [
         "# Restore the catalogue",
@@ -36,6 +47,7 @@ def runtime(tmp_path_factory, replay):
     folder = tmp_path_factory.mktemp("procedures")
     (folder / "pages").mkdir()
     (folder / "pages" / "restore.md").write_text(PAGE)
+    (folder / "pages" / "shards.md").write_text(LONG_PAGE)
     (folder / "pages" / "owners.md").write_text("# Owners\nThe wish list team owns wish-api.\n")
     migrated(folder / "state")
     with opened(folder, replay, knowledge=[folder / "pages"]) as opened_runtime:
@@ -48,6 +60,12 @@ def test_the_problem_leads_and_the_whole_procedure_follows_directly(runtime):
     pointer, introduction, steps, *_ = answer["parts"]
     assert pointer["sentences"][0].startswith("pages/restore.md:1 matches your words.")
     assert (introduction["sentences"], steps["steps"]) == ([WARNING], STEPS)
+
+
+def test_a_section_that_is_too_long_for_the_search_is_quoted_whole(runtime):
+    parts = answered(runtime, "how do I move the shard groups to the spare node?")["parts"]
+    assert [step for part in parts for step in part.get("steps", [])][-150:] == LONG_STEPS
+    assert "Never relocate during a snapshot." in str(parts)
 
 
 def test_a_page_that_only_names_the_workload_is_not_quoted(runtime):
