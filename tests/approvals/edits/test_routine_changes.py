@@ -332,19 +332,20 @@ def test_a_change_names_who_can_still_approve_and_says_when_too_few_can(gate):
     assert not change.approvers.shortage
     gate.say("cho", change)
     assert gate.change_client.get(gate.who("ana"), change.id).approvers.known_ids == ("oidc:dan",)
-    change = gate.request_action(*step, co_requester_ids=("oidc:ben", "oidc:cho"))
+    gate.changes(defaults={"medium": {"quorum": 5}, "high": {"quorum": 5}})
+    change = gate.request_action(*build_growth_step("200Gi"))
     assert (
-        "it needs 2 more approvals, and Interlock knows only 1 who can approve" in change.approvers.shortage
+        "it needs 5 more approvals, and Interlock knows only 3 who can approve" in change.approvers.shortage
     )
     models_view = gate.change_client.get(gate.who("ana", "mcp"), change.id)
-    assert "whose words shaped it count as requesters" in models_view.render_text("")
+    assert "Too few approvers have signed in yet" in models_view.render_text("")
     assert "oidc:dan" not in json.dumps(models_view.to_json())
 
 
 def test_a_required_group_without_an_approver_is_a_shortage(gate):
-    gate.changes(rules=[{"name": "owned", "groups": ["owners"]}])
-    change = gate.request_action(*build_growth_step("20Gi"), co_requester_ids=("oidc:cho",))
-    assert "knows nobody of owners who can approve" in change.approvers.shortage
+    gate.changes(rules=[{"name": "owned", "groups": ["storage"]}])
+    change = gate.request_action(*build_growth_step("20Gi"))
+    assert "knows nobody of storage who can approve" in change.approvers.shortage
 
 
 def test_the_card_of_an_edit_names_a_rollback_only_for_a_workload(gate):

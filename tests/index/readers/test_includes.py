@@ -127,9 +127,8 @@ def test_a_cycle_and_a_long_include_are_cut_and_named(write):
 def test_the_steps_of_an_answer_come_from_the_included_files(ask_question, page):
     files = {**page, "p.sql": "SELECT pg_promote();", "z.txt": "Set the DNS record."}
     answer = ask_question("how do I fail over the ledger?", files)
-    command, closing_step = answer["parts"][1]["steps"]
-    assert "\nSELECT pg_promote();\n```" in command
-    assert closing_step == "Set the DNS record."
+    (steps,) = answer["parts"]
+    assert steps["steps"][0].endswith("\nSELECT pg_promote();\n```\n\nSet the DNS record.")
     (evidence,) = answer["evidence"]
     assert {"p.sql", "z.txt"} <= {locator["path"] for locator in evidence["locators"]}
 

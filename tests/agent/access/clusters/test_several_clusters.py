@@ -143,7 +143,8 @@ def test_a_question_goes_to_the_cluster_it_names(fleet: Fleet, text: str, count:
 def test_why_is_asked_of_the_cluster_it_names(fleet: Fleet) -> None:
     answer = fleet.ask("in prod-us why is deployment api failing?")
     assert list_cited_clusters(answer) == {"prod-us"}
-    assert "shop/api" in answer["answer"]
+    assert answer["brief"].startswith("In cluster prod-us, ")
+    assert "deployment/api" in answer["answer"]
 
 
 def test_evidence_says_which_cluster_it_came_from(fleet: Fleet) -> None:

@@ -205,7 +205,7 @@ def test_an_error_that_quotes_the_service_has_the_audience_of_its_results(open_p
     sections["connectors"]["sources"]["flags"]["url"] = serve_http(lambda _: error)
     product = open_product(**sections)
     answer = product.ask_question(call=("flags_list", {"project": "shop"}), style="uncited").answer
-    assert "new-cart" in answer["answer"]
+    assert "new-cart" in answer.answer
     assert (can_see_answer(product.runtime, CY, answer), can_see_answer(product.runtime, BO, answer)) == (
         True,
         False,
