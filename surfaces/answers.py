@@ -133,7 +133,7 @@ def _format_note(answer: Answer) -> list[str]:
 
 def _format_draft(draft: AnswerDraft) -> list[str]:
     remarks = [*draft.notes, *draft.checks.iter_lines(), *draft.preview.iter_effect_lines()]
-    return [draft.heading, *draft.iter_diff_lines(), *remarks, PATCH_HINT]
+    return [draft.heading, *draft.iter_diff_lines(), *remarks, draft.patch_refusal or PATCH_HINT]
 
 
 def format_answer_notices(answer: Answer) -> list[str]:

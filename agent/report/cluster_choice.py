@@ -9,7 +9,7 @@ from dataclasses import replace
 from interlock.agent.access.clusters.connections import Clusters
 from interlock.agent.answers.turns import Turn
 from interlock.agent.intake.chat_marks import strip_chat_marks
-from interlock.agent.intake.model import Question
+from interlock.agent.intake.model import Question, read_stored_question
 from interlock.agent.intake.quotes import DEFAULT_QUESTION
 from interlock.agent.intake.routing.mentions import (
     OPTIONAL_QUOTE,
@@ -22,6 +22,8 @@ from interlock.agent.investigation.names import list_possible_names
 from interlock.agent.report.typed_fixes import parse_typed_fix
 from interlock.agent.report.watch_request import parse_watch_request
 from interlock.core.clusters.directory import build_unknown_cluster_error
+from interlock.core.errors import BadInput
+from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.fleet.find import MAX_NAMES
 
 _CLUSTER_NAME_PATTERN = re.compile(
@@ -60,8 +62,21 @@ def choose_report_cluster(
     if named_clusters:
         cluster = target.cluster if target.cluster in named_clusters else named_clusters[0]
         return TargetCluster(text, cluster, False, possible_names, named_clusters)
-    if target.is_explicit and (not target.is_follow_up or parse_typed_fix(text)):
+    if target.is_follow_up and parse_typed_fix(text):
+        _require_one_cluster(text, previous_turns)
+        return target
+    if target.is_explicit and not target.is_follow_up:
         return target
     if not target.is_follow_up and (quoted_cluster := find_cluster_in_quotes(question, clusters.names)):
         return TargetCluster(text, quoted_cluster, is_explicit=True)
     return replace(target, possible_names=possible_names, candidates=clusters.names)
+
+
+def _require_one_cluster(fix_text: str, previous_turns: Sequence[Turn]) -> None:
+    """A fix in a thread about several clusters must name its own."""
+    names = sorted({read_stored_question(turn).cluster for turn in previous_turns} - {""})
+    if names[1:]:
+        raise BadInput(
+            f"this thread is about the clusters {format_name_list(names)}",
+            hint=f"name one, as in: {fix_text} in cluster {names[0]}",
+        )

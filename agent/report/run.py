@@ -28,7 +28,7 @@ from interlock.agent.report.watch_request import parse_watch_request
 from interlock.agent.report.watches import answer_watch_request
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.evidence.model import Evidence
-from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
 
 _MAX_LINE_LENGTH = 200
 _NO_NAME = Statement("Your message has no exact name of a namespace or workload that I can read.")
@@ -126,12 +126,19 @@ def _report_subject(
         return lead, Subject.from_objects(lead.subjects)
     subject = Subject.from_objects(refs) if refs else message.context
     lead = report_problems(subject, reader)
-    if lead.has_problems or not lead.diagnosis_id or message.is_automatic:
+    if not lead.diagnosis_id or message.is_automatic:
         return lead, subject
-    if not (refs or message.thread_objects):
-        return replace(lead, statements=(lead.statements[0], _NO_NAME, *lead.statements[1:])), subject
-    is_wider = subject.namespaces not in ((), (message.channel_namespace,))
-    return add_problems_elsewhere(lead, reader) if is_wider else lead, subject
+    if not lead.has_problems:
+        lead = replace(lead, statements=(lead.statements[0], _list_matched_names(refs), *lead.statements[1:]))
+    is_narrowed = subject.namespaces not in ((), (message.channel_namespace,))
+    return add_problems_elsewhere(lead, subject, reader) if is_narrowed else lead, subject
+
+
+def _list_matched_names(refs: Sequence[ObjectRef]) -> Statement:
+    """A report without a fault says which names it knows, since a misspelt or hidden one may be the failing one."""
+    names = tuple(dict.fromkeys(ref.name for ref in refs))
+    text = f"I matched only the name{'s' if names[1:] else ''} {format_name_list(names)}."
+    return Statement(text, derived_values=names) if names else _NO_NAME
 
 
 def _lead_with_first_part(reply: Reply) -> Reply:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import timedelta
 
 from interlock.agent.answers.citations.sentences import quote_evidence_line
@@ -76,7 +77,11 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
     """Return the newest changes of the workloads and their configuration, or else of the namespaces."""
     minutes = _CHANGE_WINDOW // timedelta(minutes=1)
     workloads = [reader.get_object(ref) for ref in subject.workloads[:MAX_WORKLOADS]]
-    watched_refs = {ref for workload in workloads for ref in (workload.ref, *workload.config_references)}
+    watched_refs = {
+        ref
+        for workload in workloads
+        for ref in (workload.ref, replace(workload.ref, kind="Service"), *workload.config_references)
+    }
     calls = [
         reader.calls.call_tool("recent_changes", minutes=minutes, namespace=name)
         for name in subject.namespaces
@@ -111,7 +116,7 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
         ]
         statements.append(
             Statement(
-                "The cluster shows none. It forgets most scalings after an hour, and revisions that were pruned.",
+                "I found none, but I miss older scalings, and a rollout whose earlier revision was pruned.",
                 tuple(facts),
             )
         )
@@ -119,7 +124,9 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
         format_name_list([workload.ref.name for workload in workloads], MAX_WORKLOADS)
         or subject.describe_scope()
     )
-    return (Paragraph(f"Changes of {scope} in the last 7 days", tuple(statements)),) if statements else ()
+    return (
+        (Paragraph(f"Newest changes of {scope} in the last 7 days", tuple(statements)),) if statements else ()
+    )
 
 
 def _describe_unread_changes(call: CompletedCall) -> Statement | None:

@@ -150,7 +150,7 @@ def _lay_out_draft(draft: AnswerDraft) -> Iterator[str]:
         yield from (style_line(f"  {line}") for line in lines)
     for remark in (*draft.checks.iter_lines(), *draft.preview.iter_remarks(), *draft.notes):
         yield from wrap_line(remark, colour="yellow")
-    yield from wrap_line(PATCH_HINT, dim=True)
+    yield from wrap_line(draft.patch_refusal or PATCH_HINT, dim=True)
 
 
 def _lay_out_result(table: ResultTable, *, shows_chart: bool) -> Iterator[str]:

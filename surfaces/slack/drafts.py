@@ -62,5 +62,5 @@ def _build_draft_blocks(draft: AnswerDraft) -> list[Block]:
 
 def format_draft_patch(draft: AnswerDraft) -> str:
     """Return the whole patch or none of it. Its last line keeps trailing blank lines from being trimmed."""
-    text = f"{draft.patch}# save this as a file, and run: git apply FILE"
+    text = draft.patch_refusal or f"{draft.patch}# save this as a file, and run: git apply FILE"
     return text if len(text) <= MAX_DETAIL_CHARACTERS else _LONG_PATCH_NOTICE

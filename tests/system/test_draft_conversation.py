@@ -104,6 +104,19 @@ def test_a_draft_reports_the_error_of_git_and_does_not_blame_the_settings(chat, 
     assert note.startswith("no pull request: git cannot read")
 
 
+def test_a_draft_without_a_patch_says_why_and_offers_none(chat, tmp_path):
+    commit_files(tmp_path / "infra", {"staging/web.yaml": f"{CONFIG_MAP}  password: plain-orchard-41\n"})
+    answer = chat.ask_question("we need debug logs in staging", build_draft_call("debug", "staging"))
+    for output in (
+        render_short_answer(answer),
+        lay_out_answer(answer, full=False),
+        build_part_message(answer, "patch"),
+    ):
+        assert "there is no patch" in json.dumps(output) and "git apply" not in json.dumps(output)
+    refusal = CliRunner().invoke(ask, ["--patch"], env={"INTERLOCK_STATE_DIR": str(tmp_path / "state")})
+    assert "staging/web.yaml holds a secret" in refusal.exception.message
+
+
 def test_a_draft_is_offered_refined_and_shown_on_every_surface(chat, tmp_path):
     answer = chat.ask_question(
         "staging is too quiet, we need debug logs", build_draft_call("debug", "staging")

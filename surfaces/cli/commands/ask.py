@@ -141,6 +141,8 @@ def _print_last_patch(source: RuntimeOptions, *, has_other_request: bool) -> Non
         raise BadInput(
             "your last conversation has no draft", hint="interlock ask 'give the API 3 replicas in staging'"
         )
+    if drafts[-1].patch_refusal:
+        raise BadInput(drafts[-1].patch_refusal)
     click.echo(drafts[-1].patch.encode(), nl=False)
 
 

@@ -102,9 +102,16 @@ def test_a_problem_in_another_namespace_changes_no_report(runtime, brief):
 def test_a_name_that_is_a_common_word_hides_no_outage(brief):
     text = brief(build_harbour().workload("help", "harbour"), "help, everything is down")
     assert text.startswith(
-        "No check finds a fault in namespace harbour. Elsewhere in the cluster, the checks find"
+        "No check finds a fault in namespace harbour. I matched only the name help. Elsewhere in the cluster,"
     )
     assert "tide-import (airflow)" in text
+
+
+def test_a_small_problem_behind_a_common_word_hides_no_outage(tmp_path, recording):
+    cluster = build_harbour().workload("test", "harbour", 1, **crashing())
+    with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:
+        elsewhere = find_part(answered(runtime, "this is no test, everything is down"), "Other namespaces")
+    assert "tide-import (airflow)" in elsewhere["sentences"][0]
 
 
 def test_a_misspelled_name_gets_no_all_clear_of_its_own(brief):
@@ -129,7 +136,7 @@ def test_a_workload_without_a_fault_gets_its_neighbours_problem_and_its_own_row(
 def test_a_rollout_without_a_predecessor_is_a_change(tmp_path, recording):
     cluster = SmallCluster().node("node-a").workload("till", "quay", age=30)
     with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:
-        changes = find_part(answered(runtime, "how is till?"), "Changes of till in the last 7 days")
+        changes = find_part(answered(runtime, "how is till?"), "Newest changes of till in the last 7 days")
     assert "(30 minutes ago)" in changes["sentences"][0]
 
 

@@ -33,6 +33,11 @@ class DraftReport(ToolData):
     def heading(self) -> str:
         return f"Draft for {self.repository}: {self.title} ({format_count(len(self.preview.files), 'file')}, not applied)"
 
+    @property
+    def patch_refusal(self) -> str:
+        """Why there is no patch, or ''. A patch that is only a comment holds the reason."""
+        return self.patch[2:].strip() if self.patch.startswith("# ") and self.patch.count("\n") <= 1 else ""
+
     def iter_diff_lines(self) -> Iterator[str]:
         for file in self.preview.files:
             yield f"{file.operation} {file.path}"

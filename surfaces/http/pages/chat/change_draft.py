@@ -24,7 +24,9 @@ def render_change_draft(turn_view: TurnView) -> Html:
         *(_render_remark("Not previewed", gap, "pill") for gap in preview.gaps),
         *(render_tag("p", note, class_="soft") for note in draft.notes),
         render_change_preview(preview, open_count=_MAX_OPEN_SECTIONS),
-        render_tag(
+        render_tag("p", draft.patch_refusal, class_="soft")
+        if draft.patch_refusal
+        else render_tag(
             "p",
             render_tag("a", "Download the patch", href=f"{turn_view.path}/patch"),
             " for ",

@@ -14,7 +14,7 @@ from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.intake.model import Question
 from interlock.agent.report.cluster_choice import choose_report_cluster
 from interlock.agent.watches.finding_digests import compute_finding_digests
-from interlock.core.errors import UnknownName
+from interlock.core.errors import BadInput, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
@@ -251,6 +251,17 @@ def test_a_typed_fix_stays_in_the_threads_cluster(tmp_path, named_clusters):
         turns = runtime.conversations.list_recent_conversations(ANA, max_conversations=1)
         target = choose_report_cluster(runtime.clusters, Question("restart checkout", ANA, "cv-fix"), turns)
     assert (target.cluster, target.possible_names) == ("tools", ())
+
+
+def test_a_typed_fix_in_a_thread_about_two_clusters_must_name_one(tmp_path, named_clusters):
+    with open_fleet(tmp_path, named_clusters, ("prod-eu", "tools")) as runtime:
+        for text in ("what is broken in tools?", "is checkout slow?"):
+            ask(runtime, Question(text, ANA, "cv-fix"))
+        with pytest.raises(BadInput, match="the clusters prod-eu and tools") as refusal:
+            ask(runtime, Question("restart checkout", ANA, "cv-fix"))
+        assert refusal.value.hint.endswith("restart checkout in cluster prod-eu")
+        answer = ask(runtime, Question("restart checkout in cluster prod-eu", ANA, "cv-fix"))
+    assert "prod-eu" in answer["brief"]
 
 
 def test_a_watch_of_the_fleet_speaks_only_when_a_finding_is_new(tmp_path, named_clusters, servers):

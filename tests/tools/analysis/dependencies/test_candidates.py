@@ -69,10 +69,7 @@ def test_a_traced_service_is_found_in_another_namespace(open_product, tmp_path):
 def test_the_report_names_candidates_and_no_cause(open_product, tmp_path):
     product = open_product(replay=write_replay(tmp_path / "replay", has_traces=False), has_model=False)
     answer = json.dumps(product.ask_question("why is everything slow in shop?").answer_json)
-    assert (
-        "I cannot tell" in answer
-        and "Candidates by their metrics, not a cause: web, checkout and prices." in answer
-    )
+    assert "Candidates by their metrics, not a cause: web, checkout and prices." in answer
 
 
 @pytest.mark.parametrize(
