@@ -98,7 +98,7 @@ def _point_to_runbooks(
 
 
 def _list_gaps(reader: Reader, text: str, subject: Subject) -> tuple[Sentences, ...]:
-    """Name what the checks and the search could not read."""
+    """Name what the checks and the search could not read, first what belongs to the named workloads."""
     gaps = [
         gap
         for call in reader.calls
@@ -106,7 +106,9 @@ def _list_gaps(reader: Reader, text: str, subject: Subject) -> tuple[Sentences, 
         for gap in call.evidence.gaps
         if gap.is_needed
     ]
-    gap_texts = [gap.subject for gap in sorted(gaps, key=lambda gap: gap.reason in ("absent", "budget"))]
+    gaps.sort(key=lambda gap: gap.reason in ("absent", "budget"))
+    gaps.sort(key=lambda gap: not any(f"{ref.namespace}/{ref.name}" in gap.text for ref in subject.workloads))
+    gap_texts = [gap.subject for gap in gaps]
     if error := search_runbooks(reader, text).error:
         gap_texts.insert(0, f"the runbooks ({error})")
     gap_texts = [shorten_with_ellipsis(gap_text, _MAX_GAP_CHARS) for gap_text in dict.fromkeys(gap_texts)]

@@ -129,16 +129,18 @@ def _report_subject(
     if not lead.diagnosis_id or message.is_automatic:
         return lead, subject
     if not lead.has_problems:
-        lead = replace(lead, statements=(lead.statements[0], _list_matched_names(refs), *lead.statements[1:]))
+        lead = _add_matched_names(lead, refs)
     is_narrowed = subject.namespaces not in ((), (message.channel_namespace,))
     return add_problems_elsewhere(lead, subject, reader) if is_narrowed else lead, subject
 
 
-def _list_matched_names(refs: Sequence[ObjectRef]) -> Statement:
+def _add_matched_names(lead: Reply, refs: Sequence[ObjectRef]) -> Reply:
     """A report without a fault says which names it knows, since a misspelt or hidden one may be the failing one."""
     names = tuple(dict.fromkeys(ref.name for ref in refs))
+    if not names:
+        return replace(lead, statements=(lead.statements[0], _NO_NAME, *lead.statements[1:]))
     text = f"I matched only the name{'s' if names[1:] else ''} {format_name_list(names)}."
-    return Statement(text, derived_values=names) if names else _NO_NAME
+    return replace(lead, parts=(Paragraph("", (Statement(text, derived_values=names),)), *lead.parts))
 
 
 def _lead_with_first_part(reply: Reply) -> Reply:

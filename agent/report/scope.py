@@ -128,5 +128,5 @@ def add_problems_elsewhere(reply: Reply, subject: Subject, reader: Reader) -> Re
         return reply
     if reply.has_problems:
         return replace(reply, parts=(*reply.parts, Paragraph("Other namespaces", (names,))))
-    statements = (*reply.statements[:2], names, *reply.statements[2:])
+    statements = (*reply.statements[:1], names, *reply.statements[1:])
     return replace(reply, statements=statements, parts=(*reply.parts, *list_other_problems(problems, reader)))

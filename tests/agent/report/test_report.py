@@ -102,7 +102,7 @@ def test_a_problem_in_another_namespace_changes_no_report(runtime, brief):
 def test_a_name_that_is_a_common_word_hides_no_outage(brief):
     text = brief(build_harbour().workload("help", "harbour"), "help, everything is down")
     assert text.startswith(
-        "No check finds a fault in namespace harbour. I matched only the name help. Elsewhere in the cluster,"
+        "No check finds a fault in namespace harbour. Elsewhere in the cluster, the checks find"
     )
     assert "tide-import (airflow)" in text
 
@@ -112,6 +112,13 @@ def test_a_small_problem_behind_a_common_word_hides_no_outage(tmp_path, recordin
     with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:
         elsewhere = find_part(answered(runtime, "this is no test, everything is down"), "Other namespaces")
     assert "tide-import (airflow)" in elsewhere["sentences"][0]
+
+
+def test_a_report_without_a_fault_says_which_names_it_matched(tmp_path, recording):
+    cluster = SmallCluster().node("node-a").workload("till", "quay")
+    with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:
+        answer = answered(runtime, "are till and scales ok?")
+    assert find_part(answer, "")["sentences"] == ["I matched only the name till."]
 
 
 def test_a_misspelled_name_gets_no_all_clear_of_its_own(brief):

@@ -179,5 +179,5 @@ def test_no_change_is_reported_together_with_what_was_not_read(
         environment={},
     ) as runtime:
         answer = answered(runtime.ask(question))
-    changes = next(part for part in answer["parts"] if part["title"].startswith("Changes"))
+    changes = next(part for part in answer["parts"] if part["title"].startswith("Newest changes"))
     assert ("when Deployment books/ledger went back" in changes["sentences"][-1]) == has_unknown_rollback

@@ -261,7 +261,7 @@ def test_a_typed_fix_in_a_thread_about_two_clusters_must_name_one(tmp_path, name
             ask(runtime, Question("restart checkout", ANA, "cv-fix"))
         assert refusal.value.hint.endswith("restart checkout in cluster prod-eu")
         answer = ask(runtime, Question("restart checkout in cluster prod-eu", ANA, "cv-fix"))
-    assert "prod-eu" in answer["brief"]
+    assert answer["brief"].startswith("I changed nothing")
 
 
 def test_a_watch_of_the_fleet_speaks_only_when_a_finding_is_new(tmp_path, named_clusters, servers):
