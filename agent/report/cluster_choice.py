@@ -39,8 +39,7 @@ def choose_report_cluster(
 
     The target's text lacks the words that name its cluster. Raises UnknownName for `cluster NAME` if there is none.
     """
-    if question.channel and question.text:
-        question = replace(question, text=strip_chat_marks(question.text).strip() or DEFAULT_QUESTION)
+    question = _remove_chat_formatting(question)
     target = choose_default_cluster(clusters, question, previous_turns)
     text, selectors = extract_cluster_mentions(question.text, clusters.directory)
     if not selectors and clusters.names and (match := _CLUSTER_NAME_PATTERN.search(text)):
@@ -62,14 +61,20 @@ def choose_report_cluster(
     if named_clusters:
         cluster = target.cluster if target.cluster in named_clusters else named_clusters[0]
         return TargetCluster(text, cluster, False, possible_names, named_clusters)
-    if target.is_follow_up and parse_typed_fix(text):
+    is_fix_in_thread = target.is_follow_up and parse_typed_fix(text) is not None
+    if is_fix_in_thread:
         _require_one_cluster(text, previous_turns)
-        return target
-    if target.is_explicit and not target.is_follow_up:
+    if is_fix_in_thread or (target.is_explicit and not target.is_follow_up):
         return target
     if not target.is_follow_up and (quoted_cluster := find_cluster_in_quotes(question, clusters.names)):
         return TargetCluster(text, quoted_cluster, is_explicit=True)
     return replace(target, possible_names=possible_names, candidates=clusters.names)
+
+
+def _remove_chat_formatting(question: Question) -> Question:
+    if not (question.channel and question.text):
+        return question
+    return replace(question, text=strip_chat_marks(question.text).strip() or DEFAULT_QUESTION)
 
 
 def _require_one_cluster(fix_text: str, previous_turns: Sequence[Turn]) -> None:
