@@ -177,3 +177,21 @@ def test_text_without_a_secret_stays(text):
 )
 def test_a_message_after_a_class_or_a_sentence_stays(start, message):
     assert Redactor().clean_text(start + message) == start + message
+
+
+@pytest.mark.parametrize("kind", DRAW_VALUE)
+@pytest.mark.parametrize(
+    "line",
+    [
+        'password = coalesce(var.password, "VALUE")',
+        '  admin_password = try(var.db.password, "VALUE")',
+        'master_password = var.given != "" ? var.given : "VALUE"',
+        'password = var.env == "dev" ? "VALUE" : random_password.db.result',
+        'password = sensitive("VALUE")',
+        '+  db_password = get_env("DB_PASSWORD", "VALUE")',
+        "DB_PASSWORD = os.environ.get('DB_PW', 'VALUE')",
+    ],
+)
+def test_a_password_is_hidden_as_a_fallback_or_a_branch_of_its_expression(line, kind):
+    value = DRAW_VALUE[kind](random.Random(line))
+    assert Redactor().clean_text(line.replace("VALUE", value)) == line.replace("VALUE", "<secret:password#1>")
