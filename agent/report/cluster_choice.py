@@ -49,10 +49,7 @@ def choose_report_cluster(
     watch_request = parse_watch_request(question.text)
     if watch_request and watch_request.operation != "wait":  # each run chooses the clusters of its questions
         return replace(target, is_explicit=True)
-    words = _WORD_PATTERN.findall(text.lower())
-    named_clusters = select_mentioned_clusters(selectors, clusters.directory) or tuple(
-        name for name in clusters.names if name.lower() in words
-    )
+    named_clusters = _list_named_clusters(question.text, clusters)
     if question.alert or (question.cluster and not question.is_cluster_default):
         return replace(target, text=text) if target.cluster in named_clusters else target
     if len(named_clusters) == 1:
@@ -63,7 +60,7 @@ def choose_report_cluster(
         return TargetCluster(text, cluster, False, possible_names, named_clusters)
     is_fix_in_thread = target.is_follow_up and parse_typed_fix(text) is not None
     if is_fix_in_thread:
-        _require_one_cluster(text, previous_turns)
+        _require_one_cluster(text, previous_turns, clusters)
     if is_fix_in_thread or (target.is_explicit and not target.is_follow_up):
         return target
     if not target.is_follow_up and (quoted_cluster := find_cluster_in_quotes(question, clusters.names)):
@@ -77,11 +74,27 @@ def _remove_chat_formatting(question: Question) -> Question:
     return replace(question, text=strip_chat_marks(question.text).strip() or DEFAULT_QUESTION)
 
 
-def _require_one_cluster(fix_text: str, previous_turns: Sequence[Turn]) -> None:
-    """A fix in a thread about several clusters must name its own."""
-    names = sorted({read_stored_question(turn).cluster for turn in previous_turns} - {""})
-    if names[1:]:
+def _list_named_clusters(question_text: str, clusters: Clusters) -> tuple[str, ...]:
+    """Return the clusters of `in prod or staging`, or else those whose names stand anywhere. A fix has one place."""
+    text, selectors = extract_cluster_mentions(question_text, clusters.directory)
+    placed_clusters = select_mentioned_clusters(selectors, clusters.directory)
+    if placed_clusters and parse_typed_fix(text):
+        return placed_clusters
+    words = _WORD_PATTERN.findall(text.lower())
+    if not placed_clusters:
+        return tuple(name for name in clusters.names if name.lower() in words)
+    further_selectors = [word for word in words if word in clusters.directory.selectors]
+    further_clusters = clusters.directory.select_clusters(further_selectors) if further_selectors else ()
+    return tuple(dict.fromkeys((*placed_clusters, *further_clusters)))
+
+
+def _require_one_cluster(fix_text: str, previous_turns: Sequence[Turn], clusters: Clusters) -> None:
+    """A fix in a thread that named or read several clusters must name its own."""
+    names: set[str] = set()
+    for question in map(read_stored_question, previous_turns):
+        names.update(filter(None, (question.cluster, *_list_named_clusters(question.text, clusters))))
+    if len(names) > 1:
         raise BadInput(
-            f"this thread is about the clusters {format_name_list(names)}",
-            hint=f"name one, as in: {fix_text} in cluster {names[0]}",
+            f"this thread is about the clusters {format_name_list(sorted(names))}",
+            hint=f"name one, as in: {fix_text.rstrip('.!')} in cluster NAME",
         )

@@ -224,6 +224,8 @@ def _find_cached_listing(key: _ListKey, cached_listings: dict[_ListKey, _Indexed
         listing = replace(listing, warnings=(), withheld_namespaces=None)
     elif listing.withheld_namespaces is None and is_partial_listing(listing.warnings):
         return None  # the list cannot show whether the requested part is empty or forbidden
+    elif namespace and listing.warnings and namespace not in broader.objects_by_namespace:
+        return None  # a warning may be about this namespace, as when a recording lacks it
     name = (
         re.sub(r"\\(.)", r"\1", field_selector.removeprefix(_NAME_SELECTOR_PREFIX))
         if field_selector.startswith(_NAME_SELECTOR_PREFIX)

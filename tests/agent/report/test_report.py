@@ -121,6 +121,21 @@ def test_a_report_without_a_fault_says_which_names_it_matched(tmp_path, recordin
     assert find_part(answer, "")["sentences"] == ["I matched only the name till."]
 
 
+@pytest.mark.parametrize("question", ["how is till?", "how is quay?", "what is broken?"])
+@pytest.mark.parametrize("further_namespaces", [1, 9])
+def test_pods_that_a_recording_lacks_are_named_as_not_read(tmp_path, recording, question, further_namespaces):
+    cluster = SmallCluster().node("node-a").workload("till", "quay")
+    cluster.add("Service", "services", "till", "quay", {"spec": {"selector": {"app": "till"}}})
+    for number in range(further_namespaces):
+        cluster.workload("crane", f"dock-{number}")
+    folder = cluster.write(tmp_path / "cluster")
+    next(folder.rglob("quay/pods.json")).unlink()
+    with opened(tmp_path, folder, cache=recording.parent / "cache") as runtime:
+        answer = answered(runtime, question)
+    assert "endpoint" not in answer["brief"]
+    assert "Not looked at: pods in namespace quay" in answer["brief"]
+
+
 def test_a_misspelled_name_gets_no_all_clear_of_its_own(brief):
     text = brief(SmallCluster().node("node-a").workload("till", "quay"), "why is tilll crashing?")
     assert text.startswith(

@@ -253,13 +253,24 @@ def test_a_typed_fix_stays_in_the_threads_cluster(tmp_path, named_clusters):
     assert (target.cluster, target.possible_names) == ("tools", ())
 
 
-def test_a_typed_fix_in_a_thread_about_two_clusters_must_name_one(tmp_path, named_clusters):
+def test_a_report_names_the_second_cluster_of_its_question_as_not_read(tmp_path, named_clusters):
+    with open_fleet(tmp_path, named_clusters, ("prod-eu", "prod-us")) as runtime:
+        brief = ask(runtime, "is anything down in prod-eu or prod-us?")["brief"]
+    assert brief.startswith("In cluster prod-eu, ")
+    assert brief.endswith("Not read: cluster prod-us.")
+
+
+@pytest.mark.parametrize(
+    "questions",
+    [("what is broken in tools?", "is checkout slow?"), ("is checkout ok in prod-eu and tools?",)],
+)
+def test_a_typed_fix_in_a_thread_about_two_clusters_must_name_one(tmp_path, named_clusters, questions):
     with open_fleet(tmp_path, named_clusters, ("prod-eu", "tools")) as runtime:
-        for text in ("what is broken in tools?", "is checkout slow?"):
+        for text in questions:
             ask(runtime, Question(text, ANA, "cv-fix"))
         with pytest.raises(BadInput, match="the clusters prod-eu and tools") as refusal:
             ask(runtime, Question("restart checkout", ANA, "cv-fix"))
-        assert refusal.value.hint.endswith("restart checkout in cluster prod-eu")
+        assert refusal.value.hint.endswith("restart checkout in cluster NAME")
         answer = ask(runtime, Question("restart checkout in cluster prod-eu", ANA, "cv-fix"))
     assert answer["brief"].startswith("I changed nothing")
 

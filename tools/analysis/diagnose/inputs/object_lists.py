@@ -318,8 +318,8 @@ class ObjectLists:
             # Secrets hold Helm releases, so those of a whole cluster can be gigabytes.
             if self._single_read_counts[kind] > _MAX_SINGLE_READS and kind != "secrets":
                 self._read_covered_namespaces(kind)
-        elif namespace and self._ensure_cluster_wide_list(kind):
-            self._split_list_by_namespace(kind)
+        elif namespace:
+            self._read_in_bulk(kind)
         if key not in self._lists:
             self._lists[key] = self._fetch_objects(kind, namespace, quiet)
         return self._lists[key]
@@ -334,46 +334,35 @@ class ObjectLists:
         except InterlockError as error:
             dismiss_failed_read(error)
             return  # each namespace is read, and reported, when a check needs it
+        self._cache_covered_namespaces(kind, listing)
+
+    def _cache_covered_namespaces(self, kind: str, listing: Listing) -> None:
         objects_by_namespace = _group_by_namespace(listing)
         for namespace in self.namespaces:
             if namespace in objects_by_namespace or listing.covers_namespace(namespace):
                 self._lists.setdefault((kind, namespace), tuple(objects_by_namespace.get(namespace, ())))
 
-    def _ensure_cluster_wide_list(self, kind: str) -> bool:
-        """Return whether the list of a kind across all namespaces is cached.
-
-        If many namespaces are examined, first try to fetch that list in one call.
-        """
+    def _read_in_bulk(self, kind: str) -> None:
+        """If many namespaces are examined, try once to list a kind for all of them in one call."""
         has_many_namespaces = (
             not self.scope.namespaces and len(self.namespaces) >= MIN_NAMESPACES_FOR_BULK_READ
         )
         if (
-            has_many_namespaces
-            and kind in BULK_READ_KINDS
-            and self.cluster
-            and kind not in self._bulk_attempted_kinds
+            not (has_many_namespaces and self.cluster)
+            or kind not in BULK_READ_KINDS - self._bulk_attempted_kinds
         ):
-            self._bulk_attempted_kinds.add(kind)
-            try:
-                self._lists[kind, None] = _sort_by_namespace_and_name(self.cluster.list_objects(kind).objects)
-            except (NotServed, UnknownName):
-                if kind not in OPTIONAL_KINDS:
-                    self.unreadable_kinds.setdefault(("", _NOT_SERVED_REASON), []).append(kind)
-                self._lists |= {(kind, namespace): None for namespace in self.namespaces}
-            except InterlockError as error:
-                dismiss_failed_read(error)
-                # A user who may not list a kind across the cluster may still be allowed to list it in each
-                # namespace.
-                self._bulk_attempted_kinds |= BULK_READ_KINDS
-        return self._lists.get((kind, None)) is not None
-
-    def _split_list_by_namespace(self, kind: str) -> None:
-        """Fill the cache of each namespace from the list across all namespaces."""
-        objects_by_namespace: dict[str, list[KubeObject]] = {namespace: [] for namespace in self.namespaces}
-        for kube_object in self._lists[kind, None] or ():
-            objects_by_namespace.setdefault(kube_object.namespace, []).append(kube_object)
-        for namespace, objects in objects_by_namespace.items():
-            self._lists.setdefault((kind, namespace), tuple(objects))
+            return
+        self._bulk_attempted_kinds.add(kind)
+        try:
+            self._cache_covered_namespaces(kind, self.cluster.list_objects(kind))
+        except (NotServed, UnknownName):
+            if kind not in OPTIONAL_KINDS:
+                self.unreadable_kinds.setdefault(("", _NOT_SERVED_REASON), []).append(kind)
+            self._lists |= {(kind, namespace): None for namespace in self.namespaces}
+        except InterlockError as error:
+            dismiss_failed_read(error)
+            # A user who may not list a kind across the cluster may still be allowed to list it in each namespace.
+            self._bulk_attempted_kinds |= BULK_READ_KINDS
 
     def _fetch_objects(self, kind: str, namespace: str | None, quiet: bool) -> tuple[KubeObject, ...] | None:
         if self.cluster is None:
@@ -392,6 +381,11 @@ class ObjectLists:
                 return None
             except (NotServed, UnknownName):
                 reason = _NOT_SERVED_REASON
+                is_needed = kind == "pods" and self._can_show_symptoms(kind, namespace)
+                # A recording may leave out an empty namespace, but one with Deployments needs its pods.
+                if is_needed and self._read_cached_objects("deployments", namespace):
+                    gap = Gap("cluster", "cut", f"pods in namespace {namespace} ({reason})")
+                    self._report_unread_list(kind, namespace, gap)
             except InterlockError as error:
                 dismiss_failed_read(error)
                 self._report_unread_list(kind, namespace, Gap.from_error("cluster", error, kind))
