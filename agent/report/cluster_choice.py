@@ -49,15 +49,14 @@ def choose_report_cluster(
     watch_request = parse_watch_request(question.text)
     if watch_request and watch_request.operation != "wait":  # each run chooses the clusters of its questions
         return replace(target, is_explicit=True)
-    named_clusters = _list_named_clusters(question.text, clusters)
+    named_clusters = _list_named_clusters(question.text, clusters, target.cluster)
     if question.alert or (question.cluster and not question.is_cluster_default):
         return replace(target, text=text) if target.cluster in named_clusters else target
     if len(named_clusters) == 1:
         return TargetCluster(text, named_clusters[0], is_explicit=True)
     possible_names = tuple(list_possible_names(text))[:MAX_NAMES]
     if named_clusters:
-        cluster = target.cluster if target.cluster in named_clusters else named_clusters[0]
-        return TargetCluster(text, cluster, False, possible_names, named_clusters)
+        return TargetCluster(text, named_clusters[0], False, possible_names, named_clusters)
     is_fix_in_thread = target.is_follow_up and parse_typed_fix(text) is not None
     if is_fix_in_thread:
         _require_one_cluster(text, previous_turns, clusters)
@@ -74,18 +73,24 @@ def _remove_chat_formatting(question: Question) -> Question:
     return replace(question, text=strip_chat_marks(question.text).strip() or DEFAULT_QUESTION)
 
 
-def _list_named_clusters(question_text: str, clusters: Clusters) -> tuple[str, ...]:
-    """Return the clusters of `in prod or staging`, or else those whose names stand anywhere. A fix has one place."""
-    text, selectors = extract_cluster_mentions(question_text, clusters.directory)
-    placed_clusters = select_mentioned_clusters(selectors, clusters.directory)
-    if placed_clusters and parse_typed_fix(text):
-        return placed_clusters
+def _list_named_clusters(
+    question_text: str, clusters: Clusters, preferred_cluster: str = ""
+) -> tuple[str, ...]:
+    """Return the clusters of a place such as `in prod`, or else those whose names stand anywhere.
+
+    After them come the clusters that another word may mean, as in `in prod or live`. A fix has only its place.
+    """
+    directory = clusters.directory
+    text, selectors = extract_cluster_mentions(question_text, directory)
     words = _WORD_PATTERN.findall(text.lower())
-    if not placed_clusters:
-        return tuple(name for name in clusters.names if name.lower() in words)
-    further_selectors = [word for word in words if word in clusters.directory.selectors]
-    further_clusters = clusters.directory.select_clusters(further_selectors) if further_selectors else ()
-    return tuple(dict.fromkeys((*placed_clusters, *further_clusters)))
+    names = select_mentioned_clusters(selectors, directory) or tuple(
+        name for name in clusters.names if name.lower() in words
+    )
+    names = tuple(sorted(names, key=lambda name: name != preferred_cluster))
+    further_selectors = [word for word in words if word in directory.selectors]
+    if not (names and further_selectors) or parse_typed_fix(text):
+        return names
+    return tuple(dict.fromkeys((*names, *directory.select_clusters(further_selectors))))
 
 
 def _require_one_cluster(fix_text: str, previous_turns: Sequence[Turn], clusters: Clusters) -> None:

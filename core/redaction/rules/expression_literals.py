@@ -11,10 +11,12 @@ from interlock.core.redaction.names import is_password_label, may_name_secret
 from interlock.core.redaction.rule import FakeSecret, Rule
 from interlock.core.redaction.secret_values import should_redact_value
 
-_ASSIGNMENT_PATTERN = r"(?im)^[^\n=(]*?(\w*pass\w*) *= *((?:[\w.]+\(|\(?[\w.]+ [^\n]*\? )[^\n]*)"
+_ASSIGNMENT_PATTERN = (
+    r'(?i)(\w*pass\w*)"? *= *(?:"\$\{)?((?:[\w.]+[(\[]|\(?[\w.]+ [^\n]*(?:\?|or|else) )[^\n]*)'
+)
 _MAX_EXPRESSION_LENGTH = 1000
 _LITERAL_PATTERN = re.compile(r"""(["'])(?P<value>(?:(?!\1)[^\\]|\\.)*+)\1""")
-_BRANCH_STARTS = ("?", ":", "sensitive(")
+_BRANCH_START_PATTERN = re.compile(r"(?:\?|:|\|\||\bor|\belse|\bdefault *=|\bsensitive\()\Z")
 
 
 def find_expression_passwords(raw: bytes) -> Iterator[SecretMatch]:
@@ -32,10 +34,10 @@ def find_expression_passwords(raw: bytes) -> Iterator[SecretMatch]:
 
 
 def _is_result(expression: str, literal: re.Match[str]) -> bool:
-    text_before = expression[: literal.start()].rstrip()
+    text_before = expression[: literal.start()].removesuffix("r").rstrip()
     is_last_argument = text_before.endswith(",") and expression[literal.end() :].lstrip().startswith(")")
     is_key = may_name_secret(literal["value"]) and literal["value"].isidentifier()
-    return text_before.endswith(_BRANCH_STARTS) or (is_last_argument and not is_key)
+    return bool(_BRANCH_START_PATTERN.search(text_before[-20:])) or (is_last_argument and not is_key)
 
 
 RULES: tuple[Rule, ...] = (

@@ -253,9 +253,12 @@ def test_a_typed_fix_stays_in_the_threads_cluster(tmp_path, named_clusters):
     assert (target.cluster, target.possible_names) == ("tools", ())
 
 
-def test_a_report_names_the_second_cluster_of_its_question_as_not_read(tmp_path, named_clusters):
-    with open_fleet(tmp_path, named_clusters, ("prod-eu", "prod-us")) as runtime:
-        brief = ask(runtime, "is anything down in prod-eu or prod-us?")["brief"]
+@pytest.mark.parametrize(
+    "place", ["in prod-eu or prod-us", "on both prod-eu and virginia", "in prod-eu, like america"]
+)
+def test_a_report_names_the_second_cluster_of_its_question_as_not_read(tmp_path, named_clusters, place):
+    with open_fleet(tmp_path, named_clusters, ("prod-us", "prod-eu")) as runtime:
+        brief = ask(runtime, f"is anything down {place}?")["brief"]
     assert brief.startswith("In cluster prod-eu, ")
     assert brief.endswith("Not read: cluster prod-us.")
 

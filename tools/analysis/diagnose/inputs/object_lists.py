@@ -28,6 +28,7 @@ In a larger cluster, only the nodes of the relevant pods are read.
 """
 MAX_SAME_NAME_OBJECTS = 5
 _NOT_SERVED_REASON = "not recorded or not served"
+_POD_OWNER_KINDS = ("deployments", "statefulsets", "daemonsets", "jobs")
 MIN_NAMESPACES_FOR_BULK_READ = 8
 BULK_READ_KINDS = frozenset({
     "cronjobs", "daemonsets", "horizontalpodautoscalers", "jobs", "persistentvolumeclaims", "replicasets", "statefulsets",
@@ -382,8 +383,10 @@ class ObjectLists:
             except (NotServed, UnknownName):
                 reason = _NOT_SERVED_REASON
                 is_needed = kind == "pods" and self._can_show_symptoms(kind, namespace)
-                # A recording may leave out an empty namespace, but one with Deployments needs its pods.
-                if is_needed and self._read_cached_objects("deployments", namespace):
+                # A recording may leave out an empty namespace, but one with workloads needs its pods.
+                if is_needed and any(
+                    self._read_cached_objects(owner, namespace) for owner in _POD_OWNER_KINDS
+                ):
                     gap = Gap("cluster", "cut", f"pods in namespace {namespace} ({reason})")
                     self._report_unread_list(kind, namespace, gap)
             except InterlockError as error:
