@@ -62,7 +62,7 @@ class Reply:
     """The actions that would undo the suspect change."""
     shows_charts: bool = True
     has_problems: bool = False
-    """Whether the subject has an ongoing problem. Only then are the fixes of a diagnosis offered."""
+    """Whether the reply names an ongoing problem of its subject. Only then are the fixes of a diagnosis offered."""
 
 
 def drop_none_statements(*statements: Statement | None) -> tuple[Statement, ...]:

@@ -126,12 +126,11 @@ def _report_subject(
         return lead, Subject.from_objects(lead.subjects)
     subject = Subject.from_objects(refs) if refs else message.context
     lead = report_problems(subject, reader)
-    if not lead.diagnosis_id or message.is_automatic:
+    if lead.has_problems or not lead.diagnosis_id or message.is_automatic:
         return lead, subject
-    if not lead.has_problems:
-        lead = _add_matched_names(lead, refs)
+    lead = _add_matched_names(lead, refs)
     is_narrowed = subject.namespaces not in ((), (message.channel_namespace,))
-    return add_problems_elsewhere(lead, subject, reader) if is_narrowed else lead, subject
+    return add_problems_elsewhere(lead, reader) if is_narrowed else lead, subject
 
 
 def _add_matched_names(lead: Reply, refs: Sequence[ObjectRef]) -> Reply:

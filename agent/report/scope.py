@@ -116,17 +116,11 @@ def _add_difference(reply: Reply, comparison: SubjectComparison) -> Reply:
     return replace(reply, parts=(Paragraph("What differs from before", statements),))
 
 
-def add_problems_elsewhere(reply: Reply, subject: Subject, reader: Reader) -> Reply:
-    """Name the problems of the other namespaces. A common word can be a name, and so hide an outage."""
-    problems = [
-        cited
-        for cited in reader.diagnose().ongoing_problems
-        if cited.problem.subject.namespace not in subject.namespaces
-    ]
+def add_problems_elsewhere(reply: Reply, reader: Reader) -> Reply:
+    """Name the cluster's problems after a subject without any. A common word can be a name, and so hide an outage."""
+    problems = reader.diagnose().ongoing_problems
     names = wording.name_failing_objects(problems, "Elsewhere in the cluster, the checks find problems in")
     if names is None:
         return reply
-    if reply.has_problems:
-        return replace(reply, parts=(*reply.parts, Paragraph("Other namespaces", (names,))))
     statements = (*reply.statements[:1], names, *reply.statements[1:])
     return replace(reply, statements=statements, parts=(*reply.parts, *list_other_problems(problems, reader)))

@@ -100,7 +100,7 @@ def _report_findings(alert: AlertIn, findings: Findings, reader: Reader) -> Repl
         summary = f" (“{shorten_with_ellipsis(alert.summary, 120)}”)" if alert.summary else ""
         text = f"I cannot tell: nothing that I can read explains the alert {alert.name}{summary}."
         other_problems = wording.name_failing_objects(diagnosis.ongoing_problems, _OTHER_PROBLEMS_LEAD)
-        reply = Reply(drop_none_statements(Statement(text), resolution, other_problems))
+        reply = Reply(drop_none_statements(Statement(text), resolution, other_problems), has_problems=True)
     else:
         reply = build_calm_reply(diagnosis, findings.scope, reader.get_object(focus) if focus else None)
         subjects = reply.subjects or Subject((findings.namespace,) if findings.namespace else ()).objects

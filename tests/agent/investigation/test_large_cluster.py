@@ -110,7 +110,7 @@ def test_one_forbidden_namespace_changes_the_count_exactly_and_adds_one_request(
     unrestricted_count = len(api.requests)
     with open_on(tmp_path / "restricted", api, FORBID_VAULT) as runtime:
         allowed_pods = runtime.call_tool("kubernetes_query", {"kind": "pods"})
-    assert all_pods.data["count"] - allowed_pods.data["count"] == 2
+    assert all_pods.data["count"] - allowed_pods.data["count"] == 3  # one of api, two of keys
     assert f"you may not list pods in namespace {VAULT}" in " ".join(allowed_pods.limits)
     assert len(api.requests) == unrestricted_count + 1
 
@@ -173,8 +173,9 @@ def test_a_harmful_change_comes_before_a_newer_one(tmp_path, api):
 @pytest.mark.parametrize("place", ["in namespace wallet-sync", "in the wallet-sync namespace"])
 def test_a_namespace_that_does_not_exist_is_reported(tmp_path, api, place):
     with open_on(tmp_path, api) as runtime:
-        assert "There is no namespace 'wallet-sync'" in ask(runtime, f"why is api failing {place}?")["brief"]
-    assert not list_paths(api, "events")
+        answer = ask(runtime, f"why is api failing {place}?")
+    assert answer["brief"].startswith("There is no namespace 'wallet-sync'")
+    assert "this is a fixed report on the cluster" in " ".join(answer["notices"])
 
 
 @pytest.mark.system

@@ -107,13 +107,6 @@ def test_a_name_that_is_a_common_word_hides_no_outage(brief):
     assert "tide-import (airflow)" in text
 
 
-def test_a_small_problem_behind_a_common_word_hides_no_outage(tmp_path, recording):
-    cluster = build_harbour().workload("test", "harbour", 1, **crashing())
-    with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:
-        elsewhere = find_part(answered(runtime, "this is no test, everything is down"), "Other namespaces")
-    assert "tide-import (airflow)" in elsewhere["sentences"][0]
-
-
 def test_a_report_without_a_fault_says_which_names_it_matched(tmp_path, recording):
     cluster = SmallCluster().node("node-a").workload("till", "quay")
     with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:

@@ -144,6 +144,6 @@ def test_the_home_page_keeps_its_diagnosis_only_until_a_change(request_change, d
 
 def test_after_the_rollback_retried_calls_are_no_outage(interlock, fix_approval):
     answer = json.loads(interlock("ask", "--demo", "--json", "is anything wrong in wisteria?").out)
-    checks = " ".join(answer["parts"][0]["sentences"])
+    checks = " ".join(next(part for part in answer["parts"] if part["title"] == "The checks")["sentences"])
     assert checks.startswith("No check finds a fault")
     assert re.search(r"could not reach acquirer now and then .*; that may not be over", checks)

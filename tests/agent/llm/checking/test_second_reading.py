@@ -25,6 +25,12 @@ DIAGNOSE = ToolCall.of("diagnose", namespace="shop", kind="deployment", name="ca
 FREE = "Memory is too tight: cart-api dies at its limit of {limit}."
 
 
+@pytest.fixture
+def shop(replay):
+    """The recording in which cart-api crashes."""
+    return replay
+
+
 def held(items, read):
     verdicts = review_statements_with_model(items, read).verdicts
     return {index for index, verdict in enumerate(verdicts) if verdict and verdict.is_accepted}
