@@ -21,7 +21,7 @@ from interlock.agent.intake.routing.target_cluster import TargetCluster, choose_
 from interlock.agent.investigation.names import list_possible_names
 from interlock.agent.report.typed_fixes import parse_typed_fix
 from interlock.agent.report.watch_request import parse_watch_request
-from interlock.core.clusters.directory import build_unknown_cluster_error
+from interlock.core.clusters.directory import ClusterDirectory, build_unknown_cluster_error
 from interlock.core.errors import BadInput
 from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.fleet.find import MAX_NAMES
@@ -76,7 +76,7 @@ def _remove_chat_formatting(question: Question) -> Question:
 def _list_named_clusters(
     question_text: str, clusters: Clusters, preferred_cluster: str = ""
 ) -> tuple[str, ...]:
-    """Return the clusters of a place such as `in prod`, or else those whose names stand anywhere.
+    """Return the clusters of a place such as `in prod`, or else those whose names or aliases stand anywhere.
 
     After them come the clusters that another word may mean, as in `in prod or live`. A fix has only its place.
     """
@@ -84,13 +84,19 @@ def _list_named_clusters(
     text, selectors = extract_cluster_mentions(question_text, directory)
     words = _WORD_PATTERN.findall(text.lower())
     names = select_mentioned_clusters(selectors, directory) or tuple(
-        name for name in clusters.names if name.lower() in words
+        name for name in clusters.names if not _list_spellings(name, directory).isdisjoint(words)
     )
     names = tuple(sorted(names, key=lambda name: name != preferred_cluster))
-    further_selectors = [word for word in words if word in directory.selectors]
+    all_words = _WORD_PATTERN.findall(text.lower().replace("/", " "))
+    further_selectors = [word for word in all_words if word in directory.selectors]
     if not (names and further_selectors) or parse_typed_fix(text):
         return names
     return tuple(dict.fromkeys((*names, *directory.select_clusters(further_selectors))))
+
+
+def _list_spellings(cluster: str, directory: ClusterDirectory) -> set[str]:
+    settings = directory.get_settings(cluster)
+    return {name.lower() for name in (cluster, *(settings.aliases if settings else ()))}
 
 
 def _require_one_cluster(fix_text: str, previous_turns: Sequence[Turn], clusters: Clusters) -> None:

@@ -171,6 +171,10 @@ def test_an_environment_an_alias_or_a_label_narrows_the_search(runtime, place):
     assert "edge" not in answer["brief"]
 
 
+def test_an_alias_names_its_cluster_anywhere_in_a_question(runtime):
+    assert ask(runtime, "is virginia ok?")["brief"].startswith("In cluster prod-us, ")
+
+
 def test_where_a_workload_runs_is_a_table_of_versions(runtime):
     report = runtime.call_tool("fleet_find", {"names": ["checkout"]}).data
     assert report["summary"][0].startswith(
@@ -254,7 +258,13 @@ def test_a_typed_fix_stays_in_the_threads_cluster(tmp_path, named_clusters):
 
 
 @pytest.mark.parametrize(
-    "place", ["in prod-eu or prod-us", "on both prod-eu and virginia", "in prod-eu, like america"]
+    "place",
+    [
+        "in prod-eu or prod-us",
+        "in prod-eu and virginia",
+        "in prod-eu, like america",
+        "at prod-eu/prod-us",
+    ],
 )
 def test_a_report_names_the_second_cluster_of_its_question_as_not_read(tmp_path, named_clusters, place):
     with open_fleet(tmp_path, named_clusters, ("prod-us", "prod-eu")) as runtime:
