@@ -121,7 +121,7 @@ def list_recent_changes(subject: Subject, reader: Reader) -> tuple[Paragraph, ..
             )
         )
     scope = (
-        format_name_list([workload.ref.name for workload in workloads], MAX_WORKLOADS)
+        format_name_list(list(dict.fromkeys(workload.ref.name for workload in workloads)), MAX_WORKLOADS)
         or subject.describe_scope()
     )
     return (
