@@ -36,7 +36,7 @@ def find_expression_passwords(raw: bytes) -> Iterator[SecretMatch]:
 
 def _read_expression(text: str) -> tuple[list[re.Match[str]], int]:
     """Return the literals that the expression at the start of the text can give, and its length."""
-    literals = []
+    literals: list[re.Match[str]] = []
     depth, is_conditional = 0, False
     for token in _TOKEN_PATTERN.finditer(text):
         depth += (token[0] in "([{") - (token[0] in ")]}")
