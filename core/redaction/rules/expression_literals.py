@@ -13,7 +13,10 @@ from interlock.core.redaction.secret_values import should_redact_value
 
 _LABEL_PATTERN = r"""(?i)(\w*(?:pass|pwd)\w*)["'\]]* *[=:] *(?:"\$\{)?"""
 _MAX_EXPRESSION_LENGTH = 1000
-_TOKEN_PATTERN = re.compile(r"""(["'])(?P<literal>(?:(?!\1)[^\\\n]|\\.)*+)\1|[?,;()\[\]{}\n]""")
+# Elsewhere than after `||` or `??`, a backtick is mostly Markdown.
+_TOKEN_PATTERN = re.compile(
+    r"""(["']|(?<=[|?]{2} )`)(?P<literal>(?:(?!\1)[^\\\n]|\\.)*+)\1|[?,;()\[\]{}\n]"""
+)
 _FALLBACK_PATTERN = re.compile(r"(?:\?|\|\||\bor|\belse|\bdefault *=|\bsensitive)[ (]*[rRbB]?\Z|\A[rRbB]\Z")
 _ARGUMENT_PATTERN = re.compile(r", *[rRbB]?\Z")
 

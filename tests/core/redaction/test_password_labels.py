@@ -188,6 +188,7 @@ def test_a_message_after_a_class_or_a_sentence_stays(start, message):
         'master_password = var.given != "" ? var.given : "VALUE"',
         'password = var.env == "dev" ? "VALUE" : random_password.db.result',
         'password = sensitive("VALUE")',
+        "const password = process.env.PW || `VALUE`;",
         'password = r"VALUE" if debug else os.environ["PW"]',
         "    'PASSWORD': env('DB_PW', default='VALUE'), 'HOST': env('DB_HOST', 'localhost'),",
         'password: str = (os.getenv("PW") or b"VALUE")',
