@@ -77,7 +77,8 @@ def list_config_references(pod_spec: JsonView) -> list[Reference]:
 
 
 def _iter_pod_spec_references(pod_spec: JsonView) -> Iterator[Reference]:
-    for container in (*pod_spec.get_children("initContainers"), *pod_spec.get_children("containers")):
+    keys = ("initContainers", "containers", "ephemeralContainers")
+    for container in (container for key in keys for container in pod_spec.get_children(key)):
         variables = [variable for variable in container.get_children("env") if "valueFrom" in variable.raw]
         for kind, field in (("ConfigMap", "configMap"), ("Secret", "secret")):
             for source in container.get_children("envFrom"):
@@ -93,6 +94,10 @@ def _iter_pod_spec_references(pod_spec: JsonView) -> Iterator[Reference]:
         for source in (volume, *volume.get_children("projected", "sources")):
             yield _parse_object_reference("ConfigMap", source.get_child("configMap"), "volume")
             yield _parse_object_reference("Secret", source.get_child("secret"), "volume")
+        for driver in map(volume.get_child, volume.raw.keys() - {"secret"}):
+            # A driver's credentials, such as those of `csi`, `azureFile` or `iscsi`.
+            name = driver.get_text("secretName") or driver.get_text("secretRef", "name")
+            yield Reference("Secret", name or driver.get_text("nodePublishSecretRef", "name"), "volume")
     for secret in pod_spec.get_children("imagePullSecrets"):
         yield Reference("Secret", secret.get_text("name"), "image_pull")
     yield Reference("ServiceAccount", pod_spec.get_text("serviceAccountName") or "default", "service_account")

@@ -18,6 +18,7 @@ from interlock.tools.analysis.diagnose.inputs.names import infer_pod_workload
 from interlock.tools.analysis.relations.callers import count_callers_in_other_namespaces, find_service_callers
 from interlock.tools.analysis.relations.namespace_context import NamespaceContext, build_namespace_context
 from interlock.tools.sources.kubernetes.object_usage import (
+    OTHER_SECRET_USERS,
     POD_TEMPLATE_KINDS,
     describe_object_usage,
     has_listed_owner,
@@ -222,8 +223,9 @@ def _find_config_dependants(reads: ClusterReads, subject: KubeObject) -> Iterato
     """
     context = build_namespace_context(reads, subject.namespace)
     using_objects: set[tuple[str, str]] = set()
-    for kind in (*POD_TEMPLATE_KINDS, "pods", *(("ingresses",) if subject.kind == "Secret" else ())):
-        for candidate in context.list_objects(kind):
+    for kind in (*POD_TEMPLATE_KINDS, "pods", *(OTHER_SECRET_USERS if subject.kind == "Secret" else ())):
+        is_optional = kind.startswith(("gateways", "serviceaccounts"))
+        for candidate in context.list_optional_resources(kind) if is_optional else context.list_objects(kind):
             usage = describe_object_usage(candidate, subject.kind, subject.name)
             if usage and not has_listed_owner(candidate, using_objects):
                 yield Dependant(str(candidate), f"uses it {usage}")

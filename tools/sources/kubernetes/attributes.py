@@ -19,8 +19,10 @@ from interlock.core.clusters.pod_status import TERMINAL_PHASES, compute_pod_stat
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.clusters.rules.placement import format_node_status
+from interlock.core.clusters.rules.pod_resources import sum_pod_amount
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
+from interlock.tools.sources.kubernetes.claimed_gpus import ClaimedGpus, count_devices
 from interlock.tools.sources.kubernetes.columns import (
     build_config_map_cells,
     build_service_cells,
@@ -48,6 +50,19 @@ def extract_object_attributes(kube_object: KubeObject, now: datetime) -> Attribu
         for key, value in {**extract_metadata_attributes(kube_object, now), **kind_attributes}.items()
         if value is not None
     }
+
+
+def add_claimed_gpus(
+    attributes: Attributes, kube_object: KubeObject, claimed_gpus: ClaimedGpus
+) -> Attributes:
+    """Count the GPUs of claims too. A node may offer the same GPUs through a device plugin."""
+    count = attributes.get("gpus")
+    count = count if isinstance(count, int) else 0
+    if kube_object.resource == "pods":
+        count += count_devices(claimed_gpus.find_pod_devices(kube_object))
+    elif kube_object.resource == "nodes":
+        count = max(count, count_devices(claimed_gpus.find_node_devices(kube_object.name)))
+    return {**attributes, "gpus": count} if count else attributes
 
 
 def list_attribute_names(resource: str) -> list[str]:
@@ -100,9 +115,8 @@ def _extract_pod_attributes(pod: KubeObject) -> Attributes:
         "node": pod.get_text("spec", "nodeName") or None,
         "owner": get_owning_workload_name(pod) or None,
         "ended by": [reason for reason in dict.fromkeys(termination_reasons) if reason],
-        "gpus": sum(
-            _count_gpus(container.get_child("resources", "limits"))
-            for container in pod.get_children("spec", "containers")
+        "gpus": int(
+            sum(sum_pod_amount(pod.get_child("spec"), f"requests.{name}") for name in GPU_RESOURCE_NAMES)
         )
         or None,
         **_extract_pod_template_attributes(pod),

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Literal
 
 from pydantic import Field, JsonValue
@@ -19,9 +20,11 @@ from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import find_rollback_time
 from interlock.core.clusters.selectors import format_label_selector
+from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
-from interlock.tools.sources.kubernetes.attributes import extract_object_attributes
+from interlock.tools.sources.kubernetes.attributes import add_claimed_gpus, extract_object_attributes
+from interlock.tools.sources.kubernetes.claimed_gpus import read_claimed_gpus
 from interlock.tools.sources.kubernetes.columns import list_container_images
 from interlock.tools.sources.kubernetes.features import list_container_settings
 from interlock.tools.sources.kubernetes.lookup import (
@@ -160,6 +163,9 @@ def _iter_object_facts(
     cluster: ClusterReads, kube_object: KubeObject, parts: Sequence[Part], context: Context
 ) -> Iterator[tuple[str, str]]:
     object_attributes = extract_object_attributes(kube_object, context.clock.now())
+    claimed_gpus = read_claimed_gpus(cluster, kube_object.namespace)
+    with suppress(Forbidden, NotServed):
+        object_attributes = add_claimed_gpus(object_attributes, kube_object, claimed_gpus)
     if "ready replicas" in object_attributes:
         yield (
             "replicas",

@@ -28,21 +28,23 @@ def get_container_setting(container: JsonView, name: str) -> str:
 
 def list_missing_container_settings(pod_or_template: JsonView) -> list[str]:
     """Return the names of the settings that at least one container lacks."""
-    containers = pod_or_template.get_children("spec", "containers")
-    return [
-        name
-        for name in _SETTING_PATHS
-        if any(not get_container_setting(container, name) for container in containers)
-    ]
+    missing_names = {name for _, name, value in list_container_settings(pod_or_template) if not value}
+    return [name for name in _SETTING_PATHS if name in missing_names]
 
 
 def list_container_settings(pod_or_template: JsonView) -> list[tuple[str, str, str]]:
     """Return (container name, setting name, value) for every setting of every container.
 
-    The value is '' if it is not set.
+    The value is '' if neither the container nor the pod sets it.
     """
+    pod_spec = pod_or_template.get_child("spec")
+    pod_values = {name: get_container_setting(pod_spec, name) for name in _SETTING_PATHS}
     return [
-        (container.get_text("name"), name, get_container_setting(container, name))
-        for container in pod_or_template.get_children("spec", "containers")
-        for name in _SETTING_PATHS
+        (
+            container.get_text("name"),
+            name,
+            get_container_setting(container, name) or (pod_value and f"{pod_value}, shared by the whole pod"),
+        )
+        for container in pod_spec.get_children("containers")
+        for name, pod_value in pod_values.items()
     ]

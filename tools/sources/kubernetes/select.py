@@ -23,9 +23,11 @@ from interlock.core.formats.image_names import shorten_image_name, split_image_n
 from interlock.core.strict_model import LazyModel
 from interlock.tools.sources.kubernetes.attributes import (
     Attributes,
+    add_claimed_gpus,
     extract_object_attributes,
     list_attribute_names,
 )
+from interlock.tools.sources.kubernetes.claimed_gpus import read_claimed_gpus
 from interlock.tools.sources.kubernetes.endpoints import count_ready_service_addresses
 from interlock.tools.sources.kubernetes.list import describe_incomplete_listing
 from interlock.tools.sources.kubernetes.names import (
@@ -342,6 +344,12 @@ def _read_objects_of_kind(cluster: ClusterReads, selection: SelectionRequest, no
         MatchedObject(kube_object, extract_object_attributes(kube_object, now))
         for kube_object in listing.objects
     ]
+    if "gpus" in selection.required_attributes:
+        claimed_gpus = read_claimed_gpus(cluster, selection.namespace)
+        matches = [
+            replace(match, attributes=add_claimed_gpus(match.attributes, match.kube_object, claimed_gpus))
+            for match in matches
+        ]
     return _KindMatches(
         listing.type, matches, describe_incomplete_listing(listing), not is_partial_listing(listing.warnings)
     )

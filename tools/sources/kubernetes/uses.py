@@ -18,6 +18,7 @@ from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import QueryLocator
 from interlock.tools.sources.kubernetes.names import build_object_not_found_error
 from interlock.tools.sources.kubernetes.object_usage import (
+    OTHER_SECRET_USERS,
     POD_TEMPLATE_KINDS,
     describe_object_usage,
     has_listed_owner,
@@ -33,11 +34,6 @@ _KIND_NAMES = {
     "persistentvolumeclaim": "PersistentVolumeClaim",
     "serviceaccount": "ServiceAccount",
 }
-_EXTRA_REFERRING_KINDS = {"secret": ("ingresses.networking.k8s.io",)}
-"""For each referenced kind, the kinds without a pod template that can refer to it.
-
-No other such kinds are read.
-"""
 
 
 class UsesArgs(Args):
@@ -57,7 +53,7 @@ class KubernetesUses(Tool[UsesArgs]):
     title = "What uses a ConfigMap, Secret, claim or service account"
     description = (
         "Every workload (or pod) whose pod template names the object: as volume, in the environment, as image pull "
-        "secret, as service account, or in an Ingress's TLS. Exact over complete lists; says when nothing does."
+        "secret, as service account, or in the TLS of an Ingress or Gateway. Names the kinds that it searched."
     )
     systems = ("kubernetes",)
     cost = "moderate"
@@ -111,11 +107,18 @@ def _format_usage_headline(
         f"{_KIND_NAMES[args.kind]} {namespace}/{args.name}",
         "" if is_complete else PARTIAL_COUNT_SUFFIX,
     )
+    count = f"is used by {len(referrers)} {args.by}" if referrers else "has no user"
+    kinds = ", ".join(kind.partition(".")[0] for kind in _list_searched_kinds(args))
     return (
-        f"{object_label} is used by {len(referrers)} {args.by}{partial_suffix}"
-        if referrers
-        else f"{object_label} is not used by any {args.by.rstrip('s')}{partial_suffix}"
+        f"{object_label} {count}{partial_suffix}. Searched in its namespace: {kinds}. "
+        "Not searched: other kinds, annotations, and programs that read it through the API"
     )
+
+
+def _list_searched_kinds(args: UsesArgs) -> tuple[str, ...]:
+    if args.by == "pods":
+        return ("pods",)
+    return (*POD_TEMPLATE_KINDS, "pods", *(OTHER_SECRET_USERS if args.kind == "secret" else ()))
 
 
 def _find_namespaces_with_object(cluster: ClusterReads, args: UsesArgs) -> list[str]:
@@ -136,18 +139,13 @@ def _find_namespaces_with_object(cluster: ClusterReads, args: UsesArgs) -> list[
 def _find_referring_objects(
     cluster: ClusterReads, args: UsesArgs, namespace: str, failures: list[NotServed | Forbidden]
 ) -> Iterator[tuple[KubeObject, str]]:
-    """Yield each workload, pod or Ingress that refers to the object, with a description of the usage.
+    """Yield each object that refers to the named one, with a description of the usage.
 
     Unless pods are requested, an object is omitted if its owner is already listed. For example, a CronJob
     represents its Jobs. Kinds that cannot be listed are added to `failures`.
     """
-    kinds = (
-        ("pods",)
-        if args.by == "pods"
-        else (*POD_TEMPLATE_KINDS, "pods", *_EXTRA_REFERRING_KINDS.get(args.kind, ()))
-    )
     referrer_keys: set[tuple[str, str]] = set()
-    for kind in kinds:
+    for kind in _list_searched_kinds(args):
         for kube_object in _list_objects_or_record_failure(cluster, kind, namespace, failures):
             usage = describe_object_usage(kube_object, _KIND_NAMES[args.kind], args.name)
             if not usage:
@@ -163,7 +161,8 @@ def _list_objects_or_record_failure(
     try:
         return cluster.list_objects(kind, namespace).objects
     except (NotServed, Forbidden) as error:
-        failures.append(error)
+        if isinstance(error, Forbidden) or not kind.startswith("gateways"):  # an optional API
+            failures.append(error)
         return ()
 
 

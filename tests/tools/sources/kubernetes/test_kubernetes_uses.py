@@ -33,10 +33,45 @@ def test_each_way_of_use_is_found(
     door = calls(cluster=served(tree.replay()))
     found = door.call_tool("kubernetes_uses", {"kind": "configmap", "name": "conf", "namespace": "shop"})
     head, line = found.text.split("\n")
-    assert head == "ConfigMap shop/conf is used by 1 workloads"
+    assert head.startswith(
+        "ConfigMap shop/conf is used by 1 workloads. Searched in its namespace: deployments"
+    )
     assert line.startswith("Deployment shop/api uses ConfigMap shop/conf ")
     other = door.call_tool("kubernetes_uses", {"kind": "configmap", "name": "conf-2", "namespace": "shop"})
-    assert other.text == "ConfigMap shop/conf-2 is not used by any workload"
+    assert other.text.startswith("ConfigMap shop/conf-2 has no user. Searched in its namespace: deployments")
+    assert "Not searched: other kinds" in other.text
+
+
+@pytest.mark.parametrize(
+    ("resource", "kind", "fields"),
+    [
+        ("serviceaccounts", "ServiceAccount", {"imagePullSecrets": [{"name": "keys"}]}),
+        ("ingresses.networking.k8s.io", "Ingress", {"spec": {"tls": [{"secretName": "keys"}]}}),
+        (
+            "gateways.gateway.networking.k8s.io",
+            "Gateway",
+            {
+                "apiVersion": "gateway.networking.k8s.io/v1",
+                "spec": {"listeners": [{"tls": {"certificateRefs": [{"name": "keys"}]}}]},
+            },
+        ),
+        (
+            "pods",
+            "Pod",
+            {"spec": {"volumes": [{"name": "v", "csi": {"nodePublishSecretRef": {"name": "keys"}}}]}},
+        ),
+        ("pods", "Pod", {"spec": {"volumes": [{"name": "v", "azureFile": {"secretName": "keys"}}]}}),
+        ("pods", "Pod", {"spec": {"ephemeralContainers": [{"envFrom": [{"secretRef": {"name": "keys"}}]}]}}),
+    ],
+)
+def test_each_user_of_a_secret_is_found(resource, kind, fields, tree, served, calls, make_object):
+    tree.objects("shop", "secrets", make_object("Secret", "keys"), make_object("Secret", "other"))
+    tree.objects("shop", resource, {**make_object("ConfigMap", "edge"), "kind": kind, **fields})
+    door = calls(cluster=served(tree.replay()))
+    assert (
+        f"{kind} shop/edge uses" in door.call_tool("kubernetes_uses", {"kind": "secret", "name": "keys"}).text
+    )
+    assert "has no user" in door.call_tool("kubernetes_uses", {"kind": "secret", "name": "other"}).text
 
 
 def test_a_pod_of_a_workload_is_not_named_beside_it_but_a_bare_pod_is(

@@ -20,7 +20,9 @@ from interlock.tools.analysis.sql.result import TOOL_NAME
 from interlock.tools.analysis.sql.tables import cluster_columns
 from interlock.tools.analysis.sql.tables.cluster_cautions import iter_column_notes
 from interlock.tools.analysis.sql.tables.cluster_columns import Columns, Node, RowT
+from interlock.tools.analysis.sql.tables.gpu_columns import GpuColumns
 from interlock.tools.analysis.sql.tables.table import Coverage, Table
+from interlock.tools.sources.kubernetes.claimed_gpus import ClaimedGpus
 from interlock.tools.sources.kubernetes.names import find_missing_namespace_error
 from interlock.tools.tool import Context
 
@@ -144,12 +146,17 @@ def build_cluster_table(
         notes = [*table_notes]
 
         def read_cluster(scope: ClusterScope) -> None:
-            all_columns: Columns[RowT] = {"cluster": (TEXT, lambda _: scope.cluster), **columns}
+            gpu_columns = GpuColumns(ClaimedGpus(scope.list_objects))
+            all_columns: Columns[RowT] = {
+                "cluster": (TEXT, lambda _: scope.cluster),
+                **gpu_columns.add_claims(columns),
+            }
             getters = [all_columns[name][1] for name in scan.columns]
             rows = list(list_rows(scope))
-            notes.extend(iter_column_notes(columns, scan.columns, rows))
+            notes.extend(iter_column_notes(all_columns, scan.columns, rows))
             cells_by_row = ((get_cell(row) for get_cell in getters) for row in rows)
             writer.add_rows([None if cell == "" else cell for cell in cells] for cells in cells_by_row)
+            notes.extend(gpu_columns.list_notes())
 
         scope_text = read_clusters(context, scan, read_cluster)
         return Coverage(scope_text, notes)
