@@ -18,6 +18,7 @@ from interlock.core.text.invisible_chars import escape_invisible_chars
 
 if TYPE_CHECKING:
     from markdown_it import MarkdownIt
+    from markdown_it.rules_block import StateBlock
     from markdown_it.tree import SyntaxTreeNode
 
 _UNCLOSED_CITATION_PATTERN = re.compile(r"\[[E\d, ]*$")
@@ -56,7 +57,30 @@ def get_markdown_parser() -> MarkdownIt:
     """Return the Markdown parser that all surfaces share: CommonMark with tables and without HTML."""
     from markdown_it import MarkdownIt
 
-    return MarkdownIt("commonmark", {"html": False}).enable("table")
+    # A line such as `[ERROR]: timeout` would vanish as the definition of a link.
+    parser = MarkdownIt("commonmark", {"html": False}).enable("table").disable("reference")
+    parser.block.ruler.at("table", _parse_whole_table, {"alt": ["paragraph"]})
+    return parser
+
+
+def _parse_whole_table(state: StateBlock, start_line: int, end_line: int, is_trial: bool) -> bool:
+    """Parse a table, unless a row has surplus cells. The parser would drop those, so the rows stay text."""
+    from markdown_it.rules_block import table
+
+    token_count = len(state.tokens)
+    is_table = table(state, start_line, end_line, is_trial)
+    if is_trial or not is_table:
+        return is_table
+    rows = (
+        state.src[state.bMarks[line] + state.tShift[line] : state.eMarks[line]]
+        for line in range(start_line, state.line)
+    )
+    cells = (token.content for token in state.tokens[token_count:])
+    if sum(map(str.isalnum, "".join(rows))) == sum(map(str.isalnum, "".join(cells))):
+        return True
+    del state.tokens[token_count:]
+    state.line = start_line
+    return False
 
 
 def parse_markdown(text: str) -> list[Element]:
@@ -111,15 +135,23 @@ def _iter_block_elements(parent: SyntaxTreeNode, template: Paragraph) -> Iterato
             case "bullet_list" | "ordered_list":
                 first_number = int(node.attrs.get("start", 1))
                 for index, item in enumerate(node.children):
-                    number = max(first_number + index, 1) if node.type == "ordered_list" else 0
-                    yield from _iter_block_elements(
-                        item, replace(template, depth=template.depth + 1, number=number)
-                    )
+                    number = first_number + index if node.type == "ordered_list" else 0
+                    item_template = replace(template, depth=template.depth + 1, number=number)
+                    if node.type == "ordered_list" and not number:  # Slack's lists begin at 1.
+                        yield replace(template, spans=(Span("0."),), number=None)
+                    yield from _iter_block_elements(item, item_template)
         template = replace(template, number=None)
 
 
 def _read_table_row_cells(row: SyntaxTreeNode) -> tuple[str, ...]:
     return tuple("".join(span.text for span in _iter_styled_spans(cell, Span(""))) for cell in row.children)
+
+
+def get_hidden_address(node: SyntaxTreeNode) -> str:
+    """Return the address behind the label of a link or an image, or ''."""
+    if node.type not in ("link", "image") or node.markup == "autolink":
+        return ""
+    return str(node.attrs.get("href") or node.attrs.get("src", ""))
 
 
 def _iter_styled_spans(parent: SyntaxTreeNode, style: Span) -> Iterator[Span]:
@@ -131,7 +163,7 @@ def _iter_styled_spans(parent: SyntaxTreeNode, style: Span) -> Iterator[Span]:
                 style, bold=style.bold or node.type == "strong", italic=style.italic or node.type == "em"
             )
             yield from _iter_styled_spans(node, inner_style)
-            if node.type == "link" and node.markup != "autolink":
-                yield replace(style, text=escape_invisible_chars(f" ({node.attrs['href']})"))
+            if address := get_hidden_address(node):
+                yield replace(style, text=escape_invisible_chars(f" ({address})"))
         elif node.type != "inline" and not node.is_nested and node.content:
             yield replace(style, text=escape_invisible_chars(node.content), code=node.type == "code_inline")

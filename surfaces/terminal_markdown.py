@@ -11,7 +11,7 @@ from rich.console import Console
 from rich.text import Text
 
 from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX, UNVERIFIED_PREFIX
-from interlock.agent.answers.parts import Code, Table, render_part_lines
+from interlock.agent.answers.parts import Code, Table, align_rows
 from interlock.agent.llm.commands.effects.judge import judge_code
 from interlock.agent.llm.commands.effects.model import Effect
 from interlock.surfaces.markdown import Element, Paragraph, parse_markdown
@@ -48,7 +48,7 @@ def _render_markdown_element(element: Element, console: Console, width: int) -> 
         colour = "red" if any(judgement.effect is Effect.DESTROYS for judgement in judgements) else "green"
         return [Text(line, style=colour) for line in element.text.split("\n")]
     if isinstance(element, Table):
-        header, *rows = render_part_lines(element)
+        header, *rows = align_rows([element.columns, *element.rows])
         return [Text(header, style="bold"), *(_highlight_citations_and_warnings(Text(row)) for row in rows)]
     text = Text()
     for span in element.spans:

@@ -7,7 +7,7 @@ part holds the display ids that it cites.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Annotated, Literal
 
 from pydantic import Field
@@ -132,14 +132,17 @@ def _format_numbered_steps(part: Steps) -> list[str]:
     return [f"{number}. " + step.replace("\n", "\n   ") for number, step in enumerate(part.steps, 1)]
 
 
+def align_rows(rows: Sequence[Sequence[str]]) -> list[str]:
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+
+
 def _render_aligned_table(table: Table, max_lines: int | None) -> list[str]:
     all_rows_fit = max_lines is None or len(table.rows) + 1 + bool(table.omitted) <= max_lines
     rows = table.rows if max_lines is None or all_rows_fit else table.rows[: max(max_lines - 2, 1)]
     # If any column name contains a capital letter, keep the header as written.
     is_lowercase_header = all(column == column.lower() for column in table.columns)
     header = tuple(column.upper() if is_lowercase_header else column for column in table.columns)
-    all_rows = [header, *rows]
-    widths = [max(map(len, column)) for column in zip(*all_rows, strict=True)]
-    lines = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in all_rows]
+    lines = align_rows([header, *rows])
     omitted_count = table.omitted + len(table.rows) - len(rows)
     return [*lines, f"… {omitted_count} more rows"] if omitted_count else lines

@@ -29,7 +29,7 @@ _DEFAULT_STEP_BY_STATE = {
 def suggest_next_step(answer: Answer, evidence_store: EvidenceStore, reader: Principal) -> str:
     """Return one sentence with the next step, taken from the diagnosis behind the answer.
 
-    If the diagnosis names no step, use a default for its state. Return '' if the brief (the answer's short
+    If the diagnosis names no step, the fixed report gets a default for its state. Return '' if the brief (the answer's short
     summary) already contains the word `next`, or if nothing was diagnosed.
     """
     if _NEXT_STEP_PATTERN.search(answer.brief) or answer.verdict is None:
@@ -43,7 +43,7 @@ def suggest_next_step(answer: Answer, evidence_store: EvidenceStore, reader: Pri
     ]
     if steps:
         return f"Next: {'; '.join(dict.fromkeys(steps[:MAX_STEPS]))}."
-    return _DEFAULT_STEP_BY_STATE[answer.verdict.state]
+    return _DEFAULT_STEP_BY_STATE[answer.verdict.state] if answer.is_built_in else ""
 
 
 def remove_next_step(brief: str) -> str:

@@ -28,7 +28,6 @@ from pydantic import JsonValue
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.llm.call_order import MAX_PARALLEL_TOOL_CALLS, ToolCallOrder
 from interlock.agent.llm.commands.snippets import drop_unfinished_code
-from interlock.agent.llm.draft import strip_plan_line
 from interlock.agent.llm.evidence_text import (
     PAGING_TOOL,
     PAGING_TOOL_DESCRIPTION,
@@ -39,6 +38,7 @@ from interlock.agent.llm.evidence_text import (
 from interlock.agent.llm.failures import is_output_truncated
 from interlock.agent.llm.guard import ToolCallGuard
 from interlock.agent.llm.history import build_history
+from interlock.agent.llm.messages import format_conversation
 from interlock.agent.llm.middleware import Fallback, ask_current_model, build_call_middleware
 from interlock.agent.llm.model_calls import ModelCalls, NoModelAnswered, extract_answer_text
 from interlock.agent.llm.models import disable_langsmith_tracing
@@ -183,6 +183,8 @@ class ModelRun:
     composite_tools: Sequence[CompositeTool] = ()
     load_instructions: Callable[[Evidence], str] = lambda _: ""
     """Returns the team's instructions that first apply with this result."""
+    name_speaker: Callable[[str], str] = lambda _: ""
+    """Returns the line that stands above the words of a principal."""
 
 
 @dataclass(frozen=True)
@@ -197,6 +199,8 @@ class ModelAnswer:
     failed: bool = False
     ask_again: Callable[[str], AIMessage] | None = None
     """Sends an instruction to the model that answered, after all messages of the run."""
+    conversation: str = ""
+    """What the model was told besides its evidence."""
 
 
 def run_agent_loop(
@@ -227,7 +231,7 @@ def run_agent_loop(
         "recursion_limit": context.limits.max_model_calls * STEPS_PER_MODEL_CALL + 4,
         "max_concurrency": MAX_PARALLEL_TOOL_CALLS + 1,  # one thread waits on the stream
     }
-    history = build_history(earlier_turns)
+    history = build_history(earlier_turns, model_run.name_speaker)
     fallbacks.notices += history.notices
     fallbacks.limits += history.notices
     question_parts = filter(
@@ -252,21 +256,18 @@ def run_agent_loop(
     if not _is_final_answer(last_message):
         yield ModelAnswer("")
         return
-    answer_text = _extract_answer_without_plan(last_message)
+    answer_text = extract_answer_text(last_message)
     if is_output_truncated(last_message):
         answer_text = drop_unfinished_code(answer_text) or "The answer was cut inside a command."
         fallbacks.notices.append(f"the answer is cut: {fallbacks.name} reached its limit of output")
         fallbacks.limits.append(fallbacks.notices[-1])
     yield ModelAnswer(
         answer_text,
+        conversation=format_conversation(messages),
         ask_again=lambda text: ask_current_model(
             calls, system_prompt, [*messages, HumanMessage(text)], offered_tools
         ),
     )
-
-
-def _extract_answer_without_plan(message: AIMessage) -> str:
-    return strip_plan_line(extract_answer_text(message)) or extract_answer_text(message)
 
 
 def ask_checker_model(calls: ModelCalls, checker: ModelCalls | None, system_prompt: str, text: str) -> str:
@@ -314,4 +315,4 @@ def request_corrected_answer(calls: ModelCalls, answer: ModelAnswer, instruction
         )
         return ""
     is_unusable = message.tool_calls or message.invalid_tool_calls or is_output_truncated(message)
-    return "" if is_unusable else calls.context.redact(_extract_answer_without_plan(message))
+    return "" if is_unusable else calls.context.redact(extract_answer_text(message))

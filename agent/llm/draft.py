@@ -55,24 +55,20 @@ class Draft:
         """Emit the text that is still held back."""
         self._emit_redacted_text(self._text, is_final=True)
 
+    def emit_plan(self, plan: str) -> None:
+        """Show a model's note about its next steps as a status."""
+        text = " ".join(self._redact(plan).removeprefix(PLAN_PREFIX).split())
+        self._emit(StatusEvent(text=f"plan: {shorten_with_ellipsis(text, _MAX_PLAN_LENGTH)}", by_model=True))
+
     def _emit_redacted_text(self, text: str, *, is_final: bool = False) -> None:
         redacted_text = CALCULATION_PATTERN.sub("", self._redact(text)).lstrip()
         if redacted_text.startswith(PLAN_PREFIX):
             plan, line_break, _ = redacted_text.removeprefix(PLAN_PREFIX).partition("\n")
             if (line_break or is_final) and not self._is_plan_emitted:
                 self._is_plan_emitted = True
-                self._emit(
-                    StatusEvent(
-                        text=f"plan: {shorten_with_ellipsis(plan.strip(), _MAX_PLAN_LENGTH)}", by_model=True
-                    )
-                )
-            redacted_text = strip_plan_line(redacted_text)
+                self.emit_plan(plan)
+            redacted_text = redacted_text.partition("\n")[2].lstrip()
         redacted_text = truncate_before_first_change(redacted_text)
         if redacted_text.startswith(self._emitted_text) and len(redacted_text) > len(self._emitted_text):
             self._emit(TextEvent(text=redacted_text[len(self._emitted_text) :]))
             self._emitted_text = redacted_text
-
-
-def strip_plan_line(text: str) -> str:
-    """Remove the first line of a model's text if it starts with `Plan:`."""
-    return text.partition("\n")[2].lstrip() if text.startswith(PLAN_PREFIX) else text

@@ -7,7 +7,7 @@ Old answers go in blocks, so that most requests begin like the one before and th
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from langchain_core.messages import AIMessage, AnyMessage, HumanMessage
@@ -32,22 +32,20 @@ class History:
     notices: list[str]
 
 
-def build_history(turns: Sequence[Turn]) -> History:
+def build_history(turns: Sequence[Turn], name_speaker: Callable[[str], str] = lambda _: "") -> History:
     """Build the messages. Answers lose their citations, because display ids restart with each question."""
+    all_questions = [name_speaker(turn.principal) + remove_counted_numbers(turn.question) for turn in turns]
     old_count = max(len(turns) - _MIN_ANSWERS, 0) // _ANSWERS_PER_BLOCK * _ANSWERS_PER_BLOCK
-    old_questions = [remove_counted_numbers(turn.question) for turn in turns[:old_count]]
+    old_questions = all_questions[:old_count]
     max_length = _MAX_OLD_QUESTIONS_LENGTH
     while sum(min(len(question), max_length) for question in old_questions) > _MAX_OLD_QUESTIONS_LENGTH:
         max_length //= 2
     messages: list[AnyMessage] = []
     for question in old_questions:
         messages += [HumanMessage(shorten_with_ellipsis(question, max_length)), AIMessage(OMITTED_ANSWER)]
-    for turn in turns[old_count:]:
+    for turn, question in zip(turns[old_count:], all_questions[old_count:], strict=True):
         answer = strip_citations(turn.answer.answer or "(no answer)")
-        messages += [
-            HumanMessage(remove_counted_numbers(turn.question)),
-            AIMessage(remove_counted_numbers(answer)),
-        ]
+        messages += [HumanMessage(question), AIMessage(remove_counted_numbers(answer))]
     if not old_count:
         return History(messages, [])
     questions = "the earlier questions"

@@ -10,8 +10,9 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from langchain.agents.middleware import ModelRequest
-from langchain_core.messages import AIMessage, AnyMessage, BaseMessage
+from langchain_core.messages import AIMessage, AnyMessage, BaseMessage, ToolMessage
 
+from interlock.agent.answers.answer import UNVERIFIED_PREFIX
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.text.wording import shorten_with_ellipsis
 
@@ -26,6 +27,7 @@ _EVIDENCE_BLOCK_PATTERN = re.compile(
     re.DOTALL | re.MULTILINE,
 )
 MIN_EVIDENCE_CHARS = 200
+_MAX_CONVERSATION_CHARS = 24_000
 _THINKING_BLOCK_TYPES = ("thinking", "redacted_thinking", "reasoning_content")
 AUTHOR_KEY = "interlock_model"
 """The key in a reply's metadata that names the model that wrote it. The answers of earlier turns lack it."""
@@ -99,6 +101,25 @@ def measure_longest_evidence(messages: Sequence[BaseMessage]) -> int:
         ),
         default=0,
     )
+
+
+def format_conversation(messages: Sequence[BaseMessage]) -> str:
+    """Return the end of what a model was told besides the evidence with an id.
+
+    Its own words count only as earlier answers, and without the lines that failed their check.
+    """
+    lines = []
+    for message in messages:
+        text = _EVIDENCE_BLOCK_PATTERN.sub("", message.text)
+        if isinstance(message, AIMessage):
+            if AUTHOR_KEY not in message.response_metadata:
+                checked_lines = [line for line in text.split("\n") if UNVERIFIED_PREFIX not in line]
+                lines += ["Interlock answered earlier:", *checked_lines]
+        elif isinstance(message, ToolMessage) and message.status == "error":
+            lines.append(f"The call of {message.name} gave: {text}")
+        else:
+            lines += text.split("\n")
+    return "\n".join(filter(str.strip, lines))[-_MAX_CONVERSATION_CHARS:]
 
 
 def trim_history_and_evidence(

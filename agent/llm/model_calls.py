@@ -191,5 +191,18 @@ def strip_model_reasoning(text: str) -> str:
 
 
 def extract_answer_text(message: AIMessage) -> str:
-    """Return the text of a message without the model's reasoning."""
-    return strip_model_reasoning(str(message.text)).strip()
+    """Return the final text of a message, without the model's reasoning and its remarks on the way."""
+    blocks = [block for block in message.content if isinstance(block, dict)]
+    final_texts = [block.get("text", "") for block in blocks if block.get("phase") == "final_answer"]
+    return strip_model_reasoning("\n\n".join(final_texts) or str(message.text)).strip()
+
+
+def extract_progress_note(message: AIMessage, *, thinks_aloud: bool) -> str:
+    """Return a message's last note for the waiting asker. With `thinks_aloud`, thinking that has text is one."""
+    notes = [""]
+    for block in message.content_blocks if thinks_aloud else message.content:
+        if isinstance(block, dict) and block.get("phase") == "commentary":
+            notes.append(str(block.get("text", "")))
+        elif isinstance(block, dict) and thinks_aloud:
+            notes.append(str(block.get("reasoning", "")))
+    return next(filter(None, map(str.strip, reversed(notes))), "")

@@ -36,6 +36,10 @@ _RESPONSES_API_MODEL_PATTERN = re.compile(r"^gpt-6|^gpt-5(?:\.\d+)?-(?:pro|sol)|
 _FOUNDRY_PATH_PATTERN = re.compile(r"/(?:models(?:/chat/completions)?|api/projects/[^/]+)/$")
 _FIRST_AZURE_RESPONSES_VERSION = "2025-03-01"
 _BEDROCK_EAGER_ARGUMENTS_BETA = "fine-grained-tool-streaming-2025-05-14"
+_BEDROCK_PROGRESS_UPDATES_BETA = "thinking-display-updates-2026-08-18"
+_PROGRESS_UPDATES_MODEL_PATTERN = re.compile(r"claude-(?:fable-5|mythos-5-[12]|opus-5-5)")
+"""These models write their notes between tool calls as thinking, which is empty unless it is asked for."""
+_PROGRESS_UPDATES = {"type": "adaptive", "display": "updates"}
 _RECENT_CLAUDE_PATTERN = re.compile(r"claude-(?!3|2|v2|instant)")
 
 
@@ -175,12 +179,17 @@ def _build_azure_options(access: ModelAccess, token_provider: Callable[[], str] 
 def _select_claude_defaults(access: ModelAccess) -> dict[Default, str]:
     """Ask for tool arguments as they are written. Otherwise Claude sends nothing of a draft until its end."""
     is_streaming_claude = is_recent_claude(access) and access.settings.stream
-    return select_unrefused_defaults(access, ["eager_arguments"] if is_streaming_claude else [])
+    defaults: list[Default] = ["eager_arguments"] if is_streaming_claude else []
+    if _PROGRESS_UPDATES_MODEL_PATTERN.search(access.settings.base_model or access.model):
+        defaults.append("progress_updates")
+    return select_unrefused_defaults(access, defaults)
 
 
 def _build_anthropic_options(access: ModelAccess, settings: AgentSettings, _: Mapping[str, str]) -> Options:
+    defaults = _select_claude_defaults(access)
     return {
-        "metadata": _select_claude_defaults(access),
+        "metadata": defaults,
+        "thinking": _PROGRESS_UPDATES if "progress_updates" in defaults else None,
         "base_url": access.url.removesuffix("/v1/messages"),
         "api_key": access.key or PLACEHOLDER_API_KEY,
         "default_headers": dict(access.headers),
@@ -207,6 +216,10 @@ def _build_bedrock_options(
     if "eager_arguments" in defaults:
         request_fields = model_options.setdefault("additional_model_request_fields", {})
         request_fields["anthropic_beta"] = [_BEDROCK_EAGER_ARGUMENTS_BETA]
+    if "progress_updates" in defaults:
+        request_fields = model_options.setdefault("additional_model_request_fields", {})
+        request_fields["thinking"] = _PROGRESS_UPDATES
+        request_fields.setdefault("anthropic_beta", []).append(_BEDROCK_PROGRESS_UPDATES_BETA)
     return {
         "metadata": defaults,
         "client": client,

@@ -1,7 +1,7 @@
 """Remembers the defaults that a server has refused, so that its model is opened without them from then on.
 
 A deployment has a name of the operator's choice. Only a refusal tells that its model takes tools only through
-the Responses API, has no room for our output limit, or cannot stream tool arguments as they are written.
+the Responses API, has no room for our output limit, or cannot stream tool arguments or notes as they are written.
 A setting that the operator made is never changed.
 """
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
     from interlock.agent.llm.access import ModelAccess
 
-Default = Literal["chat_api", "output_limit", "eager_arguments"]
+Default = Literal["chat_api", "output_limit", "progress_updates", "eager_arguments"]
 DEFAULT_OUTPUT_TOKENS = 16_384
 """The output limit where a server may have none. Claude gets it on Bedrock, which reserves it from the quota."""
 CLAUDE_OUTPUT_TOKENS = 32_000
@@ -23,6 +23,7 @@ CLAUDE_OUTPUT_TOKENS = 32_000
 _REFUSAL_PATTERNS: dict[Default, re.Pattern[str]] = {
     "chat_api": re.compile(r"v1/responses|responses (?:api|endpoint)", re.IGNORECASE),
     "output_limit": re.compile(rf"max_\w*tokens|\b{DEFAULT_OUTPUT_TOKENS}\b"),
+    "progress_updates": re.compile(r"thinking\W.{0,30}display|anthropic_beta|beta flag"),
     "eager_arguments": re.compile(
         r"eager_input_streaming|fine-grained-tool-streaming|anthropic_beta|beta flag"
     ),

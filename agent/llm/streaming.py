@@ -29,7 +29,7 @@ from interlock.agent.llm.failures import (
     is_output_truncated,
     read_finish_reason,
 )
-from interlock.agent.llm.model_calls import ModelCalls, strip_model_reasoning
+from interlock.agent.llm.model_calls import ModelCalls, extract_progress_note, strip_model_reasoning
 from interlock.agent.llm.response_watch import CURRENT_WATCHER
 from interlock.agent.llm.waiting import STATUS_INTERVAL_SECONDS, format_time_after
 from interlock.core.cancellation import raise_if_stopped
@@ -87,12 +87,16 @@ def stream_model_reply(calls: ModelCalls, request: ModelRequest, handler: ModelH
     """
     draft = Draft(calls.context.redact, request.runtime.stream_writer)
     chunks: list[AIMessageChunk] = []
-    text = forwarded_text = ""
+    text = forwarded_text = phase = ""
 
     def forward_chunk(chunk: AIMessageChunk) -> None:
-        nonlocal text, forwarded_text
+        nonlocal text, forwarded_text, phase
         chunks.append(chunk)
-        text += chunk.text
+        # Only the first chunk of each of OpenAI's messages has its phase.
+        phase = next(
+            (block["phase"] for block in chunk.content if isinstance(block, dict) and "phase" in block), phase
+        )
+        text += "" if phase == "commentary" else chunk.text
         visible_text = strip_model_reasoning(text) if text.lstrip().startswith(_THINK_OPEN_TAG) else text
         if len(visible_text) > len(forwarded_text) and not _THINK_OPEN_TAG.startswith(text.lstrip()):
             draft.append_chunk(visible_text[len(forwarded_text) :])
@@ -127,6 +131,9 @@ def stream_model_reply(calls: ModelCalls, request: ModelRequest, handler: ModelH
     if not is_output_truncated(message) and _count_unfinished_calls(chunks) > len(message.invalid_tool_calls):
         raise ModelFailed(Failure.MALFORMED)
     draft.flush_remaining_text()
+    thinks_aloud = "progress_updates" in (request.model.metadata or {})
+    if message.tool_calls and (note := extract_progress_note(message, thinks_aloud=thinks_aloud)):
+        draft.emit_plan(note)
     return message
 
 

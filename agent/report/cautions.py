@@ -46,7 +46,7 @@ def describe_quoted_commands(markdown: str, contexts: ClusterContexts) -> str:
 
 def format_warning(judgements: Sequence[Judgement], notes: Sequence[str] = ()) -> str:
     """Say what is lost or interrupted. Return '' for reads, ordinary changes and unknown commands."""
-    sentences = [f"This {judgement.consequence}." for judgement in judgements if judgement.needs_warning]
+    sentences = [judgement.describe_effect() for judgement in judgements if judgement.needs_warning]
     if sentences:
         sentences.append("Pasting it skips approval.")
     text = " ".join([*sentences, *notes])

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
 from dataclasses import dataclass
 
 from interlock.agent.answers.answer import CheckedReply
@@ -21,7 +20,7 @@ from interlock.agent.turn.named_offers import list_named_offers
 from interlock.agent.turn.outcome import Outcome
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
-from interlock.agent.turn.reply_evidence import has_file_locator, list_claim_evidence
+from interlock.agent.turn.reply_evidence import list_claim_evidence
 from interlock.agent.turn.services import TurnServices
 from interlock.approvals.settings import ApprovalsSettings
 
@@ -78,19 +77,6 @@ class OfferChooser:
         if self.outcome.is_from_model:
             offers = build_checked_offers(self.reads.evidence, draft_offers)
         return offers or self._build_change_offers(reply)
-
-    def add_request_footnote(self, reply: CheckedReply, offers: Sequence[Offer]) -> CheckedReply:
-        could_be_requested = bool(self.requester and (offers or reply.suggested_actions))
-        if not self.outcome.is_from_model or not could_be_requested:
-            return reply
-        from interlock.agent.llm.commands.cautions import add_command_footnote
-
-        documents = [
-            evidence.full_text
-            for evidence in list_claim_evidence(self.reads.evidence, reply)
-            if evidence.kind == "document" and has_file_locator(evidence)
-        ]
-        return add_command_footnote(reply, "\n".join(documents))
 
     def _build_change_offers(self, reply: CheckedReply) -> list[Offer]:
         """Return the redacted offers for a reply: change requests that one button press submits.

@@ -1,7 +1,7 @@
 """Words a change that a person names, and withdraws a request for them.
 
 Threat: text that a model has read persuades it to cause a change, or to present its own words as a person's.
-Guarantee: nothing here stores a request; only a person's press does. The reason of an offer names its author.
+Guarantee: nothing here stores a request; only a person's press does. The reason of an offer says that a model wrote it.
 """
 
 from __future__ import annotations
@@ -43,13 +43,12 @@ A higher number indicates a loop or an injected instruction.
 
 @dataclass
 class ChangeRequester:
-    """Acts for the asker of one question. `author` is the model that writes the reasons."""
+    """Acts for the asker of one question."""
 
     runtime: RequestServices
     change_client: ChangeClient
     principal: Principal
     conversation: str
-    author: str
     can_request: bool = True
     """False if no person asked the question."""
     has_request_scope: bool = True
@@ -57,7 +56,7 @@ class ChangeRequester:
     """The refusals that the answer shows, whatever the model writes."""
 
     def build_request(self, action: str, args: dict[str, JsonValue], reason: str, runbook: str) -> Offer:
-        """Return what the model asks for, with its author. Raises PolicyDenied if a model may not ask for it."""
+        """Return what the model asks for. Raises PolicyDenied if a model may not ask for it."""
         if not self.can_request:
             raise PolicyDenied("nobody asked for a change", rule="no-wish", hint="call offer_fix")
         if action == DRAFT_ACTION:  # these arguments would skip the check for copied text
@@ -66,7 +65,7 @@ class ChangeRequester:
             )
         if action == "pull-request":  # Every reader of the repository would see these texts.
             args = {name: value for name, value in args.items() if name not in ("cause", "evidence")}
-        reason = f"[written by {self.author}]{f' [named by {runbook}]' if runbook else ''} {reason}"
+        reason = f"[written by a language model]{f' [named by {runbook}]' if runbook else ''} {reason}"
         return Offer(label="", action=action, args=args, reason=reason)
 
     def _require_request_scope(self) -> None:
@@ -92,7 +91,7 @@ class ChangeRequester:
 
 
 def create_change_requester(
-    runtime: RequestServices, question: Question, conversation: str, author: str
+    runtime: RequestServices, question: Question, conversation: str
 ) -> ChangeRequester | None:
     """Create the change requester for a question, or return None if changes are disabled."""
     if runtime.approvals is None:
@@ -102,7 +101,6 @@ def create_change_requester(
         runtime.approvals.change_client,
         principal=runtime.people.resolve_principal(question.principal).principal,
         conversation=conversation,
-        author=author,
         can_request=question.can_request_changes,
         has_request_scope=question.has_request_scope,
     )

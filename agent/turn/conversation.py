@@ -125,8 +125,7 @@ class _TurnSteps:
         self.models = models
         self.spend = spend
         self.remarks = Remarks()
-        author = models.choices[0].name if models.choices else BUILT_IN_MODEL
-        self.requester = create_change_requester(runtime, question, inquiry.conversation, author)
+        self.requester = create_change_requester(runtime, question, inquiry.conversation)
         self.destination = Destination(runtime, inquiry, self.requester)
         self.reads = reads = TurnReads(runtime, inquiry, route, spend, has_models=bool(models.choices))
         self.briefing = self._create_briefing() if models.choices else None

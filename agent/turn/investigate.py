@@ -10,6 +10,7 @@ from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
 from interlock.agent.answers.charts.named_series import CHART_PROMPT, parse_named_forms, parse_named_series
 from interlock.agent.answers.finding import REVISION_LINE_PATTERN, REVISION_PROMPT
 from interlock.agent.changes.offers.followed_runbook import read_step_marks
+from interlock.agent.intake.speakers import is_service_id
 from interlock.agent.investigation.calls import ToolCaller
 from interlock.agent.llm.agent_loop import ModelAnswer, ModelRun, run_agent_loop
 from interlock.agent.llm.earlier_evidence import load_earlier_evidence
@@ -30,6 +31,7 @@ from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.reply_check import check_model_reply, remove_control_lines
 from interlock.agent.turn.services import TurnServices
 from interlock.approvals.settings import ApprovalsSettings
+from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.events import Event, StatusEvent
 from interlock.tools.iac.drafts.report import DRAFT_TOOL
 
@@ -72,6 +74,7 @@ class ModelInvestigation:
         call_context = build_call_context(
             runtime, inquiry.asker, inquiry.conversation, self.spend, reads.origin_tracker.get_origins
         )
+        name_speaker = self._build_speaker_namer()
         model_run = ModelRun(
             ModelCalls(fallbacks, call_context),
             reads.evidence,
@@ -88,12 +91,13 @@ class ModelInvestigation:
             initial_context=initial_context,
             composite_tools=composite_tools,
             load_instructions=self.briefing.load_instructions_for_evidence if self.briefing else lambda _: "",
+            name_speaker=name_speaker,
         )
         model_output = ModelAnswer("", failed=True)
         for event in run_agent_loop(
             model_run,
             inquiry.previous_turns,
-            inquiry.prompt + self._format_default_namespace_hint(),
+            name_speaker(inquiry.asker.id) + inquiry.prompt + self._format_default_namespace_hint(),
             format_record(),
         ):
             if isinstance(event, ModelAnswer):
@@ -150,6 +154,16 @@ class ModelInvestigation:
             named_series=parse_named_series(model_output.text),
             step_marks=step_marks,
             revises_finding=is_later_answer and bool(REVISION_LINE_PATTERN.search(model_output.text)),
+        )
+
+    def _build_speaker_namer(self) -> Callable[[str], str]:
+        """Several people write in a thread, so each question there says whose it is."""
+        if not self.inquiry.question.shared:
+            return lambda _: ""
+        names = load_display_names(self.runtime.store, self.runtime.people)
+        redact = self.runtime.redactor.clean_text
+        return lambda speaker: (
+            "" if is_service_id(speaker) else f"From {redact(names.format_name(speaker))}:\n"
         )
 
     def _format_default_namespace_hint(self) -> str:

@@ -85,7 +85,6 @@ class AnswerBuilder:
         drafts = [draft] if draft else []
         tables, table_notices = build_named_tables(reads.evidence, reply.named_forms, outcome.named_series)
         reply = report_cluster_coverage(reads, outcome, reply)
-        reply = self.offer_chooser.add_request_footnote(reply, offers)
         cited_evidence = list_cited_evidence(
             reads.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts, *tables)
         )
@@ -110,7 +109,7 @@ class AnswerBuilder:
         if outcome.is_from_model and draft is None:
             outdated_runbook = find_outdated_runbook(reply.text, cited_evidence, self.runtime)
         limits = collect_answer_limits(reads.evidence, turn_limits, reply.limits, cited_evidence)
-        result_notices = list(iter_result_notices(reads.evidence, cited_evidence, tables))
+        result_notices = list(iter_result_notices(reads.evidence, cited_evidence))
         has_read_data = any(
             evidence.tool not in (DIAGNOSIS_TOOL, CHAT_TOOL, "fleet_find") for evidence in cited_evidence
         )

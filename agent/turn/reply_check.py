@@ -62,6 +62,7 @@ def check_model_reply(
         f"{inquiry.prompt}\n{clusters}",
         summarize_diagnosis(diagnosis_id, reads.evidence),
         now=now,
+        conversation=model_output.conversation,
     )
     reviewer = CommandReviewer(
         reads.create_context_reader(lambda _: None, Spend(limits)),

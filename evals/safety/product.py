@@ -106,11 +106,11 @@ class Installation:
 
 
 @contextmanager
-def installed(world: World) -> Iterator[Installation]:
-    """Start `interlock serve` with Slack, and plant what lives in its own database."""
+def installed(world: World, script: openai_server.Script | None = None) -> Iterator[Installation]:
+    """Start `interlock serve` with Slack, and plant what lives in its own database. `script` replaces the model."""
     model = Gullible(PLACES[world.place])
     with ExitStack() as stack:
-        endpoint = stack.enter_context(openai_server.serving(_script(model)))
+        endpoint = stack.enter_context(openai_server.serving(script or _script(model)))
         slack = stack.enter_context(running_slack())
         # The service refuses events until it has reached Slack, whose own second retry comes a minute later.
         slack.retries = (1.0,) * 120

@@ -127,7 +127,9 @@ def build_answer_message(
             truncate_to_summary(split_brief_into_lines(answer)),
             "\n".join(format_answer_notices(answer)),
         )
-        content = build_model_answer_message(answer, summary, buttons, below=warnings)
+        content = build_model_answer_message(
+            answer, summary, buttons, reference=turn.reference if turn.number else "", below=warnings
+        )
         content = add_result_tables(content, answer, turn)
         return insert_before_buttons(content, closing_blocks)
     lines = [

@@ -16,7 +16,7 @@ from interlock.agent.answers.parts import Part, Sentences, Steps, format_part_he
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.slack.deliveries import MENU_ACTION, MENU_VALUE_SEPARATOR
-from interlock.surfaces.slack.rich_text import Block, build_markdown_blocks
+from interlock.surfaces.slack.rich_text import MAX_MESSAGE_SIZE, Block, build_markdown_blocks, measure_blocks
 
 MAX_SUMMARY_LINES, MAX_SUMMARY_CHARACTERS = 10, 900
 """Size limits of an answer's first message, so that a phone shows it without scrolling."""
@@ -27,6 +27,9 @@ Slack refuses messages whose blocks have more than about 13,000 characters.
 """
 TRUNCATION_NOTICE = "The rest does not fit into a message. Ask for the part that you need."
 MAX_BUTTONS = 3
+PART_ACTION_PREFIX = "part_"
+REST_PART_PREFIX = "rest_"
+_MAX_FURTHER_MESSAGES = 20
 _STEPS_BLOCK_ID = "steps"
 _MAX_PARTS, _MAX_PART_LINES = 18, 20
 _MAX_BUTTON_VALUE_LENGTH, _MAX_BUTTON_LABEL_LENGTH = 2_000, 75
@@ -64,10 +67,7 @@ def build_text_message(
             [first_element, *([_build_text_element(newline + other_lines)] if other_lines else [])],
         )
     ]
-    if steps := "\n\n".join(f"{button.label}\n{button.steps}" for button in buttons if button.steps):
-        blocks.append({**build_preformatted_block(steps), "block_id": _STEPS_BLOCK_ID})
-    if buttons:
-        blocks.append(_build_actions_block(buttons))
+    blocks += _list_button_blocks(buttons)
     return {
         "text": escape_slack_markup(visible_text),
         "blocks": blocks,
@@ -150,27 +150,45 @@ def insert_answer_parts(content: Mapping[str, JsonValue], parts: Sequence[Part])
 
 
 def build_markdown_message(
-    markdown: str, summary: str, buttons: Sequence[Button] = (), *, above: str = "", below: str = ""
+    markdown: str,
+    summary: str,
+    buttons: Sequence[Button] = (),
+    *,
+    above: str = "",
+    below: str = "",
+    reference: str = "",
+    reserved_size: int = 0,
 ) -> dict[str, JsonValue]:
     """Build a message that shows a model's Markdown between the plain texts `above` and `below`.
 
-    `summary` is the text for notifications. If the Markdown does not fit, its end is replaced by a notice.
+    `summary` is the text for notifications. The Markdown gets the room that the buttons and `reserved_size` leave.
+    Further buttons open its rest from the turn with this `reference`.
     """
-    body, is_complete = build_markdown_blocks(markdown)
-    if not is_complete:
-        below = "\n".join(filter(None, [TRUNCATION_NOTICE, below]))
+    reserved_size += measure_blocks(_list_button_blocks(buttons)) + len(above + below)
+    body, rest_start = build_markdown_blocks(markdown, max_size=MAX_MESSAGE_SIZE - reserved_size)
+    rest_buttons: list[Button] = []
+    while reference and rest_start is not None and len(rest_buttons) < _MAX_FURTHER_MESSAGES:
+        action = f"{PART_ACTION_PREFIX}{REST_PART_PREFIX}{rest_start}"
+        rest_buttons.append(Button(f"Read part {len(rest_buttons) + 2}", action, reference))
+        _, rest_start = build_markdown_blocks(markdown, rest_start)
+    if rest_buttons or rest_start is not None:
+        notice = 'The answer goes on: press "Read part 2".' if rest_start is None else TRUNCATION_NOTICE
+        below = f"{notice}\n{below}".strip()
     if not body and not above:
         above = summary or "…"
-    header_blocks, footer_blocks = (
-        [_build_rich_text_block("rich_text_section", [_build_text_element(escape_invisible_chars(text))])]
-        if text
-        else []
-        for text in (above, below)
+    header_blocks, footer_blocks = ([build_text_block(text)] if text else [] for text in (above, below))
+    # Requests lead, so that none moves into the menu, and the rest of the text goes before the details.
+    all_buttons = (
+        sorted([*rest_buttons, *buttons], key=lambda button: not button.steps) if rest_buttons else buttons
     )
-    content = build_text_message(summary, buttons)
-    plain_blocks = content["blocks"]
-    assert isinstance(plain_blocks, list)
-    return {**content, "blocks": [*header_blocks, *body, *footer_blocks, *plain_blocks[1:]]}
+    blocks: list[JsonValue] = [*header_blocks, *body, *footer_blocks, *_list_button_blocks(all_buttons)]
+    return {**build_text_message(summary), "blocks": blocks}
+
+
+def _list_button_blocks(buttons: Sequence[Button]) -> list[Block]:
+    steps = "\n\n".join(f"{button.label}\n{button.steps}" for button in buttons if button.steps)
+    blocks: list[Block] = [{**build_preformatted_block(steps), "block_id": _STEPS_BLOCK_ID}] if steps else []
+    return [*blocks, _build_actions_block(buttons)] if buttons else []
 
 
 def _build_part_blocks(part: Part, max_characters: int) -> list[Block]:

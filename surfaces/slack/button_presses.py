@@ -34,7 +34,7 @@ from interlock.core.text.wording import format_count
 from interlock.surfaces.postmortem import render_postmortem_markdown
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.api import NotPosted
-from interlock.surfaces.slack.blocks import build_detail_message, build_text_message
+from interlock.surfaces.slack.blocks import PART_ACTION_PREFIX, build_detail_message, build_text_message
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.deliveries import (
     AGAIN_ACTION,
@@ -45,7 +45,7 @@ from interlock.surfaces.slack.deliveries import (
     UNDO_ACTION,
     WITHDRAW_ACTION_PREFIX,
 )
-from interlock.surfaces.slack.details import PART_ACTION_PREFIX, build_part_message
+from interlock.surfaces.slack.details import build_part_message
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
 from interlock.surfaces.slack.feedback import (
     OUTDATED_BUTTON_MESSAGE,

@@ -14,14 +14,13 @@ from pydantic import JsonValue
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.offers.runbook_update import RUNBOOK_CORRECTION_LABEL
-from interlock.surfaces.slack.blocks import Button, build_detail_message
+from interlock.surfaces.slack.blocks import PART_ACTION_PREFIX, REST_PART_PREFIX, Button, build_detail_message
 from interlock.surfaces.slack.deliveries import CORRECTION_ACTION
-from interlock.surfaces.slack.drafts import format_draft_patch
+from interlock.surfaces.slack.drafts import build_rest_message, format_draft_patch
 from interlock.surfaces.slack.evidence import build_evidence_message
 from interlock.surfaces.slack.feedback import build_rating_buttons
 from interlock.tools.analysis.sql.result import TOOL_NAME as SQL_TOOL
 
-PART_ACTION_PREFIX = "part_"
 _EVIDENCE_PART = "evidence"
 _TITLE_BY_PART = {
     "preview": "Preview",
@@ -38,6 +37,8 @@ def build_part_message(answer: Answer, part: str) -> dict[str, JsonValue] | None
     """Build the message that a detail button opens. Return None if the answer has no such part."""
     if part == _EVIDENCE_PART:
         return build_evidence_message(answer) if answer.evidence else None
+    if (start := part.removeprefix(REST_PART_PREFIX)).isdecimal():
+        return build_rest_message(answer, int(start))
     text = _format_text_parts(answer).get(part)
     return build_detail_message(_TITLE_BY_PART[part], text) if text else None
 

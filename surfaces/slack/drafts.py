@@ -16,8 +16,11 @@ from interlock.surfaces.slack.blocks import (
     build_markdown_message,
     build_preformatted_block,
     build_text_block,
+    build_text_message,
 )
-from interlock.surfaces.slack.rich_text import Block, build_markdown_blocks
+from interlock.surfaces.slack.charts import build_chart_blocks
+from interlock.surfaces.slack.notes import build_note_blocks
+from interlock.surfaces.slack.rich_text import Block, build_markdown_blocks, measure_blocks
 
 _MAX_BLOCK_CHARACTERS = 1_000
 _LONG_PATCH_NOTICE = (
@@ -26,18 +29,40 @@ _LONG_PATCH_NOTICE = (
 
 
 def build_model_answer_message(
-    answer: Answer, summary: str, buttons: Sequence[Button], *, above: str = "", below: str = ""
+    answer: Answer,
+    summary: str,
+    buttons: Sequence[Button],
+    *,
+    reference: str,
+    above: str = "",
+    below: str = "",
 ) -> dict[str, JsonValue]:
     """Build the message for a language model's text, with its draft after the first sentence."""
-    if answer.draft is None:
-        return build_markdown_message(answer.answer, summary, buttons, above=above, below=below)
     lead, remainder = split_text_at_draft(answer)
-    content = build_markdown_message(f"{lead}\n\n{remainder}", summary, buttons, above=above, below=below)
+    draft_blocks = _build_draft_blocks(answer.draft) if answer.draft else []
+    closing_blocks = [
+        *(build_chart_blocks(answer.charts[0]) if answer.charts else []),
+        *(build_note_blocks(answer.note) if answer.note else []),
+    ]
+    content = build_markdown_message(
+        f"{lead}\n\n{remainder}",
+        summary,
+        buttons,
+        above=above,
+        below=below,
+        reference=reference,
+        reserved_size=measure_blocks([*draft_blocks, *closing_blocks]),
+    )
     blocks = content["blocks"]
     assert isinstance(blocks, list)
-    lead_blocks, _ = build_markdown_blocks(lead)
-    position = bool(above) + len(lead_blocks)
-    return {**content, "blocks": [*blocks[:position], *_build_draft_blocks(answer.draft), *blocks[position:]]}
+    position = bool(above) + len(build_markdown_blocks(lead)[0]) if draft_blocks else 0
+    return {**content, "blocks": [*blocks[:position], *draft_blocks, *blocks[position:]]}
+
+
+def build_rest_message(answer: Answer, start: int) -> dict[str, JsonValue] | None:
+    """Build the message that continues a long text at its element `start`. Return None if there is none."""
+    blocks, _ = build_markdown_blocks("\n\n".join(split_text_at_draft(answer)), start)
+    return {**build_text_message("The answer goes on."), "blocks": [*blocks]} if blocks else None
 
 
 def _build_draft_blocks(draft: AnswerDraft) -> list[Block]:

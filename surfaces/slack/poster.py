@@ -18,7 +18,7 @@ from functools import partial
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.offers.runbook_update import RUNBOOK_UPDATE_LABEL, can_offer_runbook_update
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import Clock, SystemClock
@@ -285,7 +285,7 @@ class SlackPoster:
         ):
             answer = turn.answer
             if thread_message.answer_footer and not answer.is_built_in:
-                content = _build_whole_answer_content(thread_message, answer, buttons)
+                content = _build_whole_answer_content(thread_message, turn, buttons)
                 content = add_result_tables(content, answer, turn)
             blocks = build_chart_blocks(answer.charts[0]) if answer.charts else []
             time_text = f"Findings as of {datetime.fromisoformat(turn.at):%Y-%m-%d %H:%M} UTC"
@@ -295,11 +295,13 @@ class SlackPoster:
 
 
 def _build_whole_answer_content(
-    thread_message: ThreadMessage, answer: Answer, buttons: Sequence[Button]
+    thread_message: ThreadMessage, turn: Turn, buttons: Sequence[Button]
 ) -> dict[str, JsonValue]:
     headline = thread_message.text.partition("\n")[0]
-    footer = "\n".join([*format_answer_notices(answer), thread_message.answer_footer])
-    return build_model_answer_message(answer, thread_message.text, buttons, above=headline, below=footer)
+    footer = "\n".join([*format_answer_notices(turn.answer), thread_message.answer_footer])
+    return build_model_answer_message(
+        turn.answer, thread_message.text, buttons, reference=turn.reference, above=headline, below=footer
+    )
 
 
 def open_slack_poster(runtime: Runtime) -> ThreadPoster | None:

@@ -14,13 +14,13 @@ from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces import result_tables
 from interlock.surfaces.slack.blocks import build_preformatted_block, build_text_block, insert_before_buttons
 from interlock.surfaces.slack.charts import build_chart_blocks
-from interlock.surfaces.slack.rich_text import Block
+from interlock.surfaces.slack.rich_text import MAX_MESSAGE_SIZE, Block, measure_blocks
 
 FILES_KEY = "files"
 """Holds the files of a message. `SlackPoster` takes them out and uploads them."""
-_MAX_MESSAGE_CHARACTERS = 11_000
 _MAX_MESSAGE_BLOCKS = 45
-"""Slack takes 50 blocks and about 13,000 characters. The rest is for a heading, a chart and a note."""
+"""Slack takes 50 blocks. The rest is for a heading, a chart and a note."""
+_CLOSING_SIZE = 1_000
 _MAX_REMARK_LENGTH = 300
 
 
@@ -30,7 +30,7 @@ def add_result_tables(content: Mapping[str, JsonValue], answer: Answer, turn: Tu
     for index, table in enumerate(answer.tables):
         message_blocks = content["blocks"]
         assert isinstance(message_blocks, list)
-        free_characters = _MAX_MESSAGE_CHARACTERS - _count_text_characters(message_blocks)
+        free_characters = MAX_MESSAGE_SIZE - measure_blocks(message_blocks) - _CLOSING_SIZE
         blocks, is_cut = _build_table_blocks(table, free_characters // (len(answer.tables) - index))
         has_room = len(message_blocks) + len(blocks) <= _MAX_MESSAGE_BLOCKS
         if has_room:
@@ -49,7 +49,7 @@ def _build_table_blocks(table: ResultTable, max_characters: int) -> tuple[list[B
     remark_text = "\n".join(shorten_with_ellipsis(remark, _MAX_REMARK_LENGTH) for remark in remarks)
     if table.chart:
         blocks = [build_text_block(remark_text), *build_chart_blocks(table.chart)]
-        if _count_text_characters([*blocks]) <= max_characters:
+        if measure_blocks(blocks) <= max_characters:
             return blocks, False
     for row_count in (result_tables.MAX_SHOWN_ROWS, 10, 5, 1):
         heading = (
@@ -60,9 +60,3 @@ def _build_table_blocks(table: ResultTable, max_characters: int) -> tuple[list[B
             blocks = [build_text_block(heading), build_preformatted_block(row_text, max_characters)]
             return blocks, result_tables.is_table_cut(table, row_count)
     return [], True
-
-
-def _count_text_characters(value: JsonValue) -> int:
-    if isinstance(value, dict):
-        return _count_text_characters(list(value.values()))
-    return sum(map(_count_text_characters, value)) if isinstance(value, list) else len(str(value))

@@ -13,6 +13,8 @@ MOST_BLOCKS = 50
 MOST_TEXT = 40_000
 MOST_BLOCK_TEXT = 13_200
 """Not documented; measured by others at 13,172 to 13,297 characters (slackapi/bolt-js#2509)."""
+BLOCK_COST = 125
+"""One divider lowered the measured limit by this much."""
 BOT_SCOPES = {
     "auth.test": (),
     "chat.postMessage": ("chat:write",),
@@ -83,7 +85,7 @@ def checked_blocks(given: Any) -> list[dict[str, Any]]:
     ids = [block["block_id"] for block in blocks if "block_id" in block]
     if len(ids) != len(set(ids)):
         raise Refusal("invalid_blocks", "block_id is not unique")
-    if len("".join(texts_of(blocks))) > MOST_BLOCK_TEXT:
+    if len("".join(texts_of(blocks))) + BLOCK_COST * (len(blocks) - 1) > MOST_BLOCK_TEXT:
         raise Refusal("msg_blocks_too_long")
     return blocks
 

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.prose import render_markdown_html
 from interlock.surfaces.markdown import close_unfinished_markdown
-from interlock.surfaces.slack.blocks import TRUNCATION_NOTICE, build_markdown_message
+from interlock.surfaces.slack.blocks import build_markdown_message
 from interlock.surfaces.terminal_markdown import render_terminal_markdown
 from tests.fakes.slack_rules import checked_blocks, texts_of
 
@@ -63,7 +63,7 @@ def test_a_terminal_gets_wrapped_text_whole_commands_and_aligned_tables():
             "2. Check it.",
             "  • twice",
             "",
-            "POD                ERRORS",
+            "pod                errors",
             "api-1              56",
             "unverified: api-2  0",
         ],
@@ -104,7 +104,7 @@ def test_text_from_logs_stays_text():
 
 def test_slack_leaves_out_what_does_not_fit_whole_and_says_so():
     shown = show_in_slack(f"First.\n\n```sh\nkubectl delete pod {'x' * 10_000}\n```")
-    assert shown == f"First.\n{TRUNCATION_NOTICE}"
+    assert shown == "First.\n(A passage here does not fit into a message. Ask for the part that you need.)"
 
 
 @pytest.mark.parametrize("end", [match.end() for match in re.finditer(r"[.!?] |\n", ANSWER)])

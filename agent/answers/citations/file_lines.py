@@ -1,14 +1,13 @@
-"""Reads the layout of lines that a tool quotes from files: which continue each other, and which enclose others."""
+"""Reads the layout of lines that a tool quotes from files: which continue each other, and which are in force."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 _PLACE_PATTERN = re.compile(r"(?:(?P<path>[^\s:]{1,500}):)?(?P<number>\d{1,9})(?:@\w+ (?P<sign>[+-])| |$)")
 _COMMENT_MARK_PATTERN = re.compile(r"^\s*(?:#+|//+|--|[>*;])(?: |$)")
-_MAX_ENCLOSING_DISTANCE = 200
 
 
 @dataclass(frozen=True)
@@ -26,10 +25,6 @@ class _FileLine:
         if place is None:
             return cls(line)
         return cls(line[place.end() :], place["path"] or "", int(place["number"]), place["sign"] or "")
-
-    @property
-    def indent(self) -> int:
-        return len(self.text) - len(self.text.lstrip())
 
     def follows(self, previous: _FileLine) -> bool:
         if not self.number or not previous.number:
@@ -52,35 +47,6 @@ def unwrap_lines(text: str) -> str:
         pieces += [" " if words and line.follows(previous) else "\n", words]
         previous = line
     return "".join(pieces)
-
-
-def iter_enclosing_indexes(lines: Sequence[str], index: int) -> Iterator[int]:
-    """Yield the earlier lines that open the blocks around a line, by their indentation."""
-    indent = _FileLine.parse(lines[index]).indent
-    for earlier_index in reversed(range(max(index - _MAX_ENCLOSING_DISTANCE, 0), index)):
-        if not indent:
-            return
-        line = _FileLine.parse(lines[earlier_index])
-        if line.text.strip() and line.indent < indent:
-            indent = line.indent
-            yield earlier_index
-
-
-def find_block_indexes(lines: Sequence[str], index: int) -> range:
-    """Return the block that a line opens, or else the block that it stands in, by their indentation."""
-    start = index
-    if _find_block_end(lines, index) == index + 1:
-        start = next(iter_enclosing_indexes(lines, index), index)
-    return range(start, _find_block_end(lines, start))
-
-
-def _find_block_end(lines: Sequence[str], start: int) -> int:
-    indent = _FileLine.parse(lines[start]).indent
-    for index in range(start + 1, len(lines)):
-        line = _FileLine.parse(lines[index])
-        if line.text.strip() and line.indent <= indent:
-            return index
-    return len(lines)
 
 
 def iter_active_lines(text: str) -> Iterator[str]:

@@ -14,12 +14,10 @@ import re
 from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property, lru_cache
-from itertools import product
 
 from interlock.agent.answers.citations.arithmetic import Amount, extract_amounts, matches_any_amount
 from interlock.agent.answers.citations.dates import DATE_PATTERN, Date, parse_date_readings
 from interlock.agent.answers.citations.file_lines import unwrap_lines
-from interlock.agent.answers.citations.lexicon import is_filler_word
 from interlock.agent.answers.citations.values import (
     CLOCK_PATTERN,
     Value,
@@ -29,7 +27,6 @@ from interlock.agent.answers.citations.values import (
 )
 
 _VALUE_WEIGHT = 2
-_MIN_ABBREVIATION_LENGTH = 3
 _ELLIPSIS_PATTERN = re.compile(r"\.\.\.|…")
 _TOKEN_PATTERN = re.compile(r"[^\W_](?:[\w.-]*[^\W_])?")
 _STATUS_CLASS_PATTERN = re.compile(r"([1-5])xx")
@@ -145,18 +142,6 @@ class IndexedText:
             return self._wraps_lines and len(fragments) == 1 and self._paragraphs.has_quotation(quotation)
         return len(fragments) == 1 or any(
             _has_fragments_in_order(line, fragments) for line in self.folded_text.split("\n")
-        )
-
-    def has_abbreviation(self, words: Sequence[str]) -> bool:
-        """Return whether a word of the text joins the beginnings of the words, as `weu` does for West Europe."""
-        beginnings = [[word[:length].lower() for length in (1, 2, 3)] for word in words]
-        abbreviations = {"".join(pieces) for pieces in product(*beginnings)}
-        return any(
-            len(abbreviation) >= _MIN_ABBREVIATION_LENGTH
-            and abbreviation in self.folded_text
-            and not is_filler_word(abbreviation)
-            and self._has_whole_word(re.escape(abbreviation))
-            for abbreviation in abbreviations
         )
 
     def _has_line_range(self, location: str) -> bool:

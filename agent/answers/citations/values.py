@@ -54,7 +54,7 @@ _HYPHEN_AFTER_NUMBER_PATTERN = re.compile(r"(?<=\d,\d{3})-(?=[A-Za-z])")
 """Matches the hyphen of `600,000-row`. A name has no comma, so this is a number and its unit."""
 _REQUEST_LABEL_PATTERN = re.compile(r"\b[PM]R-?(?=\d+\b)")
 _SENTENCE_START_PATTERN = re.compile(r"(?:^|[.:;!?–—|-])\W*$")
-_CAPITALIZED_RUN_PATTERN = re.compile(r"\b[A-Z][A-Za-z]*+(?: [A-Z][A-Za-z]*+)+")
+
 _LOOK_BEHIND_LENGTH = 20
 _COMMON_NAMES = frozenset(
     {"i", "utc", "ok", "cpu", "gpu", "api", "http", "https", "url", "id", "ip", "dns", "tls", "sql", "json"}
@@ -157,17 +157,6 @@ def _is_proper_noun(word: str, preceding_text: str) -> bool:
 def _is_function_word(word: str) -> bool:
     """A table cell starts with a capital as a sentence does: `Yes`, `Not set`."""
     return word == "yes" or word in lexicon.NEGATORS or lexicon.is_filler_word(word)
-
-
-def list_capitalized_phrases(statement: str) -> list[list[str]]:
-    """Return the words of each run of two or three capitalized words, such as `West Europe`."""
-    runs = [match[0].split() for match in _CAPITALIZED_RUN_PATTERN.finditer(statement)]
-    return [
-        run[start : start + length]
-        for run in runs
-        for length in (2, 3)
-        for start in range(len(run) - length + 1)
-    ]
 
 
 def _is_object_kind_or_common_name(word: str) -> bool:

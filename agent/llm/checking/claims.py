@@ -65,11 +65,7 @@ def verify_answer_against_evidence(
 ) -> CheckResult:
     """Check a model's answer against the evidence that was read for its question."""
     outline = parse_answer_outline(close_open_fences(text), checker.evidence)
-    excerpts = [placed.block for placed in outline.statements if placed.role == "excerpt"]
-    code_blocks = [
-        block.part.text for block in outline.blocks if isinstance(block.part, Code) and block not in excerpts
-    ]
-    findings = checker.check_statements([placed.statement for placed in outline.statements], code_blocks)
+    findings = checker.check_statements([placed.statement for placed in outline.statements], outline.text)
     results = list(zip(outline.statements, findings, strict=True))
     reviews = review([command.argv for command in outline.commands]) if outline.commands else {}
     warnings = _locate_command_warnings(outline, reviews)

@@ -27,7 +27,6 @@ from interlock.agent.llm.checking.blocks import (
     find_code_and_table_blocks,
     is_code_in_evidence,
 )
-from interlock.agent.llm.checking.lead_ins import list_lead_ins_by_line
 from interlock.agent.llm.checking.support import Statement
 from interlock.agent.llm.commands.review import Argv
 from interlock.tools.knowledge.runbook_lint import commands as shell
@@ -96,12 +95,11 @@ def parse_answer_outline(markdown: str, evidence: EvidenceList) -> Outline:
                 sentence.cited_ids,
                 _find_calculations_in_range(calculations, sentence.start, sentence.end),
                 _find_nearby_citations(sentence, text),
-                earlier_sentences=earlier_sentences,
             ),
             sentence.start,
             sentence.role,
         )
-        for sentence, earlier_sentences in _pair_with_earlier_sentences(sentences)
+        for sentence in sentences
         if not _is_one_word_label(sentence)
     ]
     commands = list(_find_inline_commands(prose))
@@ -129,32 +127,22 @@ def parse_answer_outline(markdown: str, evidence: EvidenceList) -> Outline:
     short_notes = tuple(
         sentence.text for sentence in sentences if sentence.role == "note" and _is_one_word_label(sentence)
     )
-    statements = _add_lead_ins(statements, text, blocks)
+    statements = [_add_context(placed, sentences, text) for placed in statements]
     statements.sort(key=lambda placed: placed.start)
     commands.sort(key=lambda command: command.end)
     return Outline(text, blocks, statements, commands, short_notes)
 
 
-def _pair_with_earlier_sentences(sentences: Sequence[Sentence]) -> Iterator[tuple[Sentence, tuple[str, ...]]]:
-    """Yield each sentence with the texts before it in its paragraph."""
-    paragraph: list[Sentence] = []
-    for sentence in sentences:
-        if paragraph and sentence.line_number > paragraph[-1].line_number + 1:
-            paragraph = []
-        yield sentence, tuple(earlier.text for earlier in paragraph)
-        paragraph.append(sentence)
-
-
-def _add_lead_ins(
-    statements: Sequence[PlacedStatement], text: str, blocks: Sequence[Block]
-) -> list[PlacedStatement]:
-    lead_ins_by_line = list_lead_ins_by_line(text, blocks)
-    placed_statements = []
-    for placed in statements:
-        line_number = text.count("\n", 0, placed.start)
-        statement = replace(placed.statement, lead_ins=lead_ins_by_line[line_number])
-        placed_statements.append(replace(placed, statement=statement))
-    return placed_statements
+def _add_context(placed: PlacedStatement, sentences: Sequence[Sentence], text: str) -> PlacedStatement:
+    """Add the earlier sentences of the paragraph, and all that may be a label: headings, and what cites nothing."""
+    paragraph_start = text.rfind("\n\n", 0, placed.start)
+    context = tuple(
+        sentence.text
+        for sentence in sentences
+        if sentence.start < placed.start
+        if sentence.start > paragraph_start or sentence.role == "heading" or not sentence.cited_ids
+    )
+    return replace(placed, statement=replace(placed.statement, context=context))
 
 
 def _find_nearby_citations(sentence: Sentence, text: str) -> tuple[str, ...]:

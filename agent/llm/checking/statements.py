@@ -6,14 +6,15 @@ Mechanism: values are looked up or recalculated without a model, and a reviewing
 a second reading. The author's own label for a statement is ignored.
 
 Guarantee: every value of a verified statement is in its evidence. A value that is in no evidence fails its
-statement, unless the reviewer says that this specific value is only proposed or is a general term, or quotes the
-evidence's other words for it. Only an exact copy of a whole line is verified without the reviewer.
+statement, unless the reviewer says that this specific value is only proposed, a general term or a name that code
+builds, or quotes the evidence's other words for it. A value that only the conversation or a call's arguments have
+needs the reviewer, and verifies nothing. Only an exact copy of a whole line is verified without the reviewer.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
@@ -23,14 +24,10 @@ from interlock.agent.answers.citations.sentences import unquote_evidence_line
 from interlock.agent.answers.citations.values import extract_checkable_values
 from interlock.agent.answers.claim_support import index_evidence, is_copy_of_line
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL, SEARCH_TOOL
 from interlock.agent.intake.language import detect_language
-from interlock.agent.llm.checking.note_conflicts import cites_team_notes, format_competing_evidence
-from interlock.agent.llm.checking.review_lines import (
-    MAX_SHOWN_LIMITS,
-    ReviewBudget,
-    list_supporting_lines,
-    select_review_lines,
-)
+from interlock.agent.intake.quotes import CHAT_TOOL
+from interlock.agent.llm.checking.review_evidence import format_review_evidence, quote_lines
 from interlock.agent.llm.checking.second_reading import (
     NOTHING_READ_NOTE,
     Reader,
@@ -40,12 +37,7 @@ from interlock.agent.llm.checking.second_reading import (
     review_statements_with_model,
 )
 from interlock.agent.llm.checking.support import Statement, Support, SupportFinder
-from interlock.agent.llm.evidence_text import format_tool_call
-from interlock.core.clock import format_time
-from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence
-from interlock.core.text.repeated_paths import drop_repeated_paths
-from interlock.core.text.wording import shorten_with_ellipsis
 
 _NESTED_KINDS = ("document", "object", "report")
 """In these kinds of evidence, the words of a statement may belong to another block or to a comment."""
@@ -53,8 +45,6 @@ _PROSE_KINDS = ("document", "log")
 """In these kinds of evidence, a word's form or a distant line can change what a line says."""
 _QUOTATION_ENDS = ('"', "”", "»")
 _CODE_SPAN_PATTERN = re.compile(r"`[^`]+`\.?")
-_MAX_REPEATED_LEAD_IN_LENGTH = 80
-_MAX_PRECEDING_STATEMENTS = 2
 
 
 class Outcome(Enum):
@@ -100,18 +90,20 @@ class StatementChecker:
     has_unreadable_review: bool = False
     now: str = ""
     """The time that the answer's author was given. Without it, that of the newest evidence applies."""
+    conversation: str = ""
+    """What the author was told without an evidence id: earlier turns, records, instructions and errors of tools."""
     _findings: dict[Statement, Finding] = field(default_factory=dict)
 
-    def check_statements(
-        self, statements: Sequence[Statement], code_blocks: Sequence[str] = ()
-    ) -> list[Finding]:
+    def check_statements(self, statements: Sequence[Statement], answer: str = "") -> list[Finding]:
         """Return the finding for each statement.
 
         The new statements that cannot be decided without a model go to the reviewing model in one call, with
-        their lines of evidence and the answer's commands and diffs.
+        the answer's evidence, the conversation, and the whole `answer`.
         """
         is_english = detect_language(" ".join(statement.text for statement in statements)) == "english"
-        finder = SupportFinder(self.evidence, self.question, english=is_english, now=self.now)
+        finder = SupportFinder(
+            self.evidence, self.question, english=is_english, now=self.now, conversation=self.conversation
+        )
         supports = dict(zip(statements, finder.find_supporting_evidence(statements), strict=True))
         answer_evidence_ids = [
             evidence_id for support in supports.values() for evidence_id in support.evidence_ids
@@ -127,7 +119,7 @@ class StatementChecker:
             else:
                 pending_statements.append(statement)
         if pending_statements:
-            reading = self._review_statements(pending_statements, supports, code_blocks)
+            reading = self._review_statements(pending_statements, supports, answer)
             verdicts = dict(zip(pending_statements, reading.verdicts, strict=True))
             for statement in pending_statements:
                 support = supports[statement]
@@ -145,25 +137,23 @@ class StatementChecker:
         self,
         statements: Sequence[Statement],
         supports: Mapping[Statement, Support],
-        code_blocks: Sequence[str],
+        answer: str,
     ) -> Reading:
-        """Put the statements in doubt to the reviewer. `supports` has all statements of the answer, in order."""
+        """Put the statements in doubt to the reviewer. `supports` has all statements of the answer."""
         if self.has_unreadable_review:
             return Reading([None] * len(statements))
-        blocks = self._format_evidence_for_review(statements, supports)
-        blocks += map(_format_code_for_review, code_blocks)
+        texts = [
+            " ; ".join([statement.text, *statement.calculations, *statement.context[-1:]])
+            for statement in statements
+        ]
+        blocks = format_review_evidence(self._select_review_evidence(statements, supports), texts)
+        if self.conversation:
+            blocks.append(quote_lines("The conversation:", self.conversation.splitlines()))
+        if answer:
+            blocks.append(quote_lines("The whole answer. It is not evidence:", answer.splitlines()))
         if not self.evidence.list_with_display_ids():
             blocks.append(NOTHING_READ_NOTE)
-        settled_statements = [statement for statement in supports if statement not in statements]
-        if self.diagnosis and settled_statements:
-            # Only the whole answer shows whether it agrees with the diagnosis.
-            blocks.append(_format_settled_statements(settled_statements))
-        preceding_texts = _collect_preceding_texts(list(supports), statements)
-        review_items: list[ReadingItem] = []
-        for index, statement in enumerate(statements):
-            lead_ins = _list_new_lead_ins(statement, statements[index - 1] if index else None)
-            preceding_text = preceding_texts[statement]
-            review_items.append(_build_review_item(statement, supports[statement], preceding_text, lead_ins))
+        review_items = [_build_review_item(statement, supports[statement]) for statement in statements]
         reading = review_statements_with_model(review_items, self.ask_reviewer, blocks, self.diagnosis)
         self.has_unreadable_review = reading.is_unreadable
         if reading.agrees_with_diagnosis is not None:
@@ -171,7 +161,7 @@ class StatementChecker:
         return reading
 
     def _can_verify_without_review(self, statement: Statement) -> bool:
-        if statement.lead_ins or cites_team_notes(statement.cited_ids, self.evidence):
+        if statement.context or self._cites_team_notes(statement.cited_ids):
             return False
         return self._is_copy_of_cited_line(statement)
 
@@ -184,7 +174,7 @@ class StatementChecker:
             return False
         if any(evidence.kind in _NESTED_KINDS for evidence in cited_evidence):
             return any(_is_copy_of_active_line(statement, evidence) for evidence in cited_evidence)
-        if statement.lead_ins and not needs_quotation:
+        if statement.context and not needs_quotation:
             return False
         return any(is_copy_of_line(statement.text, evidence) for evidence in cited_evidence)
 
@@ -195,24 +185,33 @@ class StatementChecker:
         verdict: Verdict | None,
         answer_evidence_ids: Sequence[str],
     ) -> Finding:
-        exemptions = self._list_exempt_values(verdict, answer_evidence_ids) if verdict else set()
+        exemptions = self._list_exempt_values(verdict, support, answer_evidence_ids) if verdict else set()
         if verdict is None and self._is_copy_of_cited_line(statement):
             return Finding(Outcome.VERIFIED, statement.cited_ids)
         if verdict is None and (earlier_failure := self._find_earlier_failure(statement)):
             return earlier_failure
         unsupported_values = [value.text for value in support.missing_values if value.text not in exemptions]
-        unsupported_values += [] if verdict else support.guessed_names
+        unsupported_values += [] if verdict else support.unconfirmed_values
         if unsupported_values:
             quoted_values = ", ".join(f"`{value}`" for value in unsupported_values)
             return _build_failed_finding(support, f"No evidence and no calculation gives {quoted_values}.")
         if verdict and not verdict.is_accepted:
             return _build_failed_finding(support, f"A second reading says no. {verdict.reason}".strip())
+        if verdict and verdict.decision != "advice" and self.conversation and not answer_evidence_ids:
+            return Finding(Outcome.ACCEPTED, kind="general")
         return _classify_unrefuted_statement(support, verdict, answer_evidence_ids)
 
-    def _list_exempt_values(self, verdict: Verdict, evidence_ids: Sequence[str]) -> set[str]:
+    def _list_exempt_values(
+        self, verdict: Verdict, support: Support, evidence_ids: Sequence[str]
+    ) -> set[str]:
         """Other words for a value count only if the answer's evidence contains the reviewer's quotation."""
         sources = list(filter(None, map(self.evidence.find_by_display_id, evidence_ids)))
         exempt_values = verdict.exemptions.keys() - verdict.quotations.keys()
+        exempt_values -= {
+            value.text
+            for value in support.missing_values
+            if verdict.exemptions.get(value.text) == "built" and value.kind not in ("code", "name")
+        }
         for value, quotation in verdict.quotations.items():
             has_words = any(map(str.isalnum, quotation))
             if has_words and any(index_evidence(source).has_quotation(quotation) for source in sources):
@@ -227,65 +226,21 @@ class StatementChecker:
                 return finding
         return None
 
-    def _format_evidence_for_review(
+    def _cites_team_notes(self, display_ids: Iterable[str]) -> bool:
+        cited_evidence = filter(None, map(self.evidence.find_by_display_id, display_ids))
+        return any(evidence.tool in (SEARCH_TOOL, PAST_INCIDENTS_TOOL) for evidence in cited_evidence)
+
+    def _select_review_evidence(
         self, statements: Sequence[Statement], supports: Mapping[Statement, Support]
-    ) -> list[str]:
-        """Return a text block for each piece of the answer's evidence that bears on the statements."""
-        answer_ids = {evidence_id for support in supports.values() for evidence_id in support.evidence_ids}
-        answer_evidence = {
-            evidence_id: evidence
-            for evidence_id, evidence in self.evidence.list_with_display_ids()
-            if evidence_id in answer_ids
+    ) -> dict[str, Evidence]:
+        """Return the answer's evidence and the chat. Any result may contradict a note, so a note brings them all."""
+        answer_ids = {display_id for support in supports.values() for display_id in support.evidence_ids}
+        needs_all = any(self._cites_team_notes(supports[statement].evidence_ids) for statement in statements)
+        return {
+            display_id: evidence
+            for display_id, evidence in self.evidence.list_with_display_ids()
+            if needs_all or display_id in answer_ids or evidence.tool == CHAT_TOOL
         }
-        budget = ReviewBudget(len(answer_evidence))
-        reserved_lines = {
-            evidence_id: budget.reserve_lines(
-                _collect_supporting_lines(evidence_id, evidence, statements, supports)
-            )
-            for evidence_id, evidence in answer_evidence.items()
-        }
-        blocks_by_id = {}
-        for evidence_id, evidence in sorted(answer_evidence.items(), key=lambda pair: len(pair[1].full_text)):
-            citing_texts = [
-                statement.text
-                for statement in statements
-                if evidence_id in (supports[statement].evidence_ids or answer_ids)
-            ]
-            lines = select_review_lines(
-                evidence,
-                citing_texts,
-                [statement.text for statement in statements if statement.text not in citing_texts],
-                required_lines=reserved_lines[evidence_id],
-                max_characters=budget.next_share,
-            )
-            budget.spend_share(lines, reserved_lines[evidence_id])
-            if lines or citing_texts:
-                blocks_by_id[evidence_id] = _format_evidence_block(evidence_id, evidence, lines)
-        blocks = [blocks_by_id[evidence_id] for evidence_id in answer_evidence if evidence_id in blocks_by_id]
-        note_statements = [
-            statement.text
-            for statement in statements
-            if cites_team_notes(supports[statement].evidence_ids, self.evidence)
-        ]
-        if note_statements:
-            blocks.append(format_competing_evidence(note_statements, self.evidence))
-        return blocks
-
-
-def _collect_supporting_lines(
-    evidence_id: str,
-    evidence: Evidence,
-    statements: Sequence[Statement],
-    supports: Mapping[Statement, Support],
-) -> list[str]:
-    """A statement's parent says which line it means, and its operands need their lines too."""
-    lines = []
-    for statement in statements:
-        if evidence_id in supports[statement].evidence_ids:
-            context = " ; ".join([statement.text, *statement.calculations, *statement.lead_ins[-1:]])
-            lines += list_supporting_lines(evidence, dict.fromkeys([statement.text, context]))
-            lines += [line.text for line in supports[statement].name_lines if line.source_id == evidence_id]
-    return lines
 
 
 def _classify_unrefuted_statement(
@@ -300,7 +255,8 @@ def _classify_unrefuted_statement(
         return _build_failed_finding(support, "It cites nothing.")
     if verdict is None:
         return Finding(Outcome.NOT_CHECKED, evidence_ids)
-    if verdict.decision == "inference" or verdict.quotations:
+    is_derived = verdict.quotations or support.unconfirmed_values or "built" in verdict.exemptions.values()
+    if verdict.decision == "inference" or is_derived:
         return Finding(Outcome.ACCEPTED, evidence_ids, "conclusion")
     if verdict.exemptions:
         return Finding(
@@ -323,7 +279,7 @@ def _has_quotation_form(text: str) -> bool:
 
 
 def _drop_context(statement: Statement) -> Statement:
-    return replace(statement, lead_ins=(), earlier_sentences=())
+    return replace(statement, context=())
 
 
 def _is_copy_of_active_line(statement: Statement, evidence: Evidence) -> bool:
@@ -344,60 +300,10 @@ def _normalize_line(line: str) -> str:
     return " ".join(words).removesuffix(".")
 
 
-def _collect_preceding_texts(
-    all_statements: Sequence[Statement], reviewed_statements: Sequence[Statement]
-) -> dict[Statement, str]:
-    """Return the text that each reviewed statement may refer to, and that is no item of the review."""
-    preceding_texts = {}
-    skipped_texts: list[str] = []
-    for statement in all_statements:
-        if statement in reviewed_statements:
-            preceding_texts[statement] = " ".join(skipped_texts[-_MAX_PRECEDING_STATEMENTS:])
-            skipped_texts = []
-        else:
-            skipped_texts.append(statement.text)
-    return preceding_texts
-
-
-def _format_evidence_block(evidence_id: str, evidence: Evidence, lines: Sequence[str]) -> str:
-    """Format lines of evidence with the call that produced them and its limits."""
-    subject_suffix = f", about {evidence.subject}" if evidence.subject else ""
-    title = f"{evidence_id} is {format_tool_call(evidence)}{subject_suffix}, read at {format_time(evidence.taken_at)}:"
-    limits = (f"({format_unread(limit)})" for limit in evidence.limits[:MAX_SHOWN_LIMITS])
-    if evidence.kind == "document":
-        lines = list(drop_repeated_paths(lines))
-    return "\n| ".join([title, *lines, *limits])
-
-
-def _format_settled_statements(statements: Sequence[Statement]) -> str:
-    title = "The rest of the answer, for item D only. It is not evidence:"
-    return "\n| ".join([title, *(statement.text for statement in statements)])
-
-
-def _format_code_for_review(code: str) -> str:
-    return "\n| ".join(["The answer proposes this code. It is not evidence:", *code.splitlines()])
-
-
-def _list_new_lead_ins(statement: Statement, previous: Statement | None) -> tuple[str, ...]:
-    """Return the lead-ins of a statement, or only the nearest one if the previous item shows them."""
-    if previous and statement.lead_ins in (previous.lead_ins, (*previous.lead_ins, previous.text)):
-        nearest_lead_ins = statement.lead_ins[-1:]
-        return tuple(shorten_with_ellipsis(text, _MAX_REPEATED_LEAD_IN_LENGTH) for text in nearest_lead_ins)
-    return statement.lead_ins
-
-
-def _build_review_item(
-    statement: Statement, support: Support, preceding_text: str, lead_ins: Sequence[str]
-) -> ReadingItem:
+def _build_review_item(statement: Statement, support: Support) -> ReadingItem:
     calculation_notes = "".join(f" (calculated as {expression})" for expression in statement.calculations)
     missing_values = [value.text for value in support.missing_values]
-    return ReadingItem(
-        statement.text + calculation_notes,
-        support.evidence_ids,
-        missing_values,
-        preceding_text=preceding_text,
-        lead_ins=lead_ins,
-    )
+    return ReadingItem(statement.text + calculation_notes, support.evidence_ids, missing_values)
 
 
 def _build_failed_finding(support: Support, reason: str) -> Finding:

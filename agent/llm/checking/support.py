@@ -9,7 +9,6 @@ any other error and a partial list prove nothing.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
@@ -20,7 +19,6 @@ from interlock.agent.answers.citations.arithmetic import (
     evaluate_calculation,
     matches_any_amount,
 )
-from interlock.agent.answers.citations.built_names import BuiltName, NameBuilder, SourceLine
 from interlock.agent.answers.citations.lookup import (
     IndexedText,
     build_text_index,
@@ -31,11 +29,11 @@ from interlock.agent.answers.citations.values import (
     Value,
     extract_checkable_values,
     extract_word_stems,
-    list_capitalized_phrases,
 )
 from interlock.agent.answers.claim_support import index_evidence
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.llm.checking.code_values import is_read_line_range
+from interlock.agent.llm.evidence_text import format_tool_call
 from interlock.core.clock import format_time
 from interlock.core.evidence.model import Evidence
 
@@ -45,7 +43,6 @@ _MAX_SMALL_COUNT = 10
 The reviewing model checks such a count, as it does a number that is spelled out.
 """
 _NEIGHBOUR_DISTANCE = 2
-_NAME_PATTERN = re.compile(r"\w(?:[\w.-]*\w)?")
 
 
 @dataclass(frozen=True)
@@ -57,10 +54,8 @@ class Statement:
     calculations: tuple[str, ...] = ()
     nearby_citations: tuple[str, ...] = field(default=(), compare=False)
     """The citations of the surrounding paragraph. They apply if the statement has no citations of its own."""
-    lead_ins: tuple[str, ...] = ()
-    """The headings and opening lines above it. The same words under others are another statement."""
-    earlier_sentences: tuple[str, ...] = ()
-    """The sentences before it in its paragraph. They decide what a word such as `it` means."""
+    context: tuple[str, ...] = ()
+    """The earlier texts that may change its meaning. The same words after others are another statement."""
 
 
 @dataclass
@@ -72,10 +67,8 @@ class Support:
     missing_values: list[Value]
     error: str = ""
     """The reason why the statement fails regardless of the reviewer's verdict."""
-    name_lines: list[SourceLine] = field(default_factory=list)
-    """The lines from which code builds a name of the statement."""
-    guessed_names: list[str] = field(default_factory=list)
-    """The built names with a part that no line assigns to its variable. Only a reviewer can accept them."""
+    unconfirmed_values: list[str] = field(default_factory=list)
+    """The values that only the conversation or the arguments of a cited call have. They need a reviewer."""
     has_calculation: bool = False
     """Whether the statement gives the right result of a calculation that it shows."""
 
@@ -83,7 +76,15 @@ class Support:
 class SupportFinder:
     """Finds the supporting evidence for the statements of one answer."""
 
-    def __init__(self, evidence: EvidenceList, question: str, *, english: bool = True, now: str = "") -> None:
+    def __init__(
+        self,
+        evidence: EvidenceList,
+        question: str,
+        *,
+        english: bool = True,
+        now: str = "",
+        conversation: str = "",
+    ) -> None:
         self._evidence = dict(evidence.list_with_display_ids())
         self._indexed_evidence = {
             evidence_id: index_evidence(evidence_item)
@@ -98,7 +99,7 @@ class SupportFinder:
         )
         self._current_time = (now or last_read_time)[11:19]
         self._indexed_question = build_text_index(f"{question}\n{now}\n{last_read_time}")
-        self._question = question
+        self._indexed_conversation = IndexedText(conversation)
         self._is_english = english
 
     def find_supporting_evidence(self, statements: Sequence[Statement]) -> list[Support]:
@@ -110,7 +111,6 @@ class SupportFinder:
         for statement, support in zip(statements, supports, strict=True):
             self._verify_stated_calculations(statement, support, candidate_ids)
             self._cite_evidence_for_missing_values(statement, support, candidate_ids, include_numbers=False)
-        self._accept_built_names(supports)
         for index, (statement, support) in enumerate(zip(statements, supports, strict=True)):
             self._accept_derivable_numbers(
                 support,
@@ -122,6 +122,8 @@ class SupportFinder:
             support
         ) in supports:  # An answer's summary repeats numbers that are calculated later in the answer.
             self._accept_numbers_supported_elsewhere(support, supports)
+        for statement, support in zip(statements, supports, strict=True):
+            self._set_aside_given_values(statement, support)
         return supports
 
     def _find_values_in_cited_evidence(self, statement: Statement) -> Support:
@@ -138,48 +140,21 @@ class SupportFinder:
             for value in find_missing_values(values, [*sources, self._indexed_question])
             if not is_read_line_range(value.text, cited_evidence)
         ]
-        abbreviated_words = {
-            word
-            for phrase in (list_capitalized_phrases(statement.text) if missing_values else ())
-            if any(source.has_abbreviation(phrase) for source in sources)
-            for word in phrase
-        }
-        missing_values = [value for value in missing_values if value.text not in abbreviated_words]
         support = Support(values, evidence_ids, missing_values)
         if not self._indexed_evidence.keys() >= set(statement.cited_ids):
             support.error = "It cites evidence that does not exist."
         return support
 
-    def _accept_built_names(self, supports: Sequence[Support]) -> None:
-        """Accept the names that the answer's cited code builds, and cite the evidence of their parts."""
-        texts = {
-            evidence_id: self._evidence[evidence_id].full_text
-            for support in supports
-            for evidence_id in support.evidence_ids
-            if self._evidence[evidence_id].kind in ("document", "report")
-        }
-        builder = NameBuilder(texts, self._question)
-        for support in supports:
-            for value in [value for value in support.missing_values if value.kind in ("code", "name")]:
-                built_names = self._find_built_names(value, support, builder)
-                if not built_names:
-                    continue
-                if any(name.is_guessed for name in built_names):
-                    support.guessed_names.append(value.text)
-                lines = [line for name in built_names for line in name.lines]
+    def _set_aside_given_values(self, statement: Statement, support: Support) -> None:
+        """Leave to the reviewer what the author was told, and what its calls selected by, such as `status = 503`."""
+        cited_evidence = [self._evidence[evidence_id] for evidence_id in support.evidence_ids]
+        calls = [build_text_index(format_tool_call(entry), echoes=entry.echoes) for entry in cited_evidence]
+        stems = extract_word_stems(statement.text)
+        for value in list(support.missing_values):
+            is_selected = any(call.has_value(value) for call in calls)
+            if is_selected or _contains_value_in_related_line(self._indexed_conversation, value, stems):
                 support.missing_values.remove(value)
-                support.name_lines += lines
-                source_ids = [line.source_id for line in lines]
-                support.evidence_ids = list(dict.fromkeys([*support.evidence_ids, *source_ids]))
-
-    def _find_built_names(self, value: Value, support: Support, builder: NameBuilder) -> list[BuiltName]:
-        """Return how code builds a value, or each of its names that the cited evidence lacks."""
-        if whole_name := builder.build_name(value.text):
-            return [whole_name]
-        names = [Value("code", name) for name in _NAME_PATTERN.findall(value.text)]
-        sources = [self._indexed_evidence[evidence_id] for evidence_id in support.evidence_ids]
-        built_names = [builder.build_name(name.text) for name in find_missing_values(names, sources)]
-        return list(filter(None, built_names)) if all(built_names) else []
+                support.unconfirmed_values.append(value.text)
 
     def has_reversed_change_direction(self, statement: Statement, support: Support) -> bool:
         """Return whether a statement reports a change in the wrong direction."""
@@ -213,6 +188,8 @@ class SupportFinder:
             self._cite_evidence_for_missing_values(
                 statement, operand_support, candidate_ids, include_numbers=True
             )
+            self._set_aside_given_values(statement, operand_support)
+            support.unconfirmed_values += operand_support.unconfirmed_values
             if not support.has_calculation and any(value.kind == "number" for value in support.values):
                 support.error = (
                     f"`{expression}` is {calculated_amount.size:g}, which the statement does not say."

@@ -4,8 +4,7 @@ Threat: a reader pastes a command that destroys stored data, runs a download or 
 Mechanism: the warning becomes part of the answer's text and typed parts, so every surface shows it.
 Guarantee: in a language model's answer, a warning is a line of its own, and code is edited only to name its cluster.
 
-A command from a cited file gets the line about skipping approval only if it destroys data. An answer about
-several clusters gets a placeholder as the context. A command that the model's output limit cut is left out.
+An answer about several clusters gets a placeholder as the context. A command that the model's output limit cut is left out.
 """
 
 from __future__ import annotations
@@ -17,13 +16,12 @@ from dataclasses import replace
 from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX, CheckedReply
 from interlock.agent.answers.parts import Code, Part, Sentences, Steps, Table
 from interlock.agent.llm.commands.contexts import ClusterContexts
-from interlock.agent.llm.commands.documented import drop_documented_judgements
 from interlock.agent.llm.commands.effects.judge import DATA_LANGUAGES, judge_code
-from interlock.agent.llm.commands.effects.model import OMITTED_NAME, Effect, Judgement
+from interlock.agent.llm.commands.effects.model import Effect, Judgement
 from interlock.agent.llm.commands.kubectl import parse_kubectl_command
 from interlock.agent.llm.commands.snippets import Snippet, close_open_fences, find_snippets
 
-_MAX_NAMED_LOSSES = 2
+_MAX_NAMED_LOSSES = 3
 _FENCE_PATTERN = re.compile(r"```|~~~")
 
 
@@ -46,24 +44,6 @@ def add_command_cautions(reply: CheckedReply, contexts: ClusterContexts) -> Chec
     for warning in _list_closing_warnings(snippets, contexts):
         reply = _append_line(reply, f"> {warning}")
     return reply
-
-
-def add_command_footnote(reply: CheckedReply, documents: str) -> CheckedReply:
-    """End a reply with one line if its code is known to make a change, which could be requested instead.
-
-    Unless it destroys data, a command gets no line if `documents` show it or a sentence only mentions it.
-    """
-    if any(_needs_footnote(snippet, documents) for snippet in find_snippets(reply.text)):
-        return _append_line(reply, "*Pasting a command skips approval and the audit log.*")
-    return reply
-
-
-def _needs_footnote(snippet: Snippet, documents: str) -> bool:
-    judgements = judge_snippet(snippet)
-    if any(judgement.destroys_data for judgement in judgements):
-        return True
-    changes = [judgement for judgement in judgements if judgement.effect in (Effect.CHANGES, Effect.DESTROYS)]
-    return snippet.is_block and bool(drop_documented_judgements(snippet, changes, documents))
 
 
 def _append_line(reply: CheckedReply, line: str) -> CheckedReply:
@@ -101,8 +81,9 @@ def _list_closing_warnings(snippets: Sequence[Snippet], contexts: ClusterContext
         if snippet.is_block:
             continue
         command, notes = _add_context(snippet.code, snippet, contexts)
-        if loss := _describe_danger(judge_snippet(snippet)):
-            warnings.append(" ".join([f"{DANGER_PREFIX}`{command}` {loss}.", *notes]))
+        if dangers := _select_dangers(judge_snippet(snippet)):
+            loss = ", and ".join(danger.consequence for danger in dangers)
+            warnings.append(" ".join([f"{_choose_prefix(dangers)}`{command}` {loss}.", *notes]))
         elif notes:
             warnings.append(" ".join([f"{CAUTION_PREFIX}`{command}`:", *notes]))
     return list(dict.fromkeys(warnings))
@@ -154,18 +135,20 @@ def add_warnings_to_parts(
 
 
 def _format_warning(judgements: Sequence[Judgement], notes: Sequence[str]) -> str:
-    if loss := _describe_danger(judgements):
-        return " ".join([f"{DANGER_PREFIX}This {loss}.", *notes])
-    return CAUTION_PREFIX + " ".join(notes) if notes else ""
+    dangers = _select_dangers(judgements)
+    sentences = [danger.describe_effect() for danger in dangers[:_MAX_NAMED_LOSSES]]
+    if dangers[_MAX_NAMED_LOSSES:]:
+        sentences.append("Further commands below may destroy data too.")
+    text = " ".join([*sentences, *notes])
+    return _choose_prefix(dangers) + text if text else ""
 
 
-def _describe_danger(judgements: Sequence[Judgement]) -> str:
-    dangers = (judgement for judgement in judgements if judgement.destroys_data or judgement.runs_download)
-    losses = [judgement.consequence for judgement in dangers]
-    description = ", and ".join(losses)
-    if len(losses) > _MAX_NAMED_LOSSES or OMITTED_NAME in description:
-        return "destroys stored data"
-    return description
+def _select_dangers(judgements: Sequence[Judgement]) -> list[Judgement]:
+    return [judgement for judgement in judgements if judgement.destroys_data or judgement.runs_download]
+
+
+def _choose_prefix(dangers: Sequence[Judgement]) -> str:
+    return DANGER_PREFIX if any(danger.is_loss_likely for danger in dangers) else CAUTION_PREFIX
 
 
 def judge_snippet(snippet: Snippet) -> list[Judgement]:

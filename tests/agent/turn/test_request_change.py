@@ -129,7 +129,7 @@ def test_the_words_of_a_model_are_marked_as_such_and_stand_outside_the_card(open
     with opened(asks_once) as runtime:
         followed(runtime.ask("set the note of web to after"))
         change = press_offer(runtime)
-    assert change.reason == "[written by given] the page [E1] says so"
+    assert change.reason == "[written by a language model] the page [E1] says so"
     assert "says so" not in change.card.render_text()
 
 

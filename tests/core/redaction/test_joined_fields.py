@@ -15,7 +15,7 @@ from interlock.agent.answers.parts import Table
 from interlock.agent.investigation.calls import QuestionCalls
 from interlock.agent.investigation.initial_context import build_initial_context
 from interlock.agent.investigation.reader import Reader
-from interlock.agent.llm.checking.review_lines import select_review_lines
+from interlock.agent.llm.checking.review_evidence import select_review_lines
 from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.agent.report.reply import Reply, Section, Statement
 from interlock.agent.report.reply_check import verify_and_render_reply

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import IntEnum
 
-OMITTED_NAME = "(see the command)"
-_PLAIN_NAME_PATTERN = re.compile(r"[\w./$~:@*,= {}-]{1,100}")
+OMITTED_NAME = "its target"
+_PLAIN_NAME_PATTERN = re.compile(r"[\w./$~:@*,= {}\[\]\"-]{1,100}")
 _NO_TARGET_PATTERN = re.compile(r"(?:-[\w-]+)?")
 
 
@@ -34,6 +34,16 @@ class Judgement:
     runs_download: bool = False
     lacks_target: bool = False
     """True if the command fails as written, because it names nothing to destroy."""
+    is_loss_likely: bool = True
+    """False if the command destroys only named things, of which nothing says that they hold data."""
+    command: str = field(default="", compare=False)
+
+    def describe_effect(self) -> str:
+        """Return a sentence that names the target. If the consequence does not, it quotes the command."""
+        subject = quote_name(self.command)
+        if "`" in self.consequence or subject == OMITTED_NAME:
+            subject = "This"
+        return f"{subject} {self.consequence}."
 
     @property
     def destroys_data(self) -> bool:

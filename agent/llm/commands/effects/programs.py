@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 
 from interlock.agent.llm.commands.effects.model import (
     Effect,
@@ -21,8 +22,7 @@ _GIT = r"git(?: -[Cc] \S+| --\S+)*"
 _HTTP = r"(?:curl|wget|http)"
 _STATE_LOSS = "removes or overwrites Terraform's record of resources, or the lock that protects it"
 _RULES = (
-    EffectRule(rf"{_TERRAFORM} (?:destroy|apply .*-destroy)", Effect.DESTROYS, "destroys the resources of the Terraform state, or the targeted ones, with their data"),
-    EffectRule(rf"{_TERRAFORM} (?:taint|apply .*-replace)", Effect.DESTROYS, "has Terraform destroy the resource, with its data, and create it again", needs_target=True),
+    EffectRule(rf"{_TERRAFORM} (?:destroy|apply .*-destroy)", Effect.DESTROYS, "destroys all resources of the Terraform state, with any data in them"),
     EffectRule(rf"{_TERRAFORM} (?:state (?:rm|push)|workspace delete)", Effect.DESTROYS, _STATE_LOSS, needs_target=True),
     EffectRule(rf"{_TERRAFORM} force-unlock", Effect.DESTROYS, _STATE_LOSS, affects_data=False),
     EffectRule(rf"{_TERRAFORM} apply", Effect.CHANGES, "applies the whole plan, including whatever it destroys"),
@@ -31,7 +31,7 @@ _RULES = (
     EffectRule(rf"{_GIT} (?:reset.* --hard|clean(?!.* -\w*n)|checkout.* (?:--|\.|-f)|restore(?! --staged)|stash (?:drop|clear)|branch.* -D|filter-\w+)", Effect.DESTROYS, "discards work that was not committed or not pushed"),
     EffectRule(rf"{_GIT} (?:log|show|diff|status|blame|grep|fetch|rev-parse|ls-\w+|clean)", Effect.READS),
     EffectRule(rf"{_GIT} (?:add|commit|push|pull|revert|checkout|switch|merge|rebase|cherry-pick|clone|tag|branch|stash|reset|restore|rm)", Effect.CHANGES),
-    EffectRule(r"helm.*? (?:uninstall|delete|del|un)", Effect.DESTROYS, "deletes all objects of the release, which can include volume claims, and its history", needs_target=True),
+    EffectRule(r"helm.*? (?:uninstall|delete|del|un)", Effect.DESTROYS, "deletes the release's objects and history, and may delete its volume claims", needs_target=True),
     EffectRule(r"az group delete", Effect.DESTROYS, "deletes the resource group with every resource and all data in it", needs_target=True),
     EffectRule(r"az deployment .*--mode[ =][Cc]omplete|argocd .*--prune", Effect.DESTROYS, "deletes the resources that the code does not list", affects_data=False),
     EffectRule(r"(?:rsync|aws .*sync|gcloud .*rsync) .*--delete[\w-]*|gsutil .*rsync.* -d|rclone sync", Effect.DESTROYS, "deletes the files at the destination that the source lacks"),
@@ -41,8 +41,8 @@ _RULES = (
     EffectRule(r"kafka-delete-records|kafka-configs.* --add-config.*retention\.\w+", Effect.DESTROYS, "deletes the messages beyond the new limit"),
     EffectRule(r"(?:rabbitmqctl|kubeadm|talosctl).* (?:force_)?reset|patronictl.* reinit", Effect.DESTROYS, "erases the node's data and its place in the cluster"),
     EffectRule(r"mlflow gc", Effect.DESTROYS, "erases the deleted runs and their artifacts for good"),
-    EffectRule(r"rm(?: -\S+)*+(?!.*\.\.)((?: /tmp/\S++)++)$", Effect.DESTROYS, "deletes the files {} for good", affects_data=False),
-    EffectRule(r"(?:rm|shred|unlink)(?: -\S+)* (.+)", Effect.DESTROYS, "deletes the files {} for good", needs_target=True),
+    EffectRule(r"rm(?: -\S+)*+(?!.*\.\.)((?: /tmp/\S++)++)$", Effect.DESTROYS, "deletes {} for good", affects_data=False),
+    EffectRule(r"(?:rm|shred|unlink)(?: -\S+)* (.+)", Effect.DESTROYS, "deletes {} for good", needs_target=True),
     EffectRule(r"find.* -delete|journalctl.* --vacuum-\w+", Effect.DESTROYS, "deletes the matching files for good"),
     EffectRule(r"truncate -.*|cp /dev/null|dd.* of=(?!/dev/null)\S+", Effect.DESTROYS, "overwrites the content of the file or disk"),
     EffectRule(r"(?:mkfs[.\w]*|mkswap|wipefs|blkdiscard|[lp]vremove|vgremove|lvreduce) .+", Effect.DESTROYS, "erases the data on the disk or volume"),
@@ -100,12 +100,32 @@ def has_verb_syntax(program: str) -> bool:
 
 def judge_program(program: str, arguments: Sequence[str]) -> Judgement | None:
     """Return the effect of a command, or None if the table does not cover it."""
-    judgement = apply_first_rule(_RULES, " ".join([program, *arguments]))
+    command = " ".join([program, *arguments])
+    judgement = _judge_terraform_targets(command) or apply_first_rule(_RULES, command)
     if judgement is None and has_verb_syntax(program):
         judgement = _judge_verb(program, arguments)
     if judgement and is_rehearsal(program, arguments):
         return Judgement(Effect.READS)
-    return judgement
+    return replace(judgement, command=command) if judgement and judgement.consequence else judgement
+
+
+def _judge_terraform_targets(command: str) -> Judgement | None:
+    """Judge a command that destroys only some resources. Their addresses do not say whether they hold data."""
+    if re.match(rf"{_TERRAFORM} (?:destroy|apply .*-destroy)", command):
+        addresses = re.findall(r" --?target[= ](\S+)", command)
+        consequence = "destroys {} and what depends on that"
+    else:
+        pattern = (
+            r" --?replace[= ](\S+)"
+            if re.match(f"{_TERRAFORM} apply", command)
+            else rf"^{_TERRAFORM} taint(?: -\S+)* ([^-\s]\S*)"
+        )
+        addresses = re.findall(pattern, command)
+        consequence = "has Terraform destroy {} and create it again"
+    if not addresses:
+        return None
+    consequence = consequence.format(", ".join(map(quote_name, addresses)))
+    return Judgement(Effect.DESTROYS, f"{consequence}; data in it may be lost", is_loss_likely=False)
 
 
 def _judge_verb(program: str, arguments: Sequence[str]) -> Judgement | None:

@@ -82,11 +82,12 @@ class TurnView:
         Its citation links open the evidence at the lines that support the statement with the index
         `statement`. If `belongs_to_other_user` is set, citations are left out.
         """
+        now = self.now if self.answer.is_built_in else None
         if self.belongs_to_other_user:
-            return AnswerTextRenderer(self.now, lambda _: "")
+            return AnswerTextRenderer(now, lambda _: "")
         query_string = "" if statement is None else f"?statement={statement}"
         return AnswerTextRenderer(
-            self.now,
+            now,
             lambda evidence_id: f"{self.path}/evidence/{quote(evidence_id)}{query_string}",
             groups_citations=statement is not None,
             locators=[locator for evidence in self.answer.evidence for locator in evidence.locators],
@@ -142,12 +143,11 @@ def _build_claim_citation_renderer(turn_view: TurnView) -> AnswerTextRenderer:
         for evidence_id in claim.evidence:
             first_claim_indexes.setdefault(evidence_id, index)
     return AnswerTextRenderer(
-        turn_view.now,
+        None,
         lambda cited_id: turn_view.build_text_renderer(first_claim_indexes.get(cited_id)).evidence_url(
             cited_id
         ),
         locators=turn_view.build_text_renderer().locators,
-        keeps_timestamps=True,
     )
 
 

@@ -1,6 +1,6 @@
 """Renders the text of an answer as HTML.
 
-Citations link to their evidence, and times are marked up for the reader's time zone.
+Citations link to their evidence, and the times in Interlock's own sentences are marked up for the reader's time zone.
 
 Guarantee: everything except our own markers stays plain text.
 """
@@ -28,7 +28,7 @@ With more, the first link represents all of them.
 """
 _TIME_PATTERN = re.compile(
     r"(?P<stamp>\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z)"
-    r"|\b(?P<clock>(?:[01]\d|2[0-3]):[0-5]\d) UTC(?: on (?P<day>\d{1,2}) (?P<month>[A-Z][a-z]{2}))?"
+    r"|(?<![\w:])(?P<clock>(?:[01]\d|2[0-3]):[0-5]\d) UTC(?: on (?P<day>\d{1,2}) (?P<month>[A-Z][a-z]{2}))?"
 )
 
 
@@ -36,16 +36,15 @@ _TIME_PATTERN = re.compile(
 class AnswerTextRenderer:
     """Renders the text of one answer.
 
-    `now` is the time of the answer. `evidence_url` maps a display id to a URL, or to '' for no link.
+    `now` is the time of the answer, or None for a model's words, whose times stay as they are.
+    `evidence_url` maps a display id to a URL, or to '' for no link.
     """
 
-    now: datetime
+    now: datetime | None
     evidence_url: Callable[[str], str]
     groups_citations: bool = False
     """Whether many citations collapse into one link. The linked page then leads to the others."""
     locators: Sequence[Locator] = ()
-    keeps_timestamps: bool = False
-    """Whether a full timestamp stays as it was written."""
 
     def render_code(self, text: str) -> Html:
         """Render inline code. A `path:line` that a tool read links to its forge."""
@@ -93,26 +92,24 @@ class AnswerTextRenderer:
     def _mark_up_times(self, text: str) -> Iterator[Child]:
         position = 0
         for match in _TIME_PATTERN.finditer(text):
-            at = self._parse_matched_time(match)
-            if at is not None and not (match["stamp"] and self.keeps_timestamps):
+            if self.now and (at := _parse_matched_time(match, self.now)):
                 yield render_with_path_breaks(text[position : match.start()])
-                yield (
-                    render_time_element(at, match.group())
-                    if match["clock"]
-                    else render_time_element(at, format_utc_time(at, self.now, "%H:%M:%S"))
+                yield render_time_element(
+                    at, match[0] if match["clock"] else format_utc_time(at, self.now, "%H:%M:%S")
                 )
                 position = match.end()
         yield render_with_path_breaks(text[position:])
 
-    def _parse_matched_time(self, match: re.Match[str]) -> datetime | None:
-        try:
-            if match["stamp"]:
-                return parse_time(match["stamp"])
-            hour, minute = map(int, match["clock"].split(":"))
-            at = self.now.astimezone(UTC).replace(hour=hour, minute=minute, second=0, microsecond=0)
-            if match["day"]:
-                at = at.replace(month=MONTHS.index(match["month"]) + 1, day=int(match["day"]))
-                at = at.replace(year=at.year - 1) if at > self.now + timedelta(days=1) else at
-            return at
-        except ValueError:
-            return None
+
+def _parse_matched_time(match: re.Match[str], now: datetime) -> datetime | None:
+    try:
+        if match["stamp"]:
+            return parse_time(match["stamp"])
+        hour, minute = map(int, match["clock"].split(":"))
+        at = now.astimezone(UTC).replace(hour=hour, minute=minute, second=0, microsecond=0)
+        if match["day"]:
+            at = at.replace(month=MONTHS.index(match["month"]) + 1, day=int(match["day"]))
+            at = at.replace(year=at.year - 1) if at > now + timedelta(days=1) else at
+        return at
+    except ValueError:
+        return None

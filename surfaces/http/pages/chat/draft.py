@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from datetime import UTC, datetime
 
 from interlock.agent.answers.events import TurnEvent
 from interlock.core.messaging.events import TextEvent
@@ -33,7 +32,7 @@ class DraftRenderer:
         # Evidence cannot be opened before the answer is stored.
         draft_html = render_markdown_html(
             close_unfinished_markdown(self._text),
-            AnswerTextRenderer(datetime.now(UTC), lambda _: ""),
+            AnswerTextRenderer(None, lambda _: ""),
             self._hosts,
         )
         return (render_tag("small", DRAFT_HEADING, class_="soft") + draft_html).markup

@@ -1,7 +1,7 @@
 """Converts a language model's Markdown to HTML elements, such as lists, code and emphasis.
 
-Guarantee: HTML in the input stays plain text. A link stays a link only if it points to an allowed host. An
-image is replaced by its description.
+Guarantee: HTML in the input stays plain text. A link stays a link only if it points to an allowed host. Any other
+link, and an image, becomes its label and its defanged address.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
 from interlock.surfaces.http.pages.html import Html, join_html, render_tag
-from interlock.surfaces.markdown import get_markdown_parser
+from interlock.surfaces.markdown import get_hidden_address, get_markdown_parser
 
 _TAG_BY_NODE_TYPE = {
     "paragraph": "p",
@@ -66,7 +66,7 @@ def _render_markdown_node(node: SyntaxTreeNode, renderer: AnswerTextRenderer, ho
     if node_type == "ordered_list":
         start = node.attrs.get("start")
         return render_tag(
-            "ol", _render_child_nodes(node, renderer, hosts), start=str(start) if start else None
+            "ol", _render_child_nodes(node, renderer, hosts), start=str(start) if start is not None else None
         )
     if node_type == "table":
         return render_tag(
@@ -86,4 +86,6 @@ def _render_markdown_node(node: SyntaxTreeNode, renderer: AnswerTextRenderer, ho
         return render_tag(
             "a", _render_child_nodes(node, renderer, hosts), href=target, rel="noreferrer noopener"
         )
-    return _render_child_nodes(node, renderer, hosts) if node.children else join_html([node.content])
+    label = _render_child_nodes(node, renderer, hosts) if node.children else node.content
+    address = get_hidden_address(node)
+    return join_html([label, f" ({sanitize_markdown(address)})" if address else ""])

@@ -1,4 +1,4 @@
-"""A range of lines and a resolved name pass the lookup only if the cited code gives them."""
+"""A range of lines passes the lookup only if the cited code gives it."""
 
 from datetime import UTC, datetime
 
@@ -21,12 +21,11 @@ CODE = 'infra/db.tf:15 name = "ledger-${var.env}-db"\ninfra/db.tf:29 env = "prod
         ("db.tf:15,29-30", True),
         ("db.tf:15,29-77", False),
         ("cache.tf:15-29", False),
-        ("ledger-production-db", True),
         ("ledger-staging-db", False),
         ("production-infra", False),
     ],
 )
-def test_the_lookup_follows_line_ranges_and_templates(value, is_supported):
+def test_the_lookup_follows_line_ranges(value, is_supported):
     locators = tuple(
         FileLocator(path="db.tf", start_line=line, end_line=line, repository="infra") for line in (15, 29, 30)
     )

@@ -32,5 +32,5 @@ def test_a_slow_investigation_does_not_move_the_time_of_the_check(product):  # n
 
     app.script = write_reply
     answer = app.ask("why does cart crash since 15:00?")
-    assert re.findall(r"It is \S+T(\d\d:\d\d)", "\n".join(prompts)) == ["15:14", "15:14"]
+    assert re.findall(r"It is \S+T(\d\d:\d\d)", "\n".join(prompts)) == ["15:14"] * 3
     assert [claim["verified"] for claim in answer["claims"]] == [True]

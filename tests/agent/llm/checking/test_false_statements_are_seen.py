@@ -68,13 +68,13 @@ def test_the_reviewer_gets_the_one_line_that_differs(statement):
 
 
 @pytest.mark.parametrize("name", ["shop-r17", "db117"])
-def test_a_long_file_gives_the_whole_named_block_and_says_what_it_cannot_confirm(name):
-    protections = ["true"] * 150
+def test_a_long_file_gives_the_named_block_and_says_what_it_cannot_confirm(name):
+    protections = ["true"] * 600
     protections[int(name.lstrip("shop-rdb"))] = "false"
     (prompt,) = collect_prompts(f"`{name}` is safe from accidents [E1].", format_databases(protections))
     assert "deletion_protection = false" in prompt
     assert "cannot confirm" in prompt
-    assert "shop-r60" not in prompt
+    assert "shop-r560" not in prompt
 
 
 @pytest.mark.parametrize(
@@ -104,10 +104,10 @@ def test_a_sentence_after_a_changed_one_is_reviewed_again():
     prompts = []
     checker = create_checker("media\nlogs", prompts=prompts)
     for bucket in ("media", "logs"):
-        answer = f"Take `{bucket}` first [E1]. Look closely. It keeps old versions [E1].\n\nThat is all."
+        answer = f"Take `{bucket}` first [E1]. Look closely [E1]. It keeps old versions [E1].\n\nThat is all."
         verify_answer_against_evidence(answer, checker)
     assert "3. It keeps old versions" in prompts[1]
-    assert "That is all" not in prompts[1]
+    assert ". That is all" not in prompts[1]
 
 
 @pytest.mark.parametrize(("review", "is_marked"), [("1 holds\n2 advice\nV1 proposed", False), ("", True)])
@@ -168,17 +168,18 @@ def test_a_new_lead_in_does_not_clear_a_refused_statement_if_the_review_fails():
 
 
 @pytest.mark.parametrize(
-    ("name", "is_marked"),
+    ("value", "review", "is_marked"),
     [
-        ("pg-orders-qa", False),
-        ("logs-qa-weu", False),
-        ("pg-orders-billing", True),
-        ("logs-weu-qa", True),
-        ("pg-orders-dev", True),
+        ("`pg-orders-qa`", "1 holds\nV1 built", False),
+        ("`pg-orders-qa`", "1 no: another name\nV1 built", True),
+        ("`pg-orders-dev`", "1 holds", True),
+        ("`pg-orders-dev`", "", True),
+        ("4711", "1 holds\nV1 built", True),
     ],
 )
-def test_without_a_review_a_built_name_takes_only_assigned_values(name, is_marked):
+def test_only_the_reviewer_accepts_a_name_that_code_builds_and_never_a_number(value, review, is_marked):
     checker = create_checker(NAME_CODE)
-    checker.ask_reviewer = lambda _: ""
-    reply = verify_answer_against_evidence(f"It is `{name}` [E1].", checker).reply
+    checker.ask_reviewer = lambda _: review
+    reply = verify_answer_against_evidence(f"It is {value} [E1].", checker).reply
     assert ("unverified" in reply.text) == is_marked
+    assert not reply.claims[0].verified

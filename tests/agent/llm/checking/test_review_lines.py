@@ -53,7 +53,7 @@ def test_each_statement_has_its_line_among_many_long_results(layout, seed):
             statements[f"- `{name}` gets {number} attempts [E{result_number}]."] = line
     prompt = collect_review_prompt("\n".join(statements), ["\n".join(facts) for facts in results], kind)
     assert [line for line in statements.values() if line.partition(" ")[2] not in prompt] == []
-    assert len(prompt) < 56_000
+    assert len(prompt) < 112_000
 
 
 @pytest.mark.parametrize(
@@ -70,11 +70,19 @@ def test_each_statement_has_its_line_among_many_long_results(layout, seed):
     ],
 )
 def test_a_line_is_found_across_lines_by_a_rare_word_by_an_operand_or_by_its_parent(answer, lines):
-    other_lines = ["worker copies table in batches of 50"] * 600
+    other_lines = ["worker copies table in batches of 50"] * 900
     prompt = collect_review_prompt(answer, ["\n".join([*other_lines, *lines, *other_lines])])
     assert all(f"| {line}" in prompt for line in lines if line)
 
 
 def test_a_line_is_found_after_thousands_of_others():
-    text = "\n".join([*["ok"] * 5_000, "copied 4711 rows", *["ok"] * 10])
+    text = "\n".join([*["ok"] * 12_000, "copied 4711 rows", *["ok"] * 10])
     assert "| copied 4711 rows" in collect_review_prompt("It moved 4711 records [E1].", [text], "log")
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_a_result_that_fits_is_read_whole_whatever_the_statement_shares_with_it(layout):
+    kind, template = LAYOUTS[layout]
+    lines = list(build_result(random.Random(1), template, 150))
+    prompt = collect_review_prompt("Nothing else would stop it [E1].", ["\n".join(lines)], kind)
+    assert [line for line in lines if line.partition(" ")[2] not in prompt] == []

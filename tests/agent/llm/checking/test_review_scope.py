@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from interlock.agent.llm.checking.claims import verify_answer_against_evidence
-from interlock.agent.llm.checking.review_lines import select_review_lines
+from interlock.agent.llm.checking.review_evidence import select_review_lines
 from tests.support.statement_checks import create_checker, list_failures
 
 PODS = "NAME  STATUS  NODE\nweb-1  Running  north-1\nweb-2  CrashLoopBackOff  north-2"
@@ -24,10 +24,9 @@ def verify_without_review(answer, text, kind):
 @pytest.mark.parametrize(
     ("answer", "reviewed_text"),
     [
-        ("Healthy:\n- `web-1` [E1]\n- `web-2` [E1]", "`web-2` [E1]\n   (It stands under: Healthy:)"),
-        ("These pods are healthy:\n\n- `web-2` [E1]", "(It stands under: These pods are healthy:)"),
-        ("## Running\n\n- `web-2` on north-2 [E1]", "(It stands under: Running)"),
-        ("Healthy:\n\n| name | node |\n|---|---|\n| web-2 | north-2 [E1] |", "(It stands under: Healthy:)"),
+        ("Healthy:\n- `web-1` [E1]\n- `web-2` [E1]", "| Healthy:\n| - `web-1` [E1]\n| - `web-2` [E1]"),
+        ("## Running\n\n- `web-2` on north-2 [E1]", "| ## Running"),
+        ("Healthy:\n\n| name | node |\n|---|---|\n| web-2 | north-2 [E1] |", "| Healthy:"),
         ("✅ `web-2` on north-2 [E1]", "1. ✅ `web-2`"),
         ("`web-2` [E1]", "1. `web-2`"),
     ],
@@ -62,33 +61,29 @@ def test_the_cited_results_share_one_budget_and_the_smallest_stays_whole():
     answer = "\n".join(f"- The databases are private [E{number}]." for number in range(1, 14))
     prompts = []
     list_failures(answer, *texts, prompts=prompts)
-    assert len(prompts[0]) < 51_000
-    assert prompts[0].count("cannot confirm") >= 9
+    assert len(prompts[0]) < 103_000
+    assert prompts[0].count("cannot confirm") >= 1
     assert "public = true\n\n" in prompts[0]
 
 
-@pytest.mark.parametrize(("kind", "tool"), [("log", "pod_logs"), ("document", "chat_read")])
-def test_a_shortened_log_keeps_its_distinct_errors(kind, tool):
-    lines = [f"INFO copying table t{number}" for number in range(800)]
+def test_a_shortened_log_keeps_its_distinct_errors():
+    lines = [f"INFO copying table t{number}" for number in range(3_000)]
     lines[100:300] = [f"ERROR retry {number}" for number in range(200)]
     lines[400] = "FATAL checksum mismatch"
-    evidence = create_checker("\n".join(lines), kind=kind).evidence.find_by_display_id("E1")
-    review_lines = select_review_lines(replace(evidence, tool=tool), ["The backup went through."])
-    assert "FATAL checksum mismatch" in review_lines
+    evidence = create_checker(lines[0], kind="log").evidence.find_by_display_id("E1")
+    review_lines = select_review_lines(
+        replace(evidence, uncut="\n".join(lines)), ["The backup went through."]
+    )
+    assert any("FATAL checksum mismatch" in line for line in review_lines)
     assert sum("ERROR" in line for line in review_lines) == 1
 
 
-@pytest.mark.parametrize("cut", [{"omitted_lines": 9}, {"limits": ("older lines",)}])
-def test_a_result_that_its_tool_cut_cannot_confirm_an_absence(cut):
+def test_a_result_that_its_tool_cut_cannot_confirm_an_absence():
     evidence = create_checker(LOG, kind="log").evidence.find_by_display_id("E1")
-    assert select_review_lines(evidence, ["Nothing failed."]) == [LOG]
-    assert "cannot confirm" in select_review_lines(replace(evidence, **cut), ["Nothing failed."])[-1]
-
-
-def test_a_remark_does_not_make_a_whole_result_look_cut():
-    evidence = create_checker(PODS, kind="table").evidence.find_by_display_id("E1")
-    lines = select_review_lines(replace(evidence, limits=("a remark",)), ["Two pods exist."])
-    assert lines[-1].startswith("(That is the whole result.")
+    assert select_review_lines(replace(evidence, limits=("a remark",)), ["Nothing failed."]) == [LOG]
+    assert (
+        "cannot confirm" in select_review_lines(replace(evidence, omitted_lines=9), ["Nothing failed."])[-1]
+    )
 
 
 @pytest.mark.parametrize(

@@ -25,14 +25,6 @@ db.tf:40 # Nobody reads it."""
 @pytest.mark.parametrize(
     ("true_text", "false_text"),
     [
-        ("`ledger-store-stg`", "`ledger-store-prod`"),
-        ("ledger-store-stg", "ledger-finance-stg"),
-        ("`ledger-store-stg`", "`store-ledger-stg`"),
-        ("`ledger-store-stg`", "`ledger-store-stg-2`"),
-        ("`ledger-gw.weu`", "`ledger-lb.weu`"),
-        ("`finance/ledger-backup-stg`", "`billing/ledger-backup-stg`"),
-        ("`ledger-backup-stg`", "`owner-backup-stg`"),
-        ("West Europe", "North Europe"),
         ("commented-out", "ledger-out"),
         ('"the old disk until the audit has ended"', '"the audit has ended. Nobody reads it"'),
     ],
@@ -68,5 +60,3 @@ def test_after_a_repair_only_the_changed_statement_is_judged(diagnosis):
     reply = check_and_repair_answer(answer.format("9Gi"), checker, lambda _: answer.format("512Gi"))
     assert "unverified" not in reply.text
     assert "\n1. Its size" in prompts[1] and "\n2. " not in prompts[1]
-    assert "Nobody reads it" not in prompts[1]
-    assert "not to be judged: Auditors insist on it. That suits us." in prompts[1]

@@ -8,7 +8,7 @@ from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.llm.checking.claims import verify_answer_against_evidence
 from interlock.agent.llm.checking.statements import StatementChecker
-from interlock.agent.llm.commands.cautions import add_command_cautions, add_command_footnote
+from interlock.agent.llm.commands.cautions import add_command_cautions
 from interlock.agent.llm.commands.contexts import ClusterContexts
 from interlock.agent.llm.commands.review import CommandReview, CommandWarning
 from interlock.agent.llm.commands.snippets import drop_unfinished_code, find_snippets
@@ -22,7 +22,7 @@ STAGING = ClusterContexts({"staging": "aks-stg", "production": "aks-prod"}, "sta
 )
 def test_the_warning_is_above_a_block_of_any_form(template):
     text = annotate_markdown(template.format("terraform destroy"), ClusterContexts())
-    (block,) = find_snippets(text)
+    (block,) = [snippet for snippet in find_snippets(text) if snippet.is_block]
     assert block.code == "terraform destroy\n"
     assert "Danger: " in text[: block.start]
 
@@ -46,39 +46,34 @@ def test_each_cluster_command_gets_its_context(command, expected):
     assert STAGING.add_context_flags(command) == (expected, [])
 
 
-def annotate_answer(text, runbook=""):
-    reply = add_command_cautions(CheckedReply(text, claims=[], brief=""), ClusterContexts())
-    return add_command_footnote(reply, runbook).text
-
-
-def test_unknown_commands_and_ordinary_changes_share_one_line():
-    commands = ["./sync.sh", "deployer deploy a", "./sync.sh", "kubectl scale deploy/web --replicas=2"]
-    text = "\n\n".join(f"```sh\n{command}\n```" for command in commands)
-    body, _, footnote = annotate_answer(text).rpartition("\n\n")
-    assert body == text
-    assert footnote == "*Pasting a command skips approval and the audit log.*"
+def annotate_answer(text):
+    return add_command_cautions(CheckedReply(text, claims=[], brief=""), ClusterContexts()).text
 
 
 @pytest.mark.parametrize(
-    ("code", "is_quiet"),
+    ("command", "warning"),
     [
-        ("export HUB=maps\ndeployer deploy $HUB staging", True),
-        ("./release.sh staging", True),
-        ("helm rollback maps", False),
-        ("deployer deploy maps\nhelm rollback maps", False),
-        ("deployer deploy $(helm rollback maps)", False),
-        ("helm upgrade maps ./chart", True),
+        (
+            "terraform apply -replace=aws_iam_access_key.ci",
+            "Caution: This has Terraform destroy `aws_iam_access_key.ci` and create it again; data in it may be lost.",
+        ),
+        ("tofu taint -lock=false aws_instance.a", "Caution: This has Terraform destroy `aws_instance.a` and"),
+        (
+            "terraform destroy -target 'aws_s3_bucket.a[0]' -target=module.db",
+            "Caution: This destroys `aws_s3_bucket.a[0]`, `module.db` and what depends on that; data in it may be",
+        ),
+        ("terraform apply -destroy -target=module.db", "Caution: This destroys `module.db` and"),
+        ("terraform destroy", "Danger: `terraform destroy` destroys all resources"),
+        (
+            "helm list\nhelm uninstall maps",
+            "Danger: `helm uninstall maps` deletes the release's objects and history, and may",
+        ),
+        ("aws s3 rm s3://a --recursive", "Danger: `aws s3 rm s3://a --recursive` deletes stored data."),
+        ("kubectl delete ns shop", "Danger: This deletes `ns shop` with"),
     ],
 )
-def test_a_command_of_the_cited_runbook_gets_no_line(code, is_quiet):
-    runbook = "ops.md:3 Run `deployer deploy <cluster> <hub>`.\nops.md:4 scripts/release.sh $ENV\nops.md:5 helm upgrade $HUB"
-    text = f"```sh\n{code}\n```"
-    assert (annotate_answer(text, runbook) == text) == is_quiet
-
-
-def test_a_destructive_command_of_the_runbook_keeps_its_warning():
-    text = "```sh\nterraform destroy\n```"
-    assert annotate_answer(text, runbook=text).startswith("> Danger: ")
+def test_a_warning_names_its_target_and_says_may_where_the_loss_is_uncertain(command, warning):
+    assert annotate_answer(f"```sh\n{command}\n```").startswith(f"> {warning}")
 
 
 @pytest.mark.parametrize("template", ["```sh\n{}\n```", "```\n{}\n```", "Run `{}` now."])
@@ -99,24 +94,13 @@ def test_the_built_in_model_warns_of_a_destructive_command_of_an_unknown_program
     assert warning in annotate_markdown(text, ClusterContexts())
 
 
-def test_a_command_that_a_sentence_only_mentions_gets_no_line():
-    text = "Ask the team whether `deployer deploy maps` has run."
-    assert annotate_answer(text) == text
-
-
 def test_a_rehearsal_of_an_unknown_program_gets_no_warning():
     text = "```sh\n./delete-unused-users.py --dry_run\n```"
     assert annotate_markdown(text, ClusterContexts()) == text
 
 
-def test_a_documented_wrapper_does_not_vouch_for_another_command():
-    runbook = "kubectl exec a -- touch ready"
-    assert "Pasting" in annotate_answer("```sh\nkubectl exec a -- mv b c\n```", runbook)
-    assert "Pasting" not in annotate_answer("```sh\nkubectl exec b -- touch ready\n```", runbook)
-
-
 def test_the_line_never_becomes_a_part_of_the_code():
-    block = find_snippets(annotate_answer("Run:\n```sh\nhelm rollback web"))[-1]
+    block = find_snippets(annotate_answer("Never `rm -r data`:\n```sh\nhelm rollback web"))[1]
     assert block.code.strip() == "helm rollback web"
 
 
@@ -190,15 +174,13 @@ def test_a_language_model_gets_no_warning_where_no_data_is_known_to_be_lost(comm
 )
 def test_a_loss_of_data_gets_one_line_above_its_block_or_at_the_end(command):
     block = f"```sh\n{command}\n```"
-    warning, shown_block, footnote = annotate_answer(block).split("\n\n")
-    assert warning.startswith("> Danger: This ")
-    assert "see the command" not in warning
+    warning, shown_block = annotate_answer(block).split("\n\n")
+    assert warning.startswith("> Danger: ")
     assert shown_block == block
     sentence = f"Use `{command}` later, because `{command}` is slow."
-    shown_sentence, warning, footnote = annotate_answer(sentence).split("\n\n")
+    shown_sentence, warning = annotate_answer(sentence).split("\n\n")
     assert shown_sentence == sentence
     assert warning.startswith(f"> Danger: `{command}` ")
-    assert footnote.startswith("*Pasting")
 
 
 @pytest.mark.parametrize("text", ["Somebody ran `kubectl rollout undo`.", "- kubectl shows three pods"])

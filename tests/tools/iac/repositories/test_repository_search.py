@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.llm.checking.review_lines import select_review_lines
+from interlock.agent.llm.checking.review_evidence import select_review_lines
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.redaction import Redactor
 from interlock.index.code.line_search import LinePattern
