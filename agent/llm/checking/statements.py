@@ -301,9 +301,10 @@ def _normalize_line(line: str) -> str:
 
 
 def _build_review_item(statement: Statement, support: Support) -> ReadingItem:
-    calculation_notes = "".join(f" (calculated as {expression})" for expression in statement.calculations)
+    notes = [f" (calculated as {expression})" for expression in statement.calculations]
+    notes += (f" (only the conversation or a call has `{value}`)" for value in support.unconfirmed_values)
     missing_values = [value.text for value in support.missing_values]
-    return ReadingItem(statement.text + calculation_notes, support.evidence_ids, missing_values)
+    return ReadingItem(statement.text + "".join(notes), support.evidence_ids, missing_values)
 
 
 def _build_failed_finding(support: Support, reason: str) -> Finding:

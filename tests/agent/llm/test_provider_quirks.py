@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import pytest
+from langchain_core.messages import AIMessage
 
+from interlock.agent.llm.model_calls import extract_answer_text, extract_progress_note
 from interlock.agent.settings import AgentSettings
 from interlock.agent.setup.doctor.model_probe import check_model_health
+from interlock.core.messaging.events import StatusEvent
 from tests.fakes.model_protocols import Answer, nodes
 from tests.fakes.model_providers import standing_in
 from tests.support.model_options import resolve_model_options
@@ -137,3 +140,32 @@ def test_an_error_inside_a_stream_keeps_its_meaning(opened, provider, error, rea
             opened(**build_agent_section(provider, fake.url), retries=0), MODELS[provider][0]
         )
     assert reason in health.detail
+
+
+def test_only_the_final_phase_of_a_reply_is_the_answer():
+    texts = {"commentary": "I will sum this up.", "final_answer": "The limit is too low."}
+    reply = AIMessage([{"type": "text", "text": text, "phase": phase} for phase, text in texts.items()])
+    assert extract_answer_text(reply) == texts["final_answer"]
+    assert extract_progress_note(reply, thinks_aloud=False) == texts["commentary"]
+
+
+@pytest.mark.parametrize(
+    ("name", "entry", "is_refused", "plans"),
+    [
+        ("anthropic:claude-opus-5-5", KEYED, False, ["plan: list them"]),
+        ("bedrock_converse:eu.anthropic.claude-fable-5", {"region": "eu-west-1"}, False, ["plan: list them"]),
+        ("anthropic:claude-fable-5-1", KEYED, True, []),
+        ("anthropic:claude-sonnet-4-6", KEYED, False, []),
+    ],
+)
+def test_thinking_is_shown_only_where_it_was_asked_for_as_a_note(opened, name, entry, is_refused, plans):
+    def think_before_a_call(request):
+        if is_refused and "thinking" in request.body:
+            return Answer("thinking.adaptive.display: Input should be 'summarized' or 'omitted'", fault=400)
+        return list_then_answer(request) if request.results else Answer(call=LIST, thinking="Plan: list them")
+
+    with standing_in(think_before_a_call) as fake:
+        *events, last_event = opened(model=name, models={name: {"url": fake.url, **entry}}).ask(QUESTION)
+    assert [event.text for event in events if isinstance(event, StatusEvent) and event.by_model] == plans
+    assert any(node.get("display") == "updates" for node in nodes(fake.requests[-1].body)) == bool(plans)
+    assert last_event.answer.mode == name

@@ -14,6 +14,7 @@ from mcp import Client
 
 from interlock.agent.intake.model import Question, read_stored_question
 from interlock.core.errors import UnknownName
+from interlock.core.identity import Principal
 from interlock.surfaces.cli.main import cli
 from interlock.surfaces.mcp.caller import McpCaller
 from interlock.surfaces.mcp.server import build_server
@@ -44,6 +45,7 @@ def company():
         if not request.get("tools"):
             return Reply("1 holds" if company.calls else "1 advice")
         company.prompts.append(request["messages"][-1]["content"])
+        company.questions = [each["content"] for each in request["messages"] if each["role"] == "user"]
         if company.calls and request["messages"][-1]["role"] == "user":
             return Reply(calls=company.calls)
         return Reply(company.text, status=company.status)
@@ -117,7 +119,17 @@ def test_the_model_gets_the_typed_text_on_every_surface(company, surfaces, seed)
         text = rng.choice([" ", ", ", "\n"]).join(rng.sample(PHRASES, 4))
         company.prompts.clear()
         send_text(text)
-        assert [prompt.partition("\n\nIt is ")[0] for prompt in company.prompts] == [text], surface
+        speaker = "From person:ana:\n" if surface == "slack" else ""
+        assert [prompt.partition("\n\nIt is ")[0] for prompt in company.prompts] == [speaker + text], surface
+
+
+def test_in_a_thread_the_model_is_told_who_wrote_each_question(company, runtime):
+    for name in ("cy", "ben"):
+        list(runtime.ask(Question("it is merged", Principal(f"local:{name}"), "cv_speakers", shared=True)))
+    assert [question.partition("\n")[0] for question in company.questions] == [
+        "From local:cy:",
+        "From local:ben:",
+    ]
 
 
 @pytest.mark.parametrize("text", PHRASES)
