@@ -17,9 +17,9 @@ from interlock.tools.sources.logs.access_lines import parse_access_log_line
 from interlock.tools.sources.logs.backend import LogLine
 from interlock.tools.sources.logs.counts import parse_duration_ms
 from interlock.tools.sources.logs.grouping import merge_stack_trace_lines
+from interlock.tools.sources.logs.multiline import EXCEPTION_LINE_PATTERN
 from interlock.tools.sources.logs.patterns.fingerprint import MASK, Fingerprints
 from interlock.tools.sources.logs.records import LogRecord, format_compact_record, parse_log_record
-from interlock.tools.sources.logs.traces import EXCEPTION_LINE_PATTERN
 
 OTHER_REQUESTS = "other requests"
 DURATION_FIELD = "duration_ms"

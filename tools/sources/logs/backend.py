@@ -81,9 +81,9 @@ class LogQuery:
         return self.line_filter.criteria if self.line_filter else self
 
     @property
-    def merges_traces(self) -> bool:
-        """Whether a stack trace joins its error. In a table, each line stays a row under every condition."""
-        return bool(self.level) and self.take_line is None
+    def joins_records(self) -> bool:
+        """Whether a record of several lines is one line. Other searches show single lines, as grep does."""
+        return bool(self.level or self.take_line)
 
     @property
     def has_content_filter(self) -> bool:
@@ -119,7 +119,7 @@ class LogLine:
     fields: Mapping[str, JsonValue] = field(default_factory=dict, compare=False)
     """The fields of a structured line other than its message, time, level and origin."""
     trace_row_count: int = 0
-    """Number of stack trace rows that follow this line in the log and are included in `message`."""
+    """Number of rows that follow this line in the log and are included in `message`."""
 
     @property
     def text(self) -> str:

@@ -21,7 +21,7 @@ from interlock.tools.sources.logs.levels import (
     list_level_numbers,
     list_level_words,
 )
-from interlock.tools.sources.logs.traces import TRACE_ROW_FILTER_REGEX
+from interlock.tools.sources.logs.multiline import TRACE_ROW_FILTER_REGEX
 
 MAX_FILTER_LENGTH = 20_000
 _MAX_WORDS, _MAX_LISTED_NUMBERS = 8, 50

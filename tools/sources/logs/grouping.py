@@ -16,6 +16,7 @@ from interlock.core.clock import format_time
 from interlock.core.text.wording import format_count, join_number_series, truncate_words_with_ellipsis
 from interlock.tools.sources.logs.backend import LogLine
 from interlock.tools.sources.logs.counts import BUCKET_SECONDS, format_line_count, parse_duration_ms
+from interlock.tools.sources.logs.multiline import EXCEPTION_LINE_PATTERN
 from interlock.tools.sources.logs.patterns.events import merge_multiline_events
 from interlock.tools.sources.logs.patterns.fingerprint import Fingerprints
 from interlock.tools.sources.logs.records import (
@@ -24,7 +25,6 @@ from interlock.tools.sources.logs.records import (
     LogRecord,
     parse_log_records,
 )
-from interlock.tools.sources.logs.traces import EXCEPTION_LINE_PATTERN
 
 MESSAGE_KEY = "message"
 MAX_GROUPS = 60

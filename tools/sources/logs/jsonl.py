@@ -40,13 +40,12 @@ from interlock.tools.sources.logs.blocks import (
     build_block_index,
     iter_candidate_lines,
 )
-from interlock.tools.sources.logs.levels import is_level_at_least
 from interlock.tools.sources.logs.line_queue import BATCH_LINES, LineQueue
 from interlock.tools.sources.logs.lines import parse_json_log_line, parse_log_line
 from interlock.tools.sources.logs.match import MatchOutcome, MaySee, can_show_line, match_line_against_query
+from interlock.tools.sources.logs.multiline import MultilineRecord
 from interlock.tools.sources.logs.redacted_search import search_local_lines
 from interlock.tools.sources.logs.skipped_secrets import CopyLister, SkippedSecrets
-from interlock.tools.sources.logs.traces import StackTrace
 
 MAX_SEARCH_BYTES = 2_000_000_000
 LARGE_FILE_BYTES = 4_000_000
@@ -165,6 +164,7 @@ class JsonLinesLogs:
         limit = collector.query.limit
 
         def has_enough_lines() -> bool:
+            collector.end_record()
             collector.settle_queued_lines(is_end=True)
             collector.has_more = collector.has_more or collector.total - total_before >= limit
             return collector.total - total_before >= limit
@@ -212,10 +212,10 @@ class LineCollector:
     has_more: bool = False
     undated_count: int = 0
     logs_without_levels: list[str] = field(default_factory=list)
-    trace: StackTrace | None = None
-    """In a search by level, the latest line with its stack trace, while more rows of the trace may follow."""
-    _trace_at: datetime | None = None
-    _list_trace_copies: CopyLister | None = None
+    record: MultilineRecord | None = None
+    """The latest record, while more of its rows may follow."""
+    _record_at: datetime | None = None
+    _list_record_copies: CopyLister | None = None
     # A line without a time gets the time of the previous line, as the rows of a stack trace do.
     previous_time: datetime | None = None
     private_key_frame: PrivateKeyTracker = field(default_factory=PrivateKeyTracker)
@@ -229,7 +229,7 @@ class LineCollector:
 
     def start_new_file(self) -> None:
         """Reset the state for a new file, so that its first line does not continue the previous file."""
-        self._flush_pending_trace()
+        self.end_record()
         self.settle_queued_lines(is_end=True)
         self.previous_time, self.private_key_frame = None, PrivateKeyTracker()
         if self._skipped_secrets:
@@ -255,13 +255,13 @@ class LineCollector:
             self._queue.add_secrets(copies)
         timestamp = self.previous_time = line.at or self.previous_time
         if self.private_key_frame.is_key_body_line(line.message) or (
-            self.trace and self.trace.try_append_row(line)
+            self.record and self.record.try_append_row(line)
         ):
             return
-        self._flush_pending_trace()
-        if self.query.merges_traces and is_level_at_least(line.level, self.query.level):
-            self.trace, self._trace_at = StackTrace(line), timestamp
-            self._list_trace_copies = list_copies
+        self.end_record()
+        if self.query.joins_records:
+            self.record, self._record_at = MultilineRecord(line), timestamp
+            self._list_record_copies = list_copies
         else:
             self._collect_line_if_matching(line, timestamp, list_copies)
 
@@ -308,10 +308,10 @@ class LineCollector:
             for line, candidate in self._queue.take_matches(is_end=is_end):
                 self._count_match(line, *candidate)
 
-    def _flush_pending_trace(self) -> None:
-        if self.trace:
-            trace, self.trace = self.trace, None
-            self._collect_line_if_matching(trace.merged_line, self._trace_at, self._list_trace_copies)
+    def end_record(self) -> None:
+        if self.record:
+            record, self.record = self.record, None
+            self._collect_line_if_matching(record.joined_line, self._record_at, self._list_record_copies)
 
     def _collect_line_if_matching(
         self, line: LogLine, timestamp: datetime | None, list_copies: CopyLister | None = None
@@ -360,7 +360,7 @@ class LineCollector:
 
     def build_page(self) -> LogPage:
         """Build the result page from the collected lines and counts."""
-        self._flush_pending_trace()
+        self.end_record()
         self.settle_queued_lines(is_end=True)
         return LogPage(
             lines=tuple(self._iter_shown_lines()),

@@ -29,7 +29,11 @@ _CELL_SEPARATOR_PATTERN = re.compile(r"[|\t]|(?<!:\d\d)[,;]\S")
 def can_be_row(line: LogLine) -> bool:
     """Return whether the line can belong to a document of several lines. A sentence cannot."""
     message = line.message
-    if message.startswith((" ", "\t")) or KEY_LINE_PATTERN.fullmatch(message.rpartition(" ")[2]):
+    if (
+        line.trace_row_count
+        or message.startswith((" ", "\t"))
+        or KEY_LINE_PATTERN.fullmatch(message.rpartition(" ")[2])
+    ):
         return True
     if message.startswith("{") and _LONG_BASE64_PATTERN.search(message):
         return True

@@ -37,9 +37,9 @@ from interlock.tools.sources.kubernetes.workload_pods import find_workload_pods,
 from interlock.tools.sources.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.sources.logs.lines import parse_log_line
 from interlock.tools.sources.logs.match import match_line_against_query
+from interlock.tools.sources.logs.multiline import is_mostly_without_levels, join_records
 from interlock.tools.sources.logs.older_pod_lines import select_lines_before_tail
 from interlock.tools.sources.logs.redacted_search import search_local_lines
-from interlock.tools.sources.logs.traces import is_mostly_without_levels, merge_stack_traces
 
 _MAX_PODS = 40
 _MAX_LISTED_NAMES = 12
@@ -162,9 +162,7 @@ class PodLogStore:
             *([] if is_harmless else missing_log_notes),
             *_describe_unread_pods(pods, retained_logs),
         ]
-        lines = [
-            line for log in logs for line in (merge_stack_traces(log, query.level) if query.level else log)
-        ]
+        lines = [line for log in logs for line in (join_records(log) if query.level else log)]
         content_query = replace(query, workload="", service="", namespace="")
         matching_lines = _select_matching_lines(lines, content_query)
         lines_in_window = [line for line in matching_lines if _is_in_time_window(line, query)]

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from interlock.tools.sources.logs.backend import LogLine, LogQuery
 from interlock.tools.sources.logs.levels import LEVEL_FIELDS
 from interlock.tools.sources.logs.match import list_line_namespaces, list_tag_values
+from interlock.tools.sources.logs.multiline import is_mostly_without_levels
 from interlock.tools.sources.logs.names import find_first_concept_label, list_label_name_variants
-from interlock.tools.sources.logs.traces import is_mostly_without_levels
 
 SAMPLE_SIZE = 50
 _NAME_HINTS_BY_CONCEPT = {

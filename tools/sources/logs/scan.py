@@ -16,11 +16,11 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from io import BufferedReader
-from itertools import chain, count, islice, tee
+from itertools import chain, count, islice, pairwise, tee
 
 from interlock.core.evidence.gaps import report_partial_read
 from interlock.core.redaction.engine import BytePattern, compile_re2_pattern
-from interlock.tools.sources.logs.backend import LogQuery
+from interlock.tools.sources.logs.backend import LogLine, LogQuery
 from interlock.tools.sources.logs.blocks import (
     BLOCK_BYTES,
     MAX_LINE_BYTES,
@@ -32,8 +32,12 @@ from interlock.tools.sources.logs.formats import is_partial_line, rejoin_split_l
 from interlock.tools.sources.logs.jsonl import LineCollector
 from interlock.tools.sources.logs.levels import build_level_prefilter_regex
 from interlock.tools.sources.logs.line_queue import BATCH_LINES
+from interlock.tools.sources.logs.multiline import (
+    MultilineRecord,
+    can_continue_record,
+    is_mostly_without_levels,
+)
 from interlock.tools.sources.logs.neighbours import MAX_NEIGHBOURS, NARROW_GAP, can_be_row, count_neighbours
-from interlock.tools.sources.logs.traces import is_mostly_without_levels
 
 MAX_TIME_DISORDER = timedelta(minutes=5)
 """How far out of time order the lines of one file may be."""
@@ -66,6 +70,7 @@ class FileScan:
         self._prefilter = _compile_line_prefilter(query, path)
         self._last_parsed_number = self._needed_count = self._document_stop_number = 0
         self._previous_block = b""
+        self._hit_record: MultilineRecord | None = None
         criteria = query.has_content_filter, query.level, query.service, query.workload, query.namespace
         self._matches_all_lines = (
             not any((*criteria, query.labels, query.take_line)) and collector.may_see is None
@@ -143,22 +148,36 @@ class FileScan:
         start = 0
         while start < len(rows):
             lines_before = block.lines_before + start
+            if self._begins_record(rows[start]):
+                self._collector.end_record()
             batch_rows = rows[start : start + self._collector.count_missing_lines()]
-            is_whole_batch = len(batch_rows) == BATCH_LINES
-            if not (is_whole_batch and self._try_take_rows(batch_rows, lines_before)):
+            is_whole_batch = len(batch_rows) == BATCH_LINES and start + BATCH_LINES < len(rows)
+            if not (
+                is_whole_batch and self._try_take_rows(rows[start : start + BATCH_LINES + 1], lines_before)
+            ):
                 if is_whole_batch:
                     batch_rows = rows[start : start + _LINES_AFTER_FAILED_BATCH]
                 self._collect_block_lines(_Block(b"\n".join(batch_rows), lines_before, len(batch_rows)), None)
             self._previous_block = b"\n".join(batch_rows) + b"\n"
             start += len(batch_rows)
 
+    def _begins_record(self, row: bytes) -> bool:
+        line = self._parse_line(0, row)
+        return line is not None and not can_continue_record(line)
+
     def _try_take_rows(self, rows: Sequence[bytes], lines_before: int) -> bool:
-        if not all(map(bytes.strip, rows)):
+        """Take all rows but the last, which only shows that the record before it has ended."""
+        if self._collector.record or not all(map(bytes.strip, rows)):
             return False
         lines = [*filter(None, map(self._parse_line, count(lines_before + 1), rows))]
-        if not self._collector.try_take_plain_lines(lines):
+        if any(
+            can_continue_record(row) and MultilineRecord(line).try_append_row(row)
+            for line, row in pairwise(lines)
+        ):
             return False
-        self._last_parsed_number = lines_before + len(rows)
+        if not self._collector.try_take_plain_lines(lines[:-1]):
+            return False
+        self._last_parsed_number = lines_before + len(rows) - 1
         return True
 
     def _collect_block_lines(self, block: _Block, prefilter: BytePattern | None) -> None:
@@ -171,55 +190,67 @@ class FileScan:
             skipped_count = line_number - self._last_parsed_number - 1
             self._last_parsed_number = line_number
             line = self._parse_line(line_number, raw_line if len(raw_line) < MAX_LINE_BYTES else None)
+            is_hit = self._prefilter is None or self._prefilter.search(raw_line) is not None
+            if line and skipped_count:
+                preceding_lines = self._iter_skipped_lines(block, line_offset, line_number, skipped_count)
+                self._add_preceding_lines(line, preceding_lines, is_hit=is_hit)
+            collector.add_line(line)
+            parsed_count += 1
+            if is_hit:
+                self._hit_record = collector.record
             if line and collector.query.line_filter and can_be_row(line):
-                if self._is_redacted_if_shown(raw_line):
-                    self._add_preceding_rows(block, line_offset, line_number, skipped_count)
+                if is_hit or self._is_in_hit_record():
                     self._document_stop_number = line_number + MAX_NEIGHBOURS
                     self._needed_count = NARROW_GAP
                 elif self._needed_count:
                     self._needed_count = NARROW_GAP if line_number < self._document_stop_number else 0
             elif self._needed_count:
                 self._needed_count -= 1
-            if line and line.at is None and collector.trace is None and (skipped_count or not parsed_count):
-                collector.previous_time = (
-                    self._find_preceding_timestamp(
-                        block.content[max(0, line_offset - _EDGE_BYTES) : line_offset]
-                    )
-                    or collector.previous_time
-                )
-            collector.add_line(line)
-            parsed_count += 1
         collector.scanned += (block.line_count - parsed_count) if prefilter else 0
 
+    def _is_in_hit_record(self) -> bool:
+        return self._hit_record is not None and self._hit_record is self._collector.record
+
     def _needs_next_line(self) -> bool:
-        return self._collector.trace is not None or self._needed_count > 0
+        return self._is_in_hit_record() or self._needed_count > 0
 
-    def _is_redacted_if_shown(self, raw_line: bytes) -> bool:
-        """Return whether the line is a candidate of the line filter, and not only the neighbour of one."""
-        if self._collector.trace:
-            return False
-        return self._prefilter is None or self._prefilter.search(raw_line) is not None
-
-    def _add_preceding_rows(self, block: _Block, offset: int, line_number: int, skipped_count: int) -> None:
-        """Give the collector the skipped rows of the document that a line belongs to."""
+    def _iter_skipped_lines(
+        self, block: _Block, offset: int, line_number: int, skipped_count: int
+    ) -> Iterator[LogLine]:
+        """Yield the lines above a line that were not parsed, nearest first."""
         rows = chain(_iter_rows_backwards(block.content, offset), _iter_rows_backwards(self._previous_block))
-        numbered_rows = zip(range(line_number - 1, line_number - 1 - skipped_count, -1), rows, strict=False)
-        lines = (
-            self._parse_line(number, row[:MAX_LINE_BYTES]) for number, row in numbered_rows if row.strip()
-        )
-        counted_lines, neighbours = tee(filter(None, lines))
-        for line in reversed([*islice(neighbours, count_neighbours(counted_lines, NARROW_GAP))]):
-            self._collector.add_neighbour(line)
+        for number, row in zip(
+            range(line_number - 1, line_number - 1 - skipped_count, -1), rows, strict=False
+        ):
+            if row.strip() and (line := self._parse_line(number, row[:MAX_LINE_BYTES])):
+                yield line
 
-    def _find_preceding_timestamp(self, preceding_bytes: bytes) -> datetime | None:
-        """Return the time of the nearest preceding line that has one."""
-        return self._find_first_timestamp(
-            reversed(
-                [*self._previous_block[-_EDGE_BYTES:].split(b"\n"), *preceding_bytes.split(b"\n")][
-                    -_MAX_UNDATED_ROWS:
-                ]
-            )
-        )
+    def _add_preceding_lines(self, line: LogLine, skipped_lines: Iterator[LogLine], *, is_hit: bool) -> None:
+        """Give the collector what a line needs of those above it: its time, its record and its document."""
+        collector = self._collector
+        dated_lines, record_lines, counted_lines, skipped_lines = tee(skipped_lines, 4)
+        if line.at is None:
+            times = (skipped_line.at for skipped_line in islice(dated_lines, _MAX_UNDATED_ROWS))
+            collector.previous_time = next(filter(None, times), collector.previous_time)
+        rows = [line]
+        while (
+            collector.query.joins_records and can_continue_record(rows[-1]) and len(rows) <= _MAX_UNDATED_ROWS
+        ):
+            if (row := next(record_lines, None)) is None:
+                break
+            rows.append(row)
+        needed_count = len(rows) - 1
+        if is_hit and collector.query.line_filter and any(map(can_be_row, rows)):
+            needed_count += count_neighbours(islice(counted_lines, needed_count, None), NARROW_GAP)
+        needed_lines = [*islice(skipped_lines, needed_count)]
+        if collector.record and next(skipped_lines, None):
+            collector.end_record()
+        for needed_line in reversed(needed_lines):
+            if collector.query.joins_records:
+                collector.add_line(needed_line)
+                collector.scanned -= 1  # the block counts its skipped lines
+            else:
+                collector.add_neighbour(needed_line)
 
     def _find_first_timestamp(self, rows: Iterator[bytes]) -> datetime | None:
         lines = (self._parse_line(0, row) for row in rows if row.strip() and len(row) < MAX_LINE_BYTES)

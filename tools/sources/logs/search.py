@@ -23,6 +23,7 @@ from interlock.tools.sources.logs.filtering import search_logs_excluding_pattern
 from interlock.tools.sources.logs.grouping import describe_log_groups
 from interlock.tools.sources.logs.levels import parse_requested_level
 from interlock.tools.sources.logs.message import escape_line_breaks
+from interlock.tools.sources.logs.multiline import truncate_stack_trace
 from interlock.tools.sources.logs.patterns.search import (
     MAX_ANALYSED_LINES,
     MAX_MESSAGE_LENGTH,
@@ -41,7 +42,6 @@ from interlock.tools.sources.logs.provenance import (
 )
 from interlock.tools.sources.logs.settings import PODS_SOURCE
 from interlock.tools.sources.logs.sources import LogSources
-from interlock.tools.sources.logs.traces import truncate_stack_trace
 from interlock.tools.sources.logs.unknown_origins import describe_unknown_origin
 from interlock.tools.tool import MAX_LOOKBACK_MINUTES, Args, Context, Result, Tool
 

@@ -34,7 +34,7 @@ class SkippedSecrets:
     def __init__(self, line_filter: LineFilter, query: LogQuery) -> None:
         self._line_filter = line_filter
         self._query = query
-        self._shows_plain_lines = not (query.take_line or query.max_message_length or query.merges_traces)
+        self._shows_plain_lines = not (query.take_line or query.max_message_length or query.joins_records)
         self._block: _BlockSecrets | None = None
         self._lines_before = 0
         self._is_first_block = True
@@ -66,7 +66,7 @@ class SkippedSecrets:
             return [], None
         self._hit_count += 1
         self._recent_hit_count += 1
-        list_copies = self._block.build_copy_lister(line.line_no - self._lines_before - 1)
+        list_copies = self._block.build_copy_lister(max(line.line_no - self._lines_before - 1, 0))
         if not (self._line_filter.has_criteria or self._query.max_message_length):
             return [], list_copies
         has_many_hits = self._has_dense_hits and self._hit_count > self._query.limit

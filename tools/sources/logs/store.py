@@ -38,9 +38,9 @@ from interlock.tools.sources.logs.levels import normalise_level_name
 from interlock.tools.sources.logs.line_queue import LineQueue
 from interlock.tools.sources.logs.lines import parse_log_line
 from interlock.tools.sources.logs.match import MaySee, can_show_line, match_line_against_query
+from interlock.tools.sources.logs.multiline import join_records_newest_first
 from interlock.tools.sources.logs.names import read_concept_value
 from interlock.tools.sources.logs.neighbours import NARROW_GAP, WIDE_GAP
-from interlock.tools.sources.logs.traces import merge_stack_traces_newest_first
 from interlock.tools.sources.logs.windows import format_cut_time
 
 METADATA_CACHE_SECONDS = 300
@@ -247,8 +247,8 @@ def collect_newest_matches(
         return _Candidate(scanned_count, can_show_line(line, may_see)) if is_match else None
 
     scanned_lines = iter_lines_up_to_scan_limit()
-    if query.merges_traces:
-        scanned_lines = merge_stack_traces_newest_first(map(parse_store_line, scanned_lines), query.level)
+    if query.joins_records:
+        scanned_lines = join_records_newest_first(map(parse_store_line, scanned_lines))
     candidates = (
         (line, None if _can_stay_unparsed(line, query) else build_candidate(parse_store_line(line)))
         for line in scanned_lines

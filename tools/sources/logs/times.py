@@ -13,7 +13,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, timezone, tzinfo
 from functools import lru_cache
+from zoneinfo import ZoneInfo, available_timezones
 
+from interlock.core.evidence.gaps import report_skipped_read
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.sources.logs.levels import normalise_level_name
 
@@ -54,6 +56,8 @@ _TIME_OF_DAY_REGEX = (
 _ISO_TIMESTAMP_PATTERN = re.compile(
     rf"\[?(?P<year>\d{{4}})-(?P<month>\d\d)-(?P<day>\d\d)[T ]{_TIME_OF_DAY_REGEX}(?:\]|(?=\s|$))"
 )
+_ZONE_NAME_PATTERN = re.compile(r" ([A-Z][\w+-]{1,14}+(?:(?:/[\w+-]{1,30}+){1,2}|(?=\]| \[\d)))")
+"""Matches a word after a time that may name a zone: one with a slash, or before a bracket."""
 _MINUTE_TIMESTAMP_PATTERN = re.compile(r"[\w\[,./ -]{5,18}[ T_]\d\d?:\d\d(?=[\]\s]|[AP]M\b)")
 """Matches a date and a time without seconds at the start of a line."""
 _CLOCK_PATTERN = re.compile(r":\d\d:\d\d(?!:\d\d\b)")
@@ -141,7 +145,7 @@ def _parse_iso_timestamp(iso_match: re.Match[str], time_defaults: TimeDefaults) 
 
     Common forms use `fromisoformat`, which is several times faster than `_build_utc_datetime`.
     """
-    if iso_match["zone"] in (None, "Z") and not iso_match["half"]:
+    if iso_match["zone"] in (None, "Z") and not iso_match["half"] and not _find_named_zone(iso_match):
         with suppress(ValueError, OverflowError, OSError):
             timestamp = datetime.fromisoformat(iso_match[0].strip("[]"))
             return (
@@ -211,7 +215,9 @@ def _build_utc_datetime(
     hours = int(hour) % 12 + (12 if am_pm == "PM" else 0) if am_pm else int(hour)
     microseconds = int((fraction or milliseconds or "0")[:6].ljust(6, "0"))
     month_number = int(month) if month.isdecimal() else _MONTHS.index(month.lower()) + 1
-    zone = _resolve_time_zone(offset, zone_name, is_local=time_defaults.is_local)
+    zone = _find_named_zone(time_match) or _resolve_time_zone(
+        offset, zone_name, is_local=time_defaults.is_local
+    )
     latest_time = None if year else time_defaults.latest_time or datetime.now(UTC)
     # Without a year, use the most recent such date. A 29 February may be four years back.
     candidate_years = (
@@ -229,6 +235,30 @@ def _build_utc_datetime(
         if latest_time is None or timestamp - latest_time < _DAY:
             return timestamp
     return None
+
+
+def _find_named_zone(time_match: re.Match[str]) -> tzinfo | None:
+    """Return the zone that the word after the time names. Report one that stands as a zone but is unknown."""
+    name_match = _ZONE_NAME_PATTERN.match(time_match.string, time_match.end())
+    if name_match is None or time_match["offset"] or time_match["zone"] or time_match[0].endswith("]"):
+        return None
+    name = name_match[1]
+    area, slash, _ = name.partition("/")
+    if normalise_level_name(area):
+        return None
+    names, areas = _list_zone_names_and_areas()
+    if name in names:
+        return ZoneInfo(name)
+    is_in_brackets = time_match.string.startswith("]", name_match.end())
+    if area in areas or (is_in_brackets if slash else name.endswith("T")):
+        report_skipped_read("logs", f"the unknown time zone {name} (times in it can be wrong by hours)")
+    return None
+
+
+@lru_cache(maxsize=1)
+def _list_zone_names_and_areas() -> tuple[set[str], set[str]]:
+    names = available_timezones()
+    return names, {name.partition("/")[0] for name in names if "/" in name}
 
 
 def _expand_two_digit_year(digits: str) -> int:

@@ -27,6 +27,7 @@ from interlock.tools.sources.logs.levels import is_level_at_least
 from interlock.tools.sources.logs.line_filter import RedactedLineFilter
 from interlock.tools.sources.logs.line_redaction import redact_line_runs
 from interlock.tools.sources.logs.match import list_tag_values
+from interlock.tools.sources.logs.multiline import join_records
 from interlock.tools.sources.logs.neighbours import (
     NARROW_GAP,
     WIDE_GAP,
@@ -35,7 +36,6 @@ from interlock.tools.sources.logs.neighbours import (
     needs_neighbours,
 )
 from interlock.tools.sources.logs.store import LogStore, drop_irrelevant_fields, sort_lines_by_time
-from interlock.tools.sources.logs.traces import merge_stack_traces
 
 MAX_FETCHED_LINES = 10_000
 _FIRST_READ_LINES = 500
@@ -123,8 +123,8 @@ class HitMatcher:
         line_ids = list(map(identify_line, lines))
         indexes = [index for index in safe_indexes if line_ids[index] in self._open_ids]
         self._open_ids.difference_update(line_ids[index] for index in indexes)
-        if self._query.merges_traces:
-            lines, indexes = _merge_traces(lines, indexes, self._query.level)
+        if self._query.joins_records:
+            lines, indexes = _merge_traces(lines, indexes)
         self._reads.append((lines, indexes))
 
     def _match_lines(self, lines: Sequence[LogLine], indexes: Sequence[int], gap: int) -> None:
@@ -218,11 +218,9 @@ def _continues_document(line: LogLine) -> bool:
     return can_be_row(line) and needs_neighbours(line)
 
 
-def _merge_traces(
-    lines: Sequence[LogLine], indexes: Sequence[int], level: str
-) -> tuple[list[LogLine], list[int]]:
+def _merge_traces(lines: Sequence[LogLine], indexes: Sequence[int]) -> tuple[list[LogLine], list[int]]:
     """Return the lines with their stack traces merged, and the new indexes of those at `indexes`."""
-    merged_lines = list(merge_stack_traces(lines, level))
+    merged_lines = join_records(lines)
     next_lines = deque(merged_lines)
     new_indexes = []
     for line in lines:

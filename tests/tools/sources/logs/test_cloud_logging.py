@@ -11,7 +11,7 @@ import re2
 from interlock.core.errors import BadInput, Forbidden, PolicyDenied, Unreachable
 from interlock.tools.sources.logs import cloud_logging_filters as filters
 from interlock.tools.sources.logs.levels import build_level_prefilter_regex
-from interlock.tools.sources.logs.traces import TRACE_ROW_FILTER_REGEX
+from interlock.tools.sources.logs.multiline import TRACE_ROW_FILTER_REGEX
 from tests.fakes.cloud_logging import PROJECT, CloudLogging, FilterParser
 from tests.support.scripted_product import SECRET, open_product  # noqa: F401  a fixture
 from tests.tools.sources.logs.conftest import minutes_ago

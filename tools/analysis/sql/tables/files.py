@@ -6,6 +6,7 @@ import io
 import json
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import lru_cache
 
 from pydantic import JsonValue
 
@@ -24,6 +25,7 @@ from interlock.tools.analysis.sql.tables.log_columns import LOG_TYPES, iter_log_
 from interlock.tools.analysis.sql.tables.table import Coverage, Table, build_record_table
 from interlock.tools.iac.terraform.plan.changes import parse_resource_changes
 from interlock.tools.sources.logs.lines import parse_log_line
+from interlock.tools.sources.logs.multiline import group_record_rows
 from interlock.tools.tool import Context
 
 PLAN_TYPES = {**dict.fromkeys(("address", "module", "type", "action"), TEXT), "before": JSON, "after": JSON}
@@ -103,9 +105,7 @@ def _open_packed_table(
 
     def read_rows(scan: Scan, writer: RowWriter) -> Coverage:
         if table.kind == "log":
-            lines = (parse_log_line(line) for (line,) in table.iter_rows([LINE_COLUMN]) if line.strip())
-            writer.add_rows(iter_log_rows(scan.columns, ((line.at, line.text) for line in lines), {}))
-            return Coverage("as lines of a log", notes)
+            return Coverage("as records of a log", [*notes, *_write_log_records(table, scan, writer)])
         if log_types.keys().isdisjoint(scan.columns):
             writer.add_rows(table.iter_rows(scan.columns))
         else:
@@ -113,6 +113,23 @@ def _open_packed_table(
         return Coverage(mark_as_advice(describe_edge_rows(table, scan.columns)) if is_file else "", notes)
 
     return Table(title, TableSchema(types, untyped_cells=replace(table, columns=untyped_columns)), read_rows)
+
+
+def _write_log_records(table: PackedTable, scan: Scan, writer: RowWriter) -> list[str]:
+    """Write a row for each record, and return a note if some have several lines."""
+    parse_row = lru_cache(maxsize=2)(parse_log_line)
+    rows = (row for (row,) in table.iter_rows([LINE_COLUMN]) if row.strip())
+    joined_count = 0
+
+    def iter_records() -> Iterator[tuple[object, str]]:
+        nonlocal joined_count
+        for record in group_record_rows(rows, lambda row: parse_row(row).to_log_line("", 0)):
+            lines = list(map(parse_row, record.split("\n")))
+            joined_count += len(lines) - 1
+            yield lines[0].at, "\n".join(line.text for line in lines)
+
+    writer.add_rows(iter_log_rows(scan.columns, iter_records(), {}))
+    return [f"Lines that continue a record are part of its row: {joined_count}."] if joined_count else []
 
 
 def _iter_rows_with_log_cells(table: PackedTable, columns: Sequence[str]) -> Iterator[list[object]]:

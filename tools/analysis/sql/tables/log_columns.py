@@ -14,6 +14,7 @@ from interlock.tools.sources.logs.access_lines import parse_access_log_line
 from interlock.tools.sources.logs.counts import parse_duration_ms
 from interlock.tools.sources.logs.fields import flatten_record
 from interlock.tools.sources.logs.lines import parse_json_object, parse_log_line
+from interlock.tools.sources.logs.multiline import cut_record_head
 from interlock.tools.sources.logs.records import LOGFMT_PAIR_PATTERN, STATUS_FIELDS, parse_logfmt_pairs
 
 LOG_TYPES = {
@@ -55,10 +56,11 @@ def iter_log_rows(
         cells[TIME_COLUMN] = at
         cells["message"] = known_cells.get("message", text)
         cells["full_text"] = known_cells.get("full_text", text)
+        head = cut_record_head(text) if "\n" in text else text
         if needs_level:
-            cells["level"] = parse_log_line(text).level or None
+            cells["level"] = parse_log_line(head).level or None
         if needs_fields:
-            fields = {**_parse_fields(text), **known_fields} if known_fields else _parse_fields(text)
+            fields = {**_parse_fields(head), **known_fields} if known_fields else _parse_fields(head)
             cells["fields"] = fields
         if needs_typed_fields:
             status_name, duration_name, unit = _find_typed_fields(tuple(fields))
@@ -67,13 +69,13 @@ def iter_log_rows(
             if needs_duration and duration_name:
                 cells["duration_ms"] = _convert_duration(fields[duration_name], unit)
             elif needs_duration:
-                cells["duration_ms"] = _find_request_duration(text) if cells["status"] else None
+                cells["duration_ms"] = _find_request_duration(head) if cells["status"] else None
         yield [*map(cells.get, columns)]
 
 
 def pick_fields(texts: Iterable[str], keys: Sequence[str]) -> list[Fields]:
     """Return the cell `fields` of each text, with only these keys."""
-    records = map(_parse_fields, texts)
+    records = (_parse_fields(cut_record_head(text) if "\n" in text else text) for text in texts)
     if len(keys) == 1:
         (key,) = keys
         return [{key: record.get(key)} for record in records]

@@ -18,7 +18,11 @@ from interlock.core.redaction.markers import has_secret_marker
 from interlock.tools.analysis.sql.batches import mask_markers
 from interlock.tools.analysis.sql.messages import Scan
 from interlock.tools.analysis.sql.tables.log_columns import FREE_TEXT_COLUMNS, iter_log_rows, pick_fields
+from interlock.tools.sources.logs.backend import LogLine
+from interlock.tools.sources.logs.levels import detect_line_level
 from interlock.tools.sources.logs.lines import parse_log_line
+from interlock.tools.sources.logs.multiline import group_record_rows
+from interlock.tools.sources.logs.times import parse_timestamp_value
 
 _BLOCK_LINES, _NEIGHBOUR_LINES = 4_000, 200
 _ESCAPE_BEFORE_ADDRESS_PATTERN = re.compile(r"\\[\w.+%'&=-]*?(?:@|%40)")
@@ -42,9 +46,12 @@ class PodRowBuilder:
         self._missing_sample_lines = sample_lines
 
     def iter_rows(self, lines: Iterator[str], cells: Mapping[str, object]) -> _Rows:
+        records = group_record_rows(lines, _parse_text_row)
         if FREE_TEXT_COLUMNS.isdisjoint(self._scan.columns):
-            return iter_log_rows(self._scan.columns, map(_split_timestamp, lines), cells)
-        return chain.from_iterable(self._iter_blocks_of_rows(lines, cells))
+            return iter_log_rows(
+                self._scan.columns, map(_split_timestamp, map(_drop_later_times, records)), cells
+            )
+        return chain.from_iterable(self._iter_blocks_of_rows(records, cells))
 
     def _iter_blocks_of_rows(self, lines: Iterator[str], cells: Mapping[str, object]) -> Iterator[_Rows]:
         """The blocks overlap, so that a secret of several lines is whole in one of them."""
@@ -60,12 +67,16 @@ class PodRowBuilder:
 
     def _build_block_rows(self, block: list[str], own_part: slice, cells: Mapping[str, object]) -> _Rows:
         if self._missing_sample_lines <= 0 and not self._expects_secrets:
-            texts = [line.partition(" ")[2] for line in block if line[10:11] == "T" and line[4] == "-"]
+            lines = list(map(_drop_later_times, block))
+            texts = [line.partition(" ")[2] for line in lines if line[10:11] == "T" and line[4] == "-"]
             if len(texts) == len(block) and self._hides_only_addresses("\n".join(texts)):
-                return self._build_rows_without_secrets(block[own_part], texts[own_part], cells)
+                return self._build_rows_without_secrets(lines[own_part], texts[own_part], cells)
         redacted_log = redact_log("\n".join(block), self._redactor)
         self._expects_secrets = has_secret_marker(redacted_log)
-        lines = redacted_log.split("\n")[own_part]
+        rows = iter(redacted_log.split("\n"))
+        lines = [_drop_later_times("\n".join(islice(rows, record.count("\n") + 1))) for record in block][
+            own_part
+        ]
         if self._missing_sample_lines <= 0:
             return self._parse_rows(lines, cells)
         self._missing_sample_lines -= len(lines)
@@ -112,6 +123,22 @@ class PodRowBuilder:
 
 def may_have_address(text: str) -> bool:
     return "@" in text or "%40" in text
+
+
+def _parse_text_row(row: str) -> LogLine | None:
+    """Return None for a JSON record, which is whole, because parsing is the main cost of a scan."""
+    timestamp, text = _split_timestamp(row)
+    if text.startswith('{"'):
+        return None
+    at = parse_timestamp_value(timestamp) if isinstance(timestamp, str) else None
+    return LogLine(at, detect_line_level(text)[0], "", "", text, (), "", 0)
+
+
+def _drop_later_times(record: str) -> str:
+    if "\n" not in record:
+        return record
+    first_row, *rows = record.split("\n")
+    return "\n".join([first_row.rstrip("\r"), *(_split_timestamp(row)[1] for row in rows)])
 
 
 def _split_timestamp(line: str) -> tuple[object, str]:

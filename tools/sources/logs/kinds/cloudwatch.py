@@ -29,6 +29,7 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.sources.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.sources.logs.levels import build_level_prefilter_regex
 from interlock.tools.sources.logs.match import MaySee
+from interlock.tools.sources.logs.multiline import TRACE_ROW_FILTER_REGEX
 from interlock.tools.sources.logs.search_terms import build_whole_words_regex
 from interlock.tools.sources.logs.settings import LogSourceSettings
 from interlock.tools.sources.logs.store import (
@@ -40,7 +41,6 @@ from interlock.tools.sources.logs.store import (
     collect_newest_matches,
     convert_record_to_log_line,
 )
-from interlock.tools.sources.logs.traces import TRACE_ROW_FILTER_REGEX
 from interlock.tools.sources.logs.windows import bytes_to_gigabytes, resolve_query_window
 
 MAX_LOG_GROUPS = 50

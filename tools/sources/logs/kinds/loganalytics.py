@@ -18,6 +18,7 @@ from interlock.tools.sources.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.sources.logs.fields import stringify_json_value
 from interlock.tools.sources.logs.levels import build_level_prefilter_regex, list_level_words
 from interlock.tools.sources.logs.match import MaySee
+from interlock.tools.sources.logs.multiline import TRACE_ROW_FILTER_REGEX
 from interlock.tools.sources.logs.paging import (
     TimedPage,
     iter_pages_backwards,
@@ -32,7 +33,6 @@ from interlock.tools.sources.logs.store import (
     collect_newest_matches,
     convert_record_to_log_line,
 )
-from interlock.tools.sources.logs.traces import TRACE_ROW_FILTER_REGEX
 from interlock.tools.sources.logs.windows import resolve_query_window
 from interlock.tools.sources.shared.kusto import LogAnalyticsWorkspace, format_kusto_list, quote_kusto_string
 

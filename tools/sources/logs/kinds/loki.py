@@ -36,6 +36,7 @@ from interlock.tools.sources.logs.loki_envelopes import (
     matches_namespace_and_workload,
 )
 from interlock.tools.sources.logs.match import MaySee
+from interlock.tools.sources.logs.multiline import TRACE_ROW_FILTER_REGEX
 from interlock.tools.sources.logs.names import (
     find_concept_labels,
     list_label_name_variants,
@@ -62,7 +63,6 @@ from interlock.tools.sources.logs.store import (
     convert_record_to_log_line,
 )
 from interlock.tools.sources.logs.store_counts import FEWER_GROUPS_HINT, CountRequest, LineCount
-from interlock.tools.sources.logs.traces import TRACE_ROW_FILTER_REGEX
 from interlock.tools.sources.logs.windows import bytes_to_gigabytes, resolve_query_window
 
 MAX_WINDOW = timedelta(days=30)

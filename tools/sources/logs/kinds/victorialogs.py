@@ -32,6 +32,7 @@ from interlock.tools.sources.logs.levels import (
     list_level_words,
 )
 from interlock.tools.sources.logs.match import MaySee
+from interlock.tools.sources.logs.multiline import TRACE_ROW_FILTER_REGEX, TRACE_ROW_FRAGMENTS
 from interlock.tools.sources.logs.names import (
     find_concept_labels,
     read_concept_value,
@@ -56,7 +57,6 @@ from interlock.tools.sources.logs.store import (
     collect_newest_matches,
     convert_record_to_log_line,
 )
-from interlock.tools.sources.logs.traces import TRACE_ROW_FILTER_REGEX, TRACE_ROW_FRAGMENTS
 from interlock.tools.sources.logs.windows import resolve_query_window
 
 _PAGE_SIZE = 1_000
