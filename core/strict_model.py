@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import cache
-from typing import Any, cast
+from types import NoneType
+from typing import Any, cast, get_args, get_origin
 
-from pydantic import BaseModel, ConfigDict, TypeAdapter
+from pydantic import BaseModel, ConfigDict, JsonValue, TypeAdapter
 
 
 class LazyModel(BaseModel):
@@ -25,6 +26,30 @@ class StrictModel(LazyModel):
     """An immutable model that rejects unknown fields."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)
+
+
+def drop_null_options(model: type[BaseModel], args: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
+    """Leave out each `null` that stands for another default. Others stay, because a proposal's digest covers them."""
+    given_args = dict(args)
+    for name, field in model.model_fields.items():
+        key = field.alias or name
+        if args.get(key) is not None:
+            given_args[key] = _drop_inner_null_options(field.annotation, args[key])
+        elif not field.is_required() and field.default is not None:
+            given_args.pop(key, None)
+    return given_args
+
+
+def _drop_inner_null_options(annotation: object, value: JsonValue) -> JsonValue:
+    """Follow an optional model or a list of models. A `null` in a free object, such as a patch, has a meaning."""
+    if isinstance(annotation, type) and issubclass(annotation, BaseModel) and isinstance(value, dict):
+        return drop_null_options(annotation, value)
+    inner_types = [inner for inner in get_args(annotation) if inner not in (NoneType, ...)]
+    if len(inner_types) != 1:
+        return value
+    if isinstance(value, list) and get_origin(annotation) in (list, tuple):
+        return [_drop_inner_null_options(inner_types[0], element) for element in value]
+    return _drop_inner_null_options(inner_types[0], value)
 
 
 class _DeferredAdapter:

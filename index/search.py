@@ -1,8 +1,8 @@
 """Searches chunks by keyword (in the section, the page, its names and its front matter) and by meaning.
 
 Each hit is a page and points to the page's best section. Hits are sorted best first. A page that the query or
-its alert's rule links to comes first, then a page that the query names exactly. Copies of a page form one
-hit.
+its alert's rule links to comes first, then a page that the query names exactly. Pages with the same text
+form one hit.
 
 A hit is weak if its score is low relative to the query. Meaning
 counts only for chunks that have a vector, and only while the embedder responds.
@@ -21,7 +21,6 @@ from interlock.core.errors import InterlockError
 from interlock.index.chunks import Chunk, ContentKind, PageMetadata
 from interlock.index.ranking import (
     dense,
-    duplicates,
     fields,
     fusion,
     lexicon,
@@ -106,7 +105,6 @@ class Index:
     _fields: Fields
     pages: Sequence[IndexedPage]
     """All pages, including removed ones, in the order in which `compute_ranking_features` numbers them."""
-    _page_names: Sequence[frozenset[str]]
     _first_sections: Ints
     _live_mask: Mask
     _code_mask: Mask
@@ -379,15 +377,15 @@ class Index:
         return allowed_mask & ~low_priority_mask, allowed_mask & low_priority_mask
 
     def _group_top_pages_with_duplicates(self, scores: Scores, allowed_mask: Mask, k: int) -> list[list[int]]:
-        """Return the `k` best pages, each grouped with its copies."""
-        top_pages = self._select_top_pages(scores, allowed_mask, k + _DUPLICATE_LOOKAHEAD) if k else []
-        return duplicates.group_duplicate_pages(
-            (
-                duplicates.Candidate(page_number, self.pages[page_number], self._page_names[page_number])
-                for page_number in top_pages
-            ),
-            k,
-        )
+        """Return the `k` best pages, each with the pages that have the same text.
+
+        Code is never grouped, because the same block in two environments describes two resources.
+        """
+        groups: dict[str | int, list[int]] = {}
+        for number in self._select_top_pages(scores, allowed_mask, k + _DUPLICATE_LOOKAHEAD) if k else ():
+            text = "\n".join(chunk.text for chunk in self.pages[number].chunks)
+            groups.setdefault(number if self._code_mask[number] else text, []).append(number)
+        return list(groups.values())[:k]
 
     def _select_top_pages(self, scores: Scores, allowed_mask: Mask, max_pages: int) -> list[int]:
         """Return the numbers of the best pages, best first. Pages with equal scores are sorted by location."""
@@ -481,7 +479,6 @@ def _build_index_from_segments(segments: Sequence[Segment], embedder: Embedder |
     return Index(
         fields.build_search_fields(segments),
         tuple(chain.from_iterable(index_segment.pages for index_segment in segments)),
-        tuple(chain.from_iterable(index_segment.page_names for index_segment in segments)),
         first_sections,
         np.concatenate(live_masks),
         np.concatenate([index_segment.code for index_segment in segments]),

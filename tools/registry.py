@@ -57,6 +57,7 @@ from interlock.core.evidence.provenance import (
 from interlock.core.formats.json_view import JsonView, iter_json_strings, parse_json_or_none
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize, check, refusal
+from interlock.core.strict_model import drop_null_options
 from interlock.core.text.truncation import truncate_middle_lines
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_words_with_ellipsis
@@ -832,7 +833,7 @@ def validate_tool_arguments(tool_name: str, model: type[_ModelT], args: Mapping[
     Raises UnknownName or BadInput, which names the first wrong argument.
     """
     try:
-        return model.model_validate(dict(args))
+        return model.model_validate(drop_null_options(model, args))
     except ValidationError as error:
         if decoded_args := _decode_text_arguments(args, error):
             return validate_tool_arguments(tool_name, model, {**args, **decoded_args})

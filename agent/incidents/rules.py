@@ -55,7 +55,7 @@ def rank_severity(severity: str) -> int:
 def _matches_triage_rule(rule: TriageRule, alert: Alert, cluster: str) -> bool:
     conditions = (
         (rule.name, alert.name),
-        (rule.severity, alert.labels.get(SEVERITY_LABEL, "")),
+        (tuple(map(str.lower, rule.severity)), alert.labels.get(SEVERITY_LABEL, "").lower()),
         (rule.namespace, alert.label(NAMESPACE_LABEL)),
         (rule.cluster, cluster),
     )

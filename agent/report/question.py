@@ -19,6 +19,7 @@ from interlock.agent.report.runbooks import FoundRunbook, find_runbook, search_r
 from interlock.agent.report.subject import Subject
 from interlock.core.errors import Unreachable
 from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
+from interlock.tools.knowledge.pages import GENERIC_PAGE_NOTE
 
 _RUNBOOK_TITLE = "Runbook"
 _CLOSEST_TITLE = "The page closest to your words"
@@ -69,7 +70,8 @@ def _quote_procedure(lead: Reply, runbook: FoundRunbook, details: Sequence[Part 
     extent = " Only a part of the page is quoted." if runbook.page.omission_facts else ""
     quoted_words = format_name_list([f"“{word}”" for word in runbook.missing_words])
     difference = f", but does not mention {quoted_words}" if quoted_words else ""
-    text = f"{line.path}:{line.number} matches your words{difference}. Read all of it before you act.{extent}"
+    origin = f" It is {GENERIC_PAGE_NOTE}." if runbook.is_shipped else ""
+    text = f"{line.path}:{line.number} matches your words{difference}.{origin} Read all of it before you act.{extent}"
     facts = (line.fact, *runbook.page.omission_facts)
     procedure = (
         Paragraph(_RUNBOOK_TITLE, (Statement(text, facts, runbook.missing_words),)),
@@ -90,7 +92,10 @@ def _point_to_runbooks(
         parts.append(Paragraph(_RUNBOOK_TITLE, (pointer,)))
     if runbook and not (problem_page and problem_page.quoted_path == runbook.page.path):
         line = runbook.first_line
-        parts.append(Paragraph(_CLOSEST_TITLE, (Statement(f"{line.path}:{line.number}", (line.fact,)),)))
+        origin = f", {GENERIC_PAGE_NOTE}" if runbook.is_shipped else ""
+        parts.append(
+            Paragraph(_CLOSEST_TITLE, (Statement(f"{line.path}:{line.number}{origin}", (line.fact,)),))
+        )
         reply = replace(reply, sections=(*reply.sections, runbook.build_section(_CLOSEST_TITLE)))
     elif was_searched and not problem_page:
         parts.append(Paragraph(_RUNBOOK_TITLE, (Statement("No runbook matches your words clearly."),)))

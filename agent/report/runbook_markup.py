@@ -8,6 +8,7 @@ from dataclasses import replace
 from itertools import groupby
 
 from interlock.agent.investigation.search import FileLine
+from interlock.agent.report.runbook_tabs import convert_tabs_to_sections
 from interlock.tools.knowledge.page import strip_cited_commit
 
 _FENCE = "```"
@@ -27,7 +28,7 @@ def convert_lines_to_markdown(lines: Sequence[FileLine], page_path: str) -> tupl
         replace(line, text=text, original_text=line.original_text or line.text)
         for line, text in zip(lines, texts, strict=True)
     ]
-    return tuple(_fence_included_code(converted_lines, page_path))
+    return tuple(convert_tabs_to_sections(_fence_included_code(converted_lines, page_path)))
 
 
 def _convert_asciidoc(texts: Sequence[str]) -> Iterator[str]:

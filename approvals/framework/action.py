@@ -78,6 +78,7 @@ from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
 from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.source_access import SourceAccess
+from interlock.core.strict_model import drop_null_options
 
 if TYPE_CHECKING:
     from interlock.core.history.versions import ObjectVersion
@@ -219,7 +220,7 @@ class Action(ABC, Generic[ArgsT]):
         Raises BadInput with a one-line message that lists the problems.
         """
         try:
-            return self.args.model_validate(dict(raw_args))
+            return self.args.model_validate(drop_null_options(self.args, raw_args))
         except ValidationError as error:
             problems = [
                 f"{'.'.join(map(str, detail['loc'])) or 'arguments'}: {detail['msg']}"

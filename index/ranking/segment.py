@@ -45,7 +45,6 @@ class Segment:
     first_sections: Ints
     page_by_section: Ints
     fields: Mapping[str, Postings]
-    page_names: Sequence[frozenset[str]]
     pages_by_exact_name: Mapping[str, Sequence[int]]
     code: Mask
     """A mask of the pages that are blocks of code."""
@@ -190,7 +189,6 @@ def build_segment(counted_chunks: Sequence[CountedChunk], vectors: Vectors | Non
         first_sections,
         page_by_section,
         fields,
-        names,
         _index_pages_by_exact_name(names),
         code_mask,
         ~code_mask | table_mask,

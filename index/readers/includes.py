@@ -9,8 +9,9 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import cache
 from pathlib import PurePosixPath
 
 _MAX_DIRECTIVE_CHARS = 400
@@ -28,6 +29,9 @@ _DIRECTIVE_PATTERNS = {
     "DocFX": r"\[!INCLUDE *\[[^\]]*\]\(([^)]+)\)\]()",
 }
 """Each pattern captures the target and its options."""
+_IMPORT_PATTERN = re.compile(r"""import +(\w+) +from +["'](?:@site/)?([^"']+\.mdx?)["']""")
+_COMPONENT_PATTERN = re.compile(r"(?:(?:[-*]|\d+\.) +)?<([A-Z]\w*)[ />]")
+"""MDX imports a page under a name, and shows it where that name stands as a tag."""
 _LIST_MARKER = r"(?:(?:[-*]|\d+\.) +)?"
 _INCLUDE_FOLDERS = ("", "_includes", "includes", "partials", "examples", "snippets", "layouts/partials")
 _IMPLIED_SUFFIXES = ("", ".md", ".erb", ".md.erb", ".html.erb", ".html.md.erb", ".html.md")
@@ -68,8 +72,13 @@ class Include:
         return re.escape(match[1] or match[2]) if match else ""
 
 
-def iter_includes(lines: Sequence[str]) -> Iterator[tuple[int, Include]]:
-    """Yield each directive that starts a line, with the index of that line."""
+def iter_includes(
+    lines: Sequence[str], read_page: Callable[[], Sequence[str]]
+) -> Iterator[tuple[int, Include]]:
+    """Yield each directive that starts one of a page's `lines`, with the index of that line."""
+    list_imports = cache(
+        lambda: dict(match.groups() for match in map(_IMPORT_PATTERN.match, read_page()) if match)
+    )
     is_snippet_block = False
     for index, line in enumerate(lines):
         text = line.strip()[:_MAX_DIRECTIVE_CHARS]
@@ -77,6 +86,8 @@ def iter_includes(lines: Sequence[str]) -> Iterator[tuple[int, Include]]:
             is_snippet_block = not is_snippet_block
         elif is_snippet_block and text and not text.startswith(";"):
             text = f'--8<-- "{text}"'
+        if (component := _COMPONENT_PATTERN.match(text)) and (target := list_imports().get(component[1])):
+            yield index, Include(target, "")
         for pattern in _DIRECTIVE_PATTERNS.values():
             if match := re.match(_LIST_MARKER + pattern, text):
                 yield index, Include(match[1], match[2] + _read_option_lines(lines, index + 1))

@@ -36,7 +36,7 @@ _STRUCK_CODE_LINE_PATTERN = re.compile(r"(?:(?:-|\d+[.)]) )?~~(?=[^\s~^])(?:(?!~
 _ONLY_MARKERS_PATTERN = re.compile(r"[\W_]*+(?:\d+[.)])?[\W_]*+")
 _LIST_ITEM_PATTERN = re.compile(r"(?:[-+]|\*+|\.|\.{3,}|#\.|\d+[.)]) ")
 _LABEL_PATTERN = re.compile(r"[A-Z]{3,}[:!]|[*_]{2}[^*_]{1,30}(?:[:!][*_]{2}|[*_]{2}[:!]?(?:\s|$))|⚠")
-_INDENTED_ADMONITION_PATTERN = re.compile(r"!!! |\?\?\?\+? ")
+_INDENTED_ADMONITION_PATTERN = re.compile(r'!!! |\?\?\?\+? |===[!+]{0,2} "')
 _FENCED_ADMONITION_PATTERN = re.compile(r"(:{3,}) ?[\w{]|\{\{[<%] ?(\w+)|<([A-Z]\w+|aside|blockquote)[ >]")
 _RST_DIRECTIVE_PATTERN = re.compile(r"\.\. +([\w:-]+?) ?::(?: |$)")
 _RST_COMMENT_PATTERN = re.compile(r"\.\.(?: +[^\s_\[|]|$)")

@@ -13,6 +13,7 @@ from datetime import UTC, datetime
 from pydantic import JsonValue
 
 from interlock.agent.intake.pictures import PICTURE_TYPES
+from interlock.core.clock import format_time
 from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 from interlock.surfaces.slack.markup import UserMessage, convert_markup_to_plain_text, format_link
@@ -21,6 +22,7 @@ from interlock.tools.analysis.sql.inputs import needs_decoding
 MAX_TEXT_LENGTH = 40_000
 """Slack's own limit for the text of a message."""
 _MAX_BLOCK_DEPTH = 16
+_MAX_DATE_SECONDS = 10**11
 _LEADING_KEYS = ("title", "rich_text_title", "subtitle", "text", "fields", "elements", "accessory")
 _CONTROL_KEYS = frozenset({"confirm", "options", "option_groups", "placeholder", "fallback", "workflow"})
 """Children that a reader of the message does not see, or sees only after a click."""
@@ -245,14 +247,8 @@ def _extract_block_text(block: JsonValue, depth: int = 0) -> str:
         return "\n".join(filter(None, captions + row_lines))
     if not block_type:  # a series or a point of a chart
         captions += [node.get_text("name"), node.get_text("value")]
-    if block_type == "raw_number" and "text" not in block:
-        return str(block.get("value", ""))
-    if block_type in ("link", "url"):
-        return format_link(node.get_text("text"), node.get_text("url"))
-    if block_type == "button":
-        return (
-            format_link(node.get_text("text", "text"), node.get_text("url")) if node.get_text("url") else ""
-        )
+    if (element_text := _format_typed_element(node)) is not None:
+        return element_text
     if isinstance(text := block.get("text"), str):
         return text if block_type in ("text", "raw_text", "markdown") else convert_markup_to_plain_text(text)
     child_keys = dict.fromkeys((*_LEADING_KEYS, *block))
@@ -261,6 +257,25 @@ def _extract_block_text(block: JsonValue, depth: int = 0) -> str:
     children_text = _extract_block_text(children, depth).replace(":*\n", ":* ")
     caption = ": ".join(filter(None, captions))
     return "\n".join(filter(None, (caption, children_text)))
+
+
+def _format_typed_element(node: JsonView) -> str | None:
+    """Return the text of a number, a date, a link or a button, and None for any other element."""
+    url = node.get_text("url")
+    match node.get_text("type"):
+        case "raw_number" if "text" not in node.raw:
+            return str(node.raw.get("value", ""))
+        case "date":
+            seconds = node.get_int("timestamp") or 0
+            is_valid = 0 < seconds < _MAX_DATE_SECONDS
+            return (
+                format_time(datetime.fromtimestamp(seconds, UTC)) if is_valid else node.get_text("fallback")
+            )
+        case "link" | "url":
+            return format_link(node.get_text("text"), url)
+        case "button":
+            return format_link(node.get_text("text", "text"), url) if url else ""
+    return None
 
 
 def _format_table_row(row: JsonValue, depth: int) -> str:

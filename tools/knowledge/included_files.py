@@ -7,6 +7,7 @@ Mechanism: a target is only looked up among the listed files of the page's own s
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from functools import cache
 
 from pydantic import JsonValue
@@ -58,7 +59,13 @@ class IncludeResolver:
     ) -> list[JsonValue]:
         """`chain` has the paths from the page to the file of `lines`."""
         excerpts: list[JsonValue] = []
-        for index, include in iter_includes(lines):
+
+        def read_page() -> Sequence[str]:
+            with suppress(NotFound, KeyError):
+                return self._list_readers(named.source)[chain[-1]]()
+            return lines
+
+        for index, include in iter_includes(lines, read_page):
             location = f"{chain[-1]}:{start + index}"
             self._include_count += 1
             if self._include_count > MAX_INCLUDES:

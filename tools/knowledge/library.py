@@ -559,7 +559,9 @@ class KnowledgeBase:
             ]
         if self.hidden:
             count_phrase = f"{self.hidden} sources were" if self.hidden > 1 else "1 source was"
-            messages.append(f"{count_phrase} not searched: you may not read them all")
+            messages.append(
+                f"{count_phrase} not searched: you may not read them all; an operator can add your group to `readers` under `knowledge`"
+            )
         return messages
 
 

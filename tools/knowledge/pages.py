@@ -13,7 +13,7 @@ from interlock.core.errors import BadInput, NotServed
 from interlock.core.evidence.model import FileLocator, QueryLocator
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.knowledge.included_files import IncludeResolver
-from interlock.tools.knowledge.library import KnowledgeBase
+from interlock.tools.knowledge.library import KnowledgeBase, shipped_folder
 from interlock.tools.knowledge.page import build_section_url, format_cited_path
 from interlock.tools.tool import Context, Result
 
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 MAX_EXCERPT_LINES = 60
 """Maximum number of lines shown for one hit. The rest of a longer page can be read with runbook_read."""
+GENERIC_PAGE_NOTE = "a generic runbook that comes with Interlock, not your team's"
 _MAX_FILE_WARNINGS = 3
 _WITHDRAWN_MARK = "(WITHDRAWN) "
 _MEDIA_TYPES = ("image/", "audio/", "video/", "font/")
@@ -182,7 +183,7 @@ def iter_excerpt_locators(library: KnowledgeBase, excerpts: Sequence[JsonView]) 
 def format_numbered_lines(excerpt: JsonView) -> list[str]:
     """Return each line as `path:LINE text`, and mark those that their author has withdrawn."""
     lines = list(iter_excerpt_lines(excerpt))
-    texts = []
+    texts = [f"[{GENERIC_PAGE_NOTE}]"] if excerpt.get_text("folder") == str(shipped_folder()) else []
     if any(line.text != line.live_text for line in lines):
         texts.append(f"[text in comments, between ~~ or marked {_WITHDRAWN_MARK}is not to be followed]")
     for line in lines:

@@ -161,6 +161,8 @@ def test_a_storm_from_many_senders_at_once_is_one_incident(senders: Senders) -> 
     [
         ({"alertname": "Watchdog", "severity": "none"}, None),
         ({"severity": "info"}, "list"),
+        ({"severity": "INFO"}, "list"),
+        ({"severity": "Page"}, None),
         ({"severity": "warning"}, "triage"),
         ({"severity": "critical", "namespace": "sandbox-7"}, "list"),
     ],
@@ -168,7 +170,10 @@ def test_a_storm_from_many_senders_at_once_is_one_incident(senders: Senders) -> 
 def test_rules_say_what_is_triaged_listed_and_dropped(
     either_store: Store, labels: dict[str, str], care: str | None
 ) -> None:
-    senders = Senders(either_store, rules=[{"namespace": ["sandbox-*"], "care": "list"}])
+    senders = Senders(
+        either_store,
+        rules=[{"namespace": ["sandbox-*"], "care": "list"}, {"severity": ["PAGE"], "care": "drop"}],
+    )
     senders.send(alert(labels=labels))
     assert [each.care for each in senders.known()] == ([care] if care else [])
 

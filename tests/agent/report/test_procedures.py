@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from textwrap import indent
 
 import pytest
 
@@ -10,6 +11,7 @@ from evals.runner import answered, opened
 from interlock.agent.answers.parts import render_part_lines
 from interlock.agent.investigation.search import FileLine
 from interlock.agent.report.procedure_layout import build_procedure_parts
+from interlock.agent.report.runbook_markup import convert_lines_to_markdown
 from interlock.agent.report.runbook_steps import split_runbook_sections
 from interlock.surfaces.answers import MAX_PART_LINES
 from tests.support.database.migrated import migrated
@@ -39,7 +41,9 @@ PAGE = "\n".join(
 
 def lay_out(text):
     lines = [FileLine("ledger.md", number, line, "E1") for number, line in enumerate(text.split("\n"), 1)]
-    return list(build_procedure_parts(split_runbook_sections(lines), ("E1",)))
+    return list(
+        build_procedure_parts(split_runbook_sections(convert_lines_to_markdown(lines, "ledger.md")), ("E1",))
+    )
 
 
 @pytest.fixture(scope="module")
@@ -49,6 +53,10 @@ def runtime(tmp_path_factory, replay):
     (folder / "pages" / "restore.md").write_text(PAGE)
     (folder / "pages" / "shards.md").write_text(LONG_PAGE)
     (folder / "pages" / "owners.md").write_text("# Owners\nThe wish list team owns wish-api.\n")
+    (folder / "pages" / "_open.mdx").write_text("1. Run `bao operator open` thrice.\n")
+    (folder / "pages" / "vault.mdx").write_text(
+        "import Open from './_open.mdx';\n\n# Unseal the vault\n\n<Open />\n"
+    )
     migrated(folder / "state")
     with opened(folder, replay, knowledge=[folder / "pages"]) as opened_runtime:
         yield opened_runtime
@@ -126,3 +134,46 @@ def test_every_line_is_shown_in_order_and_each_step_keeps_its_number(seed):
     for prefix, text in expected_lines:
         before, separator, shown_text = shown_text.partition(text)
         assert separator and prefix in before, (text, lines)
+
+
+TAB_LAYOUTS = [
+    lambda label, body: f'<TabItem value="x" label="{label}">\n\n{body}\n\n</TabItem>',
+    lambda label, body: f"  <TabItem\n    value='{label}'\n  >\n{indent(body, '    ')}\n  </TabItem>",
+    lambda label, body: f'=== "{label}"\n\n{indent(body, "    ")}\n',
+    lambda label, body: f"/// tab | {label}\n{body}\n///",
+]
+
+
+@pytest.mark.parametrize("write_tab", TAB_LAYOUTS)
+@pytest.mark.parametrize(
+    "body", ["1. Run `{0} stop`.\n2. Run `{0} start`.", "```sh\n# a comment\n{0} drop\n```"]
+)
+def test_tabs_read_like_the_same_alternatives_under_headings(write_tab, body):
+    def write_page(write_alternative, ending):
+        alternatives = [
+            write_alternative(label, body.format(label.lower())) for label in ("Staging", "Production")
+        ]
+        return "\n".join(["# Reset", "Choose one.", "", *alternatives, ending, "Tell the channel."])
+
+    parts = lay_out(write_page(write_tab, ""))
+    assert parts == lay_out(write_page(lambda label, text: f"## {label}\n{text}", "# Reset"))
+    assert [part.title for part in parts] == ["Reset", "Staging", "Production", "Reset"]
+
+
+def test_an_imported_page_stands_where_its_tag_does(runtime):
+    parts = str(answered(runtime, "how do I unseal the vault?")["parts"])
+    assert "bao operator open" in parts and "import Open" not in parts
+    excerpt = runtime.call_tool("runbook_read", {"path": "vault.mdx", "start_line": 5})
+    assert "_open.mdx:1 1. Run" in excerpt.text
+
+
+def test_only_a_shipped_runbook_says_that_it_is_generic(runtime):
+    assert (
+        "generic runbook" in runtime.call_tool("runbook_search", {"query": "KubeJobFailed", "limit": 1}).text
+    )
+    assert (
+        "generic runbook"
+        in runtime.call_tool("runbook_read", {"path": "job-failed.md", "start_line": 12}).text
+    )
+    assert "generic runbook" not in runtime.call_tool("runbook_read", {"path": "restore.md"}).text
+    assert "generic runbook" in str(answered(runtime, "what is the runbook for KubeJobFailed?")["parts"])

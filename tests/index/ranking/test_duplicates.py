@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import random
 from collections.abc import Callable
 from dataclasses import replace
+
+import pytest
 
 from evals.corpus import Corpus, build_keyword_index
 from interlock.index.search import Hit
@@ -21,15 +24,20 @@ def places(hit: Hit) -> set[str]:
     return {hit.path, *(copy.path for copy in hit.copies)}
 
 
-def test_a_copy_that_was_edited_a_little_is_one_hit_with_the_original(load: Load) -> None:
-    page = RUNBOOK.format(name="RulerDown")
-    edited = page.replace("ten minutes", "fifteen minutes") + "\nAsk the platform team.\n"
+@pytest.mark.parametrize("seed", range(5))
+def test_pages_that_differ_in_one_word_stay_apart_and_equal_ones_name_each_other(
+    load: Load, seed: int
+) -> None:
+    rng = random.Random(seed)
+    words = [f"word{rng.randrange(150)}" for _ in range(300)]
+    page = f"# Failover\n{' '.join(words)}\n"
+    words.insert(rng.randrange(len(words)), rng.choice(["not", "--force", words[0]]))
+    edited = f"# Failover\n{' '.join(words)}\n"
     index = build_keyword_index(
-        [load({"a/RulerDown.md": page, "b/RulerDown.md": edited, "c.md": "# Other\nlogs\n"})]
+        [load({"prod/failover.md": page, "old/copy.md": page, "staging/failover.md": edited})]
     )
-    first, *others = index.search("RulerDown")
-    assert places(first) == {"a/RulerDown.md", "b/RulerDown.md"}
-    assert all("RulerDown" not in path for hit in others for path in places(hit))
+    groups = sorted(sorted(places(hit)) for hit in index.search("failover"))
+    assert groups == [["old/copy.md", "prod/failover.md"], ["staging/failover.md"]]
 
 
 def test_two_pages_of_one_template_are_two_hits(load: Load) -> None:

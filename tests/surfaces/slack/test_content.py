@@ -40,3 +40,14 @@ def test_a_file_is_fetched_from_its_download_address_because_the_other_may_redir
     }
     (piece,) = extract_message_pieces(JsonView({"files": [dict(file)]}), "message")
     assert piece.url == "/download/a.pdf"
+
+
+@pytest.mark.parametrize(("timestamp", "text"), [(1_800_000_000, "2027-01-15T08:00:00Z"), (10**20, "today")])
+def test_a_date_stays_in_its_sentence(timestamp, text):
+    elements = [
+        {"type": "text", "text": "since "},
+        {"type": "date", "timestamp": timestamp, "fallback": "today"},
+    ]
+    block = {"type": "rich_text", "elements": [{"type": "rich_text_section", "elements": elements}]}
+    (piece,) = extract_message_pieces(JsonView({"bot_id": "B1", "blocks": [block]}), "alert")
+    assert piece.text == f"since {text}"

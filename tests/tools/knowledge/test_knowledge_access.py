@@ -47,7 +47,9 @@ def test_who_is_no_reader_neither_finds_nor_reads_nor_is_told_the_name(library: 
     seen = library.seen_by(POLICY, BEN)
     hits, limits = seen.find("limpet")
     assert [hit.path for hit in hits] == ["open.md"]
-    assert limits == ("1 source was not searched: you may not read them all",)
+    assert limits == (
+        "1 source was not searched: you may not read them all; an operator can add your group to `readers` under `knowledge`",
+    )
     assert seen.notes == ()
     assert [folder.path.name for folder in seen.folders] == ["open"]
     with pytest.raises(NotFound) as caught:

@@ -14,6 +14,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import date
+from itertools import takewhile
 from pathlib import Path
 from posixpath import join
 
@@ -146,7 +147,7 @@ def check_command_against_help(argv: tuple[str, ...], manual: Manual) -> Command
                 return _report_unknown_subcommand(word, subcommand_path, manual, command_help)
             subcommand_path.append(subcommand)
             command_help = manual.get_command_help(subcommand_path)
-    unknown_flags = [flag for flag in flags if not _is_accepted_flag(flag, command_help)]
+    unknown_flags = [flag for flag in flags if not _is_accepted_flag(flag, command_help, manual.program)]
     if not unknown_flags:
         return CommandCheck()
     if command_help.open_ended:
@@ -195,18 +196,15 @@ def _is_flag_followed_by_value(word: str, command_help: CommandHelp) -> bool:
     return "=" not in word and command_help.flags.get(word, False)
 
 
-def _is_accepted_flag(flag: str, command_help: CommandHelp) -> bool:
-    """Return whether the help lists a flag, or the flag cannot be checked.
-
-    Short flags pass, because they can be combined or joined to a value. Terraform is the exception: its
-    single-dash flags are checked. Names that contain a variable or a placeholder also pass.
-    """
+def _is_accepted_flag(flag: str, command_help: CommandHelp, program: str) -> bool:
+    """Return whether the help lists a flag, or the flag cannot be checked. Git's help omits short flags."""
     name = flag.partition("=")[0]
-    if "$" in name or PLACEHOLDER in name:
+    if "$" in name or PLACEHOLDER in name or name in command_help.flags:
         return True
-    uses_single_dash_flags = "-chdir" in command_help.flags
-    if not name.startswith("--") and not uses_single_dash_flags:
-        return True
-    return name in command_help.flags or (
-        uses_single_dash_flags and name.removeprefix("-") in command_help.flags
-    )
+    if program == "terraform":
+        return name.removeprefix("-") in command_help.flags
+    if name.startswith("--") or program == "git":
+        return not name.startswith("--")
+    # Short flags can be combined, and the last can be joined to its value.
+    letters = takewhile(lambda letter: not command_help.flags.get(f"-{letter}"), name[1:])
+    return all(f"-{letter}" in command_help.flags or letter in "h0123456789" for letter in letters)

@@ -184,6 +184,7 @@ def _extract_job_attributes(job: KubeObject) -> Attributes:
 def _extract_cron_job_attributes(cron_job: KubeObject) -> Attributes:
     return {
         "schedule": cron_job.get_text("spec", "schedule"),
+        "time zone": cron_job.get_text("spec", "timeZone") or None,
         "suspended": bool(cron_job.get_bool("spec", "suspend")),
         "last run": cron_job.get_text("status", "lastScheduleTime") or None,
         **_extract_pod_template_attributes(get_pod_template(cron_job)),

@@ -53,7 +53,7 @@ _RESOURCES_BY_ATTRIBUTE: dict[str, tuple[str, ...]] = {
     "version": (*_POD_SPEC_RESOURCES, "nodes"),
     "ready replicas": WORKLOAD_RESOURCES,
     "replicas": (*WORKLOAD_RESOURCES, "horizontalpodautoscalers.autoscaling"),
-    **dict.fromkeys(("schedule", "last run", "suspended"), ("cronjobs.batch",)),
+    **dict.fromkeys(("schedule", "time zone", "last run", "suspended"), ("cronjobs.batch",)),
 }
 """The resources that have each attribute. An attribute that is not listed may belong to any kind."""
 # A generated name ends in a hash without vowels (apimachinery util/rand), or in a StatefulSet's ordinal.

@@ -105,6 +105,10 @@ def _validate_tool_arguments(
     """
     if not isinstance(arguments, dict):
         raise BadInput(f"{tool_name}: the arguments must be an object")
+    optional_keys = set(definition.properties).difference(definition.required)
+    arguments = {
+        key: value for key, value in arguments.items() if value is not None or key not in optional_keys
+    }
     for key, value in arguments.items():
         if key not in definition.properties:
             raise UnknownName(f"argument of {tool_name}:", str(key), definition.properties)

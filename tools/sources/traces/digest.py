@@ -181,6 +181,12 @@ def _digest_sample(
             f"no traced service{visibility_note} is named {format_name_list(requested_names)}, so all were sampled: "
             f"{format_name_list(visible_services, _MAX_NAMED_SERVICES) or 'there is none'}"
         )
+    if source.store.product == "Tempo":
+        digest.facts.append("by default, Tempo 3 leaves the last 30 seconds before now out of a search")
+    if sample.lacks_error_search and not spans.is_restricted:
+        digest.not_read.append(
+            "errors outside the sample (the store's search for errors misses those in the sample)"
+        )
     recent_count = sum(trace.start >= window_start for trace in sample.traces)
     digest.heading += (
         f", {'all' if sample.is_complete else 'a sample of'} {format_count(len(sample.traces), 'trace')} through "

@@ -38,6 +38,8 @@ class Sample:
     error_examples: list[Trace] = field(default_factory=list)
     unseen_services: list[str] = field(default_factory=list)
     is_complete: bool = True
+    lacks_error_search: bool = False
+    """Whether a search for errors found none, although the sample has some. Jaeger on ClickHouse does this."""
 
 
 def sample_traces(store: TraceStore, services: Sequence[str], window_start: int, end: int) -> Sample:
@@ -66,8 +68,12 @@ def sample_traces(store: TraceStore, services: Sequence[str], window_start: int,
         )
         sample.is_complete &= is_complete
         if not is_complete:
-            sample.error_examples += store.search_traces(
-                service, window_start, end, _ERROR_EXAMPLES, only_errors=True
+            examples = store.search_traces(service, window_start, end, _ERROR_EXAMPLES, only_errors=True)
+            sample.error_examples += examples
+            sample.lacks_error_search |= not examples and any(
+                span.is_error and span.service == service and window_start <= span.start <= end
+                for trace in service_traces.values()
+                for span in trace.spans.values()
             )
     sample.traces = sorted(traces.values(), key=lambda trace: trace.start)
     sample.error_examples = list(

@@ -32,7 +32,7 @@ _TEXT_ATTRIBUTES = frozenset(
         *PEER_ATTRIBUTES, *_STATUS_ATTRIBUTES, "service.version", "k8s.pod.name", "k8s.node.name", "host.name",
         "hostname", "cloud.availability_zone", "cloud.region", "db.name", "db.namespace", "http.route",
         "messaging.destination.name", "rpc.grpc.status_code", "exception.type", "error.type", "feature_flag.variant",
-        *gen_ai.MODEL_KEYS, *gen_ai.TOOL_KEYS,
+        *gen_ai.MODEL_KEYS, *gen_ai.TOOL_KEYS, gen_ai.OPERATION_KEY,
     }
 )  # fmt: skip
 _HIDDEN_NUMBER_PATTERN = re.compile(

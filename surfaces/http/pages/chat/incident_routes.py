@@ -131,7 +131,7 @@ class IncidentPages:
     def _render_filtered_incidents(
         self, incidents: Sequence[Incident], list_filter: ListFilter
     ) -> Iterator[Html]:
-        severities = sorted({incident.severity for incident in incidents if incident.severity})
+        severities = sorted({incident.severity.lower() for incident in incidents if incident.severity})
         yield list_filter.render_form(
             INCIDENTS_NAV.path, "incidents", state=("firing", "resolved"), severity=severities
         )
@@ -141,7 +141,7 @@ class IncidentPages:
             if list_filter.matches(
                 *(incident.id, incident.title, incident.brief, incident.cluster, *incident.namespaces),
                 state=incident.state,
-                severity=incident.severity,
+                severity=incident.severity.lower(),
             )
         ]
         if not matches:

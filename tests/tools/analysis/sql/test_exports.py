@@ -47,7 +47,7 @@ def save_csv(rows, rng, footer=""):
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_an_export_has_the_same_sum_or_its_totals_are_named(runtime, seed):
+def test_an_export_has_the_same_sum_with_and_without_its_totals(runtime, seed):
     rng = random.Random(seed)
     rows = draw_rows(rng)
     cents = [row[-1] for row in rows]
@@ -60,12 +60,13 @@ def test_an_export_has_the_same_sum_or_its_totals_are_named(runtime, seed):
     assert ("Windows-1252" in str(result.notes)) == (encoding == "cp1252")
     assert "sum of" not in str(result.notes)
 
-    subtotals = [["", "x", sum(cents[:3])], ["", "y", sum(cents[3:])], ["", "z", sum(cents)]]
+    subtotals = [
+        ["", "Subtotal", sum(cents[:3])],
+        ["", "Subtotal", sum(cents[3:])],
+        ["", "Total", sum(cents)],
+    ]
     content = save_csv([*rows[:3], subtotals[0], *rows[3:], *subtotals[1:]], rng, footer).encode(encoding)
-    warning = query_file(runtime, "a.csv", content).notes[-1]
-    assert all(
-        f"{row} ({total[-1] / 100:g})" in warning for row, total in zip((4, 8, 9), subtotals, strict=True)
-    )
+    assert query_file(runtime, "a.csv", content, "sum(cost), count(*), min(service)").rows == result.rows
 
 
 @pytest.mark.parametrize(

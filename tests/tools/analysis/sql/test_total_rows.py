@@ -1,4 +1,4 @@
-"""Totals are found by arithmetic, and chance seldom looks like one."""
+"""A table has the same sum with and without its totals, and a row that is only called Total stays."""
 
 from __future__ import annotations
 
@@ -7,88 +7,59 @@ import random
 import duckdb
 import pytest
 
-from interlock.tools.analysis.sql.engine.total_rows import MAX_SEARCHED_NUMBERS, find_totals, iter_total_notes
+from interlock.core.redaction import Redactor
+from interlock.tools.analysis.sql.engine.column_types import choose_conversions
+from interlock.tools.analysis.sql.engine.total_rows import find_total_rows
+from interlock.tools.analysis.sql.files.sheets import pack_sheet
+from interlock.tools.analysis.sql.inputs import Attachment
+from interlock.tools.analysis.sql.result import SqlResult
+from tests.tools.analysis.sql.conftest import call_sql
 
-DRAW_BY_KIND = {
-    "money": lambda rng: round(rng.lognormvariate(4, 1.5), 2),
-    "credits": lambda rng: round(rng.uniform(-200, 900), 2),
-    "counts": lambda rng: rng.randint(1, 100),
-    "digits": lambda rng: rng.randint(1, 9),
-}
 
-
-def draw_report(rng, draw):
-    """Return pairs of a number and whether it is a total."""
+def draw_report(rng):
+    """Return each row's label and cents, and whether it is a total."""
     is_above = rng.random() < 0.5
 
     def add_total(rows, is_above):
-        total = (sum(number for number, is_total in rows if not is_total), True)
+        label = rng.choice(["Total", "SUBTOTAL", "Compute total", "Total (EUR)"])
+        total = (label, sum(cents for _, cents, is_total in rows if not is_total), True)
         return [total, *rows] if is_above else [*rows, total]
 
     def draw_group(depth, min_size):
         if not depth:
-            return [(draw(rng), False) for _ in range(rng.randint(min_size, 8))]
+            labels = rng.choices(["Cache", "Total Energies"], [9, 1], k=rng.randint(min_size, 6))
+            return [(label, rng.randint(100, 99_999), False) for label in labels]
         sizes = rng.sample([2, 1, 1, 2], rng.randint(3, 4))
         return [row for size in sizes for row in add_total(draw_group(depth - 1, size), is_above)]
 
     depth = rng.randint(0, 2)
     rows = draw_group(depth, 2)
-    return add_total(rows, rng.random() < 0.5) if not depth or rng.random() < 0.7 else rows
+    return add_total(rows, rng.random() < 0.5) if rng.random() < 0.7 else rows
 
 
-def measure_named_share(kind, count):
-    rng = random.Random(kind)
-    named_count = 0
-    for _ in range(count):
-        rows = draw_report(rng, DRAW_BY_KIND[kind])
-        totals = [index for index, (_, is_total) in enumerate(rows) if is_total]
-        named_count += find_totals([number for number, _ in rows]) == totals
-    return named_count / count
-
-
-def measure_false_share(kind, count, max_rows=40):
-    rng = random.Random(kind)
-    tables = ([DRAW_BY_KIND[kind](rng) for _ in range(rng.randint(3, max_rows))] for _ in range(count))
-    return sum(bool(find_totals(numbers)) for numbers in tables) / count
-
-
-@pytest.mark.parametrize("kind", ["money", "credits"])
-def test_exactly_the_totals_of_a_report_are_found(kind):
-    assert measure_named_share(kind, 200) >= 0.95
+def test_exactly_the_totals_of_a_report_are_left_out():
+    rng = random.Random(0)
+    with duckdb.connect(config={"threads": 1}) as connection:
+        for _ in range(40):
+            report = draw_report(rng)
+            rows = [[label, "2026", f"{cents / 100:.2f}"] for label, cents, _ in report]
+            table = pack_sheet([["service", "year", "cost"], *rows], Redactor(), batch_bytes=500)
+            totals, _ = find_total_rows(connection, table, choose_conversions(connection, table))
+            assert totals == {index for index, (*_, is_total) in enumerate(report) if is_total}, report
 
 
 @pytest.mark.parametrize(
-    ("kind", "limit"), [("money", 0.01), ("credits", 0.01), ("counts", 0.02), ("digits", 0.08)]
-)
-def test_a_table_without_totals_seldom_has_one(kind, limit):
-    assert measure_false_share(kind, 300) <= limit
-
-
-@pytest.mark.parametrize(
-    ("numbers", "totals"),
+    ("rows", "row_count", "cost", "note"),
     [
-        ([100.5, 30.25, -10, 120.75, 24.15, 144.9], [3, 5]),
-        ([1, 2, 3, 4, 10], [4]),
-        ([5] * 9, []),
-        (list(range(1, 9)), []),
+        ("a,120\nb,\nc,35\nTotal,155", 3, 155, "left out: row 4 (Total: 155)"),
+        ("a,120\nTotal,120", 1, 120, "left out"),
+        ("a,120\nb,35\nTotal,40", 3, 195, "despite their label"),
+        ("a,120\nTotal Energies,120", 2, 240, "despite their label"),
+        ("a,120\nb,35\nSumme,155", 3, 310, "is the sum of all others"),
     ],
 )
-def test_tax_follows_a_subtotal_and_a_regular_series_has_no_total(numbers, totals):
-    assert find_totals(numbers) == totals
-
-
-@pytest.mark.parametrize("count", [5, MAX_SEARCHED_NUMBERS + 1])
-def test_a_note_counts_empty_cells_as_rows_and_a_long_table_keeps_its_last_total(count):
-    with duckdb.connect(config={"threads": 1}) as connection:
-        cells = f"CASE range WHEN 0 THEN NULL WHEN {count + 1} THEN {7 * count} ELSE 7 END"
-        connection.execute(f"CREATE TABLE sheet AS SELECT {cells} AS cost FROM range({count + 2})")
-        (note,) = iter_total_notes(connection, "sheet", ["cost"])
-    assert f"row {count + 2} ({7 * count})" in note
-
-
-@pytest.mark.parametrize("parts", [[10, 0], [0, 10], [0, 0, 10], [5, -5, 10], [10, 10], [4, 4, 0]])
-def test_a_last_row_that_adds_up_the_others_is_always_named(parts):
-    with duckdb.connect(config={"threads": 1}) as connection:
-        connection.execute(f"CREATE TABLE sheet AS SELECT unnest({[*parts, sum(parts)]}) AS cost")
-        (note,) = iter_total_notes(connection, "sheet", ["cost"])
-    assert f"row {len(parts) + 1} ({sum(parts)})" in note
+def test_label_and_arithmetic_must_agree_and_the_result_says_so(runtime, rows, row_count, cost, note):
+    attachments = [Attachment("file a.csv", f"service,cost\n{rows}\n")]
+    query = "SELECT (SELECT count(*) FROM file()), sum(cost) FROM file()"
+    result = call_sql(runtime, query, attachments=attachments).parse_data(SqlResult)
+    assert result.rows == ((row_count, cost),) and note in str(result.notes)

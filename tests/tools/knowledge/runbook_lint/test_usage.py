@@ -27,6 +27,7 @@ def said(line: str, programs: Programs) -> str:
     [
         "kubectl get pods -A -o wide",
         "kubectl -n shop get pods",
+        "kubectl get pods -Aoyaml -nshop -h",
         "kubectl --namespace get rollout undo deployment/x --to-revision=2",
         "kubectl rollout back deployment/x",
         "kubectl apply -f -",
@@ -45,6 +46,8 @@ def test_a_command_that_exists_is_left_alone(line: str, programs: Programs) -> N
         ("kubectl rollout reverse x", "kubectl rollout has no command reverse"),
         ("kubectl get pods --outpt=wide", "kubectl get has no flag --outpt"),
         ("kubectl rollout status x --to-revision=2", "kubectl rollout status has no flag --to-revision"),
+        ("kubectl get pod -p web", "kubectl get has no flag -p"),
+        ("kubectl get pod -Ap", "kubectl get has no flag -Ap"),
         ("kubectl evil", "kubectl has no command evil"),
         ("kubectl $VERB pods", "kubectl $VERB: a placeholder stands for the subcommand"),
     ],

@@ -17,6 +17,7 @@ from interlock.core.errors import InterlockError
 from interlock.surfaces.cli.commands.replay import replay as replay_command
 from interlock.tools.sources.traces.gen_ai import select_token_counts
 from interlock.tools.sources.traces.otlp import format_otlp_document
+from interlock.tools.sources.traces.sampling import sample_traces
 from interlock.tools.sources.traces.spans import SpanBuilder, Trace
 from tests.fakes.http_service import Reply
 from tests.support.live_sources import call_tool
@@ -175,3 +176,34 @@ def test_a_token_count_is_kept_only_as_an_integer(value):
     span = builder.build_span(("1", "1", ""), "agent", "chat", (1, 2), "", attributes)
     assert select_token_counts(span.attributes) == {"gen_ai.usage.output_tokens": "7"}
     assert PROMPT not in str(span) and CARD not in str(span)
+
+
+@pytest.mark.sandbox
+def test_tokens_count_once_whether_or_not_a_span_above_repeats_them(open_product, tmp_path):
+    def build_step(number, span_id, parent, operation, tokens):
+        attributes = {"gen_ai.operation.name": operation, "gen_ai.usage.input_tokens": tokens}
+        attributes |= {"gen_ai.request.model": "large"} if operation != "execute_tool" else {}
+        return build_span(number, "agent", "shop", END - SECOND, span_id=span_id, parent=parent, **attributes)
+
+    tops = [("invoke_agent", 3_000), ("invoke_agent", None), ("", 3_000), ("chat", 50)]
+    steps = [("b1", "a1", "chat", 1_000), ("b2", "a1", "execute_tool", None), ("c1", "b2", "chat", 2_000)]
+    traces = [
+        Trace(build_step(number, *step) for step in [("a1", "", *top), *steps])
+        for number, top in enumerate(tops, 1)
+    ]
+    product = open_product(replay=write_replay(tmp_path / "replay", traces))
+    query = "SELECT sum(input_tokens), count(model) FROM spans GROUP BY trace_id ORDER BY trace_id"
+    assert run_query(product, query).data["rows"] == [[3_000, 2]] * 3 + [[3_050, 3]]
+
+
+@pytest.mark.parametrize("finds_errors", [True, False])
+def test_a_store_whose_search_for_errors_finds_none_is_noticed(finds_errors):
+    class Store:
+        def search_traces(self, service, start, end, limit, *, only_errors=False):
+            count = 0 if only_errors and not finds_errors else limit
+            return [
+                Trace([build_span(end - step, service, "shop", end - step, error=True)])
+                for step in range(count)
+            ]
+
+    assert sample_traces(Store(), ["web"], END - 900 * SECOND, END).lacks_error_search != finds_errors

@@ -39,6 +39,7 @@ from interlock.tools.analysis.sql.engine.syntax import (
     quote_name,
     replace_table_calls,
 )
+from interlock.tools.analysis.sql.engine.total_rows import find_total_rows
 from interlock.tools.analysis.sql.messages import (
     ENGINE_MEGABYTES,
     MAX_CPU_SECONDS,
@@ -47,7 +48,6 @@ from interlock.tools.analysis.sql.messages import (
     EngineAnswer,
     EngineColumn,
     Scan,
-    TableCall,
     TableSchema,
 )
 
@@ -88,10 +88,19 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
     connection.execute(_SET_UP.format(now=now))
     schemas: dict[str, TableSchema] = {}
     conversions: dict[str, dict[str, Conversion]] = {}
+    totals: dict[str, set[int]] = {}
+    total_notes: list[str] = []
     try:
         tree = parse_select(connection, query)
         for name, call in replace_table_calls(tree).items():
-            schemas[name], conversions[name] = _open_table(connection, name, call)
+            schema = ask_parent("open_table", TableSchema, name=name, call=call)
+            conversions[name] = {}
+            if cells := schema.untyped_cells:
+                conversions[name] = choose_conversions(connection, cells)
+                totals[name], table_notes = find_total_rows(connection, cells, conversions[name])
+                total_notes += table_notes
+            chosen_types = {column: conversion.type for column, conversion in conversions[name].items()}
+            schemas[name] = replace(schema, types=schema.types | chosen_types, untyped_cells=None)
             connection.execute(f"CREATE TABLE {_format_table(name, schemas[name])}")
         select = format_select(connection, tree)
         _start_time_limit()
@@ -100,6 +109,9 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
         scans = plan_scans(connection, select, schemas)
         scans = {name: replace(scan, spans_clusters=spans_clusters) for name, scan in scans.items()}
         filled_tables = _fill_tables(connection, schemas, scans, conversions)
+        for name in filter(totals.get, totals):
+            delete = f"DELETE FROM {quote_name(f'{name} rows')} WHERE rowid IN (SELECT unnest(?))"
+            connection.execute(delete, [sorted(totals[name])])
         connection.execute("SET lock_configuration = true")
         _start_time_limit()
         notes, absent_values = _check_query(connection, tree, filled_tables)
@@ -108,6 +120,7 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
                 column: conversions[name][column] for column in types if column in conversions[name]
             }
             notes[:0] = iter_column_notes(connection, name, read_conversions)
+        notes[:0] = total_notes
         tracer = ConstantTracer(schemas.values(), asked_numbers)
         constants = tracer.trace_columns(tree["statements"][0]["node"], column_names)
         _start_time_limit()
@@ -128,15 +141,6 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
             if conversion.doubt and column.lower() in list_column_names(tree)
         ]
         raise BadInput("\n".join([*doubts, str(error)[:1000]]), hint=tables or None) from None
-
-
-def _open_table(
-    connection: duckdb.DuckDBPyConnection, name: str, call: TableCall
-) -> tuple[TableSchema, dict[str, Conversion]]:
-    schema = ask_parent("open_table", TableSchema, name=name, call=call)
-    conversions = choose_conversions(connection, schema.untyped_cells) if schema.untyped_cells else {}
-    chosen_types = {column: conversion.type for column, conversion in conversions.items()}
-    return replace(schema, types=schema.types | chosen_types, untyped_cells=None), conversions
 
 
 def _check_query(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import zlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import accumulate
 from typing import Any, Literal
 
 from interlock.core.errors import BadInput
@@ -44,6 +45,13 @@ class PackedTable:
         for index in range(len(self.batch_sizes))[batches]:
             columns = [unpack_cells(self.columns[name][index]) for name in names]
             yield from zip(*columns, strict=True) if names else [()] * self.batch_sizes[index]
+
+    def iter_cells_with_word(self, word: bytes) -> Iterator[tuple[int, object]]:
+        """Yield the cells of each batch that has this lower-case word, with the indexes of their rows."""
+        for batches in self.columns.values():
+            for start, batch in zip(accumulate(self.batch_sizes, initial=0), batches, strict=False):
+                if word in zlib.decompress(batch).lower():
+                    yield from enumerate(unpack_cells(batch), start)
 
     def rewrite_cells(self, rewrite_json: Callable[[bytes], bytes]) -> None:
         for batches in self.columns.values():

@@ -7,7 +7,9 @@ Mechanism: the stores, rights and span filter are those of `trace_digest`, and e
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
@@ -104,7 +106,9 @@ def _read_stores(
                 raise
             report_error_gap(stores.prefix + source.name, error, f"the trace store {source.name}")
             continue
-        spans |= {(span.trace_id, span.id): span for trace in traces for span in trace.spans.values()}
+        spans |= {
+            (span.trace_id, span.id): span for trace in traces for span in _iter_spans_with_own_usage(trace)
+        }
         if span_filter.is_restricted:
             report_gap(stores.section, "restricted", span_filter.describe_hidden_spans())
         if isinstance(source.store, RecordedTraces):
@@ -112,6 +116,30 @@ def _read_stores(
                 report_gap(stores.section, "cut", gap_text)
     writer.add_rows(_iter_redacted_rows(context, scan, [spans[key] for key in sorted(spans)]))
     return Coverage(format_name_list([source.name for source in read_sources]))
+
+
+def _iter_spans_with_own_usage(trace: Trace) -> Iterator[Span]:
+    """An agent's span, or a wrapper's, may repeat the model and the tokens of the calls below it. Only they keep them."""
+    tokens_below = Counter[str]()
+    for span in trace.spans.values():
+        token_count = _count_tokens(span)
+        parent = trace.spans.get(span.parent_id)
+        for _ in trace.spans if token_count else ():  # the parents can form a cycle
+            if parent is None:
+                break
+            tokens_below[parent.id] += token_count
+            parent = None if _count_tokens(parent) else trace.spans.get(parent.parent_id)
+    for span in trace.spans.values():
+        is_run = span.attributes.get(gen_ai.OPERATION_KEY, "").startswith("invoke_")
+        if span.id in tokens_below and (is_run or tokens_below[span.id] == _count_tokens(span)):
+            attributes = {key: text for key, text in span.attributes.items() if key not in gen_ai.USAGE_KEYS}
+            yield replace(span, attributes=attributes)
+        else:
+            yield span
+
+
+def _count_tokens(span: Span) -> int:
+    return sum(_get_count(keys, span) or 0 for keys in (gen_ai.INPUT_TOKEN_KEYS, gen_ai.OUTPUT_TOKEN_KEYS))
 
 
 def _sample_store(
