@@ -29,13 +29,13 @@ class StrictModel(LazyModel):
 
 
 def drop_null_options(model: type[BaseModel], args: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
-    """Leave out each `null` that stands for another default. Others stay, because a proposal's digest covers them."""
+    """Leave out each optional argument that is `null`, unless its type has `None`, whose meaning it then keeps."""
     given_args = dict(args)
     for name, field in model.model_fields.items():
         key = field.alias or name
         if args.get(key) is not None:
             given_args[key] = _drop_inner_null_options(field.annotation, args[key])
-        elif not field.is_required() and field.default is not None:
+        elif not field.is_required() and NoneType not in get_args(field.annotation):
             given_args.pop(key, None)
     return given_args
 

@@ -76,9 +76,11 @@ def iter_includes(
     lines: Sequence[str], read_page: Callable[[], Sequence[str]]
 ) -> Iterator[tuple[int, Include]]:
     """Yield each directive that starts one of a page's `lines`, with the index of that line."""
-    list_imports = cache(
-        lambda: dict(match.groups() for match in map(_IMPORT_PATTERN.match, read_page()) if match)
-    )
+
+    @cache
+    def list_imports() -> dict[str, str]:
+        return {match[1]: match[2] for match in map(_IMPORT_PATTERN.match, read_page()) if match}
+
     is_snippet_block = False
     for index, line in enumerate(lines):
         text = line.strip()[:_MAX_DIRECTIVE_CHARS]

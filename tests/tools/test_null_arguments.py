@@ -35,6 +35,8 @@ def test_null_equals_leaving_out_for_every_tool_and_action():
         outcome = parse_or_refuse(parse_args, args)
         accepted_count += isinstance(outcome, dict)
         for name in properties.keys() - args.keys():
+            if (model.__name__, name) == ("LogSearchArgs", "since_minutes"):
+                continue  # documented as "of all time"
             assert parse_or_refuse(parse_args, {**args, name: None}) == outcome, (model, name)
     assert accepted_count > len(parsers) / 2
 

@@ -22,9 +22,9 @@ EXCEPTION_LINE_PATTERN = re.compile(
     r"(?:Caused by: |\[cause\]: )?(?:[\w$]+\.)*[A-Z][\w$]*(?:Exception|Error|Exit|Interrupt|Throwable|Warning)(?::|$)"
 )
 """Matches the row of a stack trace that names the exception, with no time or level before it."""
-TRACE_ROW_FILTER_REGEX = r'(?:^|"log":\s?")(?:\s|\\t|Caused\sby|goroutine\s|Stack\strace|#\d)'
-"""A regex that lets stack trace rows pass a store's level filter."""
-TRACE_ROW_FRAGMENTS = ('"log":', "\\t", "Caused", "goroutine", "Stack", "#")
+TRACE_ROW_FILTER_REGEX = r'(?:^|"log":\s?")(?:-?\s|\\t|Caused\sby|goroutine\s|Stack\strace|#\d)'
+"""A regex that lets stack trace rows pass a store's level filter, and the list item that can name a secret in one."""
+TRACE_ROW_FRAGMENTS = ('"log":', "\\t", "Caused", "goroutine", "Stack", "#", "- ")
 """A row that matches this regex begins with white space, or has one of these."""
 TRACEBACK_START = "Traceback (most recent call last)"
 _TRACE_ROW_PATTERN = re.compile(
@@ -170,8 +170,13 @@ def cut_record_head(text: str) -> str:
 
 
 def is_mostly_without_levels(lines: Iterable[LogLine]) -> bool:
-    """Return whether most records of a log have no level."""
-    levels = [line.level for line in join_records(lines) if not _is_trace_row(line.message)]
+    """Return whether most lines of a log belong to records without a level. Stack trace rows are not counted."""
+    levels = [
+        line.level
+        for line in join_records(lines)
+        for row in line.message.split("\n")
+        if not _is_trace_row(row)
+    ]
     return 2 * levels.count("") > len(levels)
 
 

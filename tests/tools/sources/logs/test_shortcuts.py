@@ -162,7 +162,11 @@ def test_the_rows_of_a_pod_are_those_of_full_redaction(column, keys, text):
     ]
     for example in (*list_examples(1), *harmless_examples, *odd_examples * 4):
         lines = build_block(generator, example)
-        full_lines = [line.split(" ", 1) for line in redact_log("\n".join(lines), REDACTOR).split("\n")]
+        full_lines = list(PodRowBuilder(Scan(("ts", "message")), REDACTOR).iter_rows(iter(lines), {}))
+        redacted_rows = [line.split(" ", 1)[1] for line in redact_log("\n".join(lines), REDACTOR).split("\n")]
+        assert "\n".join(message for _, message in full_lines) == "\n".join(
+            row.rstrip("\r") for row in redacted_rows
+        )
         full_lines = [line for line in full_lines if text.lower() in mask_markers(line[1]).lower()]
         expected_rows = list(iter_log_rows(("ts", column), full_lines, {}))
         for row in expected_rows if keys else ():
