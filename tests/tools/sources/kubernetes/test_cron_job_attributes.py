@@ -11,5 +11,5 @@ def test_a_cron_job_states_its_time_zone(make_object):
     cron_job = make_object(
         "CronJob", "nightly", "shop", spec={"schedule": "0 3 * * *", "timeZone": "Asia/Tokyo"}
     )
-    attributes = extract_object_attributes(KubeObject(cron_job | {"apiVersion": "batch/v1"}), NOW)
+    attributes = extract_object_attributes(KubeObject(cron_job, "cronjobs.batch"), NOW)
     assert (attributes["schedule"], attributes["time zone"]) == ("0 3 * * *", "Asia/Tokyo")
