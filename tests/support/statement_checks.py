@@ -30,7 +30,7 @@ def list_unsupported_values(sentence, evidence):
     evidence_list = EvidenceList()
     evidence_list.add(evidence)
     (support,) = SupportFinder(evidence_list, "").find_supporting_evidence([Statement(sentence, ("E1",))])
-    return [value.text for value in support.missing_values]
+    return [value.text for value in support.missing_values] + support.unconfirmed_values
 
 
 def list_failures(answer, *texts, **options):

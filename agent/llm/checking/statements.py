@@ -7,7 +7,7 @@ a second reading. The author's own label for a statement is ignored.
 
 Guarantee: every value of a verified statement is in its evidence. A value that is in no evidence fails its
 statement, unless the reviewer says that this specific value is only proposed, a general term or a name that code
-builds, or quotes the evidence's other words for it. A value that only the conversation or a call's arguments have
+builds, or quotes the evidence's other words for it. A value that only the conversation or a query has
 needs the reviewer, and verifies nothing. Only an exact copy of a whole line is verified without the reviewer.
 """
 
@@ -302,7 +302,7 @@ def _normalize_line(line: str) -> str:
 
 def _build_review_item(statement: Statement, support: Support) -> ReadingItem:
     notes = [f" (calculated as {expression})" for expression in statement.calculations]
-    notes += (f" (only the conversation or a call has `{value}`)" for value in support.unconfirmed_values)
+    notes += (f" (only the conversation or a query has `{value}`)" for value in support.unconfirmed_values)
     missing_values = [value.text for value in support.missing_values]
     return ReadingItem(statement.text + "".join(notes), support.evidence_ids, missing_values)
 

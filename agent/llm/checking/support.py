@@ -33,7 +33,6 @@ from interlock.agent.answers.citations.values import (
 from interlock.agent.answers.claim_support import index_evidence
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.llm.checking.code_values import is_read_line_range
-from interlock.agent.llm.evidence_text import format_tool_call
 from interlock.core.clock import format_time
 from interlock.core.evidence.model import Evidence
 
@@ -43,6 +42,8 @@ _MAX_SMALL_COUNT = 10
 The reviewing model checks such a count, as it does a number that is spelled out.
 """
 _NEIGHBOUR_DISTANCE = 2
+_QUERY_TOOLS = ("sql_query", "metrics_query")
+"""Their results are numbers, and only the query says of what."""
 
 
 @dataclass(frozen=True)
@@ -68,7 +69,7 @@ class Support:
     error: str = ""
     """The reason why the statement fails regardless of the reviewer's verdict."""
     unconfirmed_values: list[str] = field(default_factory=list)
-    """The values that only the conversation or the arguments of a cited call have. They need a reviewer."""
+    """The values that only the conversation or a cited query has. They need a reviewer."""
     has_calculation: bool = False
     """Whether the statement gives the right result of a calculation that it shows."""
 
@@ -146,12 +147,16 @@ class SupportFinder:
         return support
 
     def _set_aside_given_values(self, statement: Statement, support: Support) -> None:
-        """Leave to the reviewer what the author was told, and what its calls selected by, such as `status = 503`."""
+        """Leave to the reviewer what the author was told, and what its queries selected by, such as `status = 503`."""
         cited_evidence = [self._evidence[evidence_id] for evidence_id in support.evidence_ids]
-        calls = [build_text_index(format_tool_call(entry), echoes=entry.echoes) for entry in cited_evidence]
+        queries = [
+            build_text_index(str(entry.args.get("query")), echoes=entry.echoes)
+            for entry in cited_evidence
+            if entry.tool in _QUERY_TOOLS
+        ]
         stems = extract_word_stems(statement.text)
         for value in list(support.missing_values):
-            is_selected = any(call.has_value(value) for call in calls)
+            is_selected = any(query.has_value(value) for query in queries)
             if is_selected or _contains_value_in_related_line(self._indexed_conversation, value, stems):
                 support.missing_values.remove(value)
                 support.unconfirmed_values.append(value.text)

@@ -15,6 +15,8 @@ from mcp import Client
 from interlock.agent.intake.model import Question, read_stored_question
 from interlock.core.errors import UnknownName
 from interlock.core.identity import Principal
+from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.cli.main import cli
 from interlock.surfaces.mcp.caller import McpCaller
 from interlock.surfaces.mcp.server import build_server
@@ -124,6 +126,7 @@ def test_the_model_gets_the_typed_text_on_every_surface(company, surfaces, seed)
 
 
 def test_in_a_thread_the_model_is_told_who_wrote_each_question(company, runtime):
+    ThreadStore(runtime.store, runtime.clock).get_or_create_conversation(Thread("C1", "1.0"), "cv_speakers")
     for name in ("cy", "ben"):
         list(runtime.ask(Question("it is merged", Principal(f"local:{name}"), "cv_speakers", shared=True)))
     assert [question.partition("\n")[0] for question in company.questions] == [
